@@ -4,3 +4,8 @@ plugins:
     out: .
     opt:
       - module=github.com/ringmaster/ringmaster
+  - local: [go, run, ./cmd/protoc-gen-ringmaster]
+    out: .
+    strategy: all
+    opt:
+      - module=github.com/ringmaster/ringmaster

@@ -10,6 +10,10 @@ lint:
     # Go's packages follow the folders of the rooms, not proto package versions.
     - PACKAGE_DIRECTORY_MATCH
     - PACKAGE_VERSION_SUFFIX
+  ignore_only:
+    # Methods of actors often return their state.
+    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop]
+    RPC_RESPONSE_STANDARD_NAME: [examples/shop]
 breaking:
   # What was written stays readable: logs on disk and nodes of the version before
   # hold these messages. Names may change, numbers and types may not.

@@ -58,7 +58,7 @@ func TestExamplesAreSimulated(t *testing.T) {
 		switch {
 		case s.path == "cmd/ringmaster/main.go":
 			main = s.text
-		case strings.HasPrefix(s.path, "examples/") && !strings.HasSuffix(s.path, "_test.go") && strings.Contains(s.text, "actors.Define("):
+		case strings.HasPrefix(s.path, "examples/") && !strings.HasSuffix(s.path, "_test.go") && !s.generated() && strings.Contains(s.text, ".Define"):
 			examples[path.Dir(s.path)] = true
 		}
 	}

@@ -18,8 +18,9 @@ type importRule struct {
 // don't import each other; actors/node and cluster connect them.
 var importRules = []importRule{
 	{"messages", nil},
+	{"messages/actorpb", nil},
 
-	{"actors", []string{"messages"}},
+	{"actors", []string{"messages", "messages/actorpb"}},
 	{"actors/actorstest", []string{"messages", "actors"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
@@ -90,8 +91,9 @@ var importRules = []importRule{
 
 	{"cmd", []string{"messages", "actors", "actors/...", "cluster", "cluster/...", "cmd/configfile", "cmd/protogo", "cmd/scaffold", "internal/cputime", "internal/files", "internal/machine"}},
 	{"cmd/configfile", nil},
-	{"cmd/protogo", nil},
-	{"cmd/scaffold", []string{"actors", "cmd/protogo"}},
+	{"cmd/protogo", []string{"messages", "messages/actorpb", "actors"}},
+	{"cmd/protoc-gen-ringmaster", []string{"cmd/protogo"}},
+	{"cmd/scaffold", []string{"messages", "actors", "cmd/protogo"}},
 	{"cmd/ringvet", []string{"cmd/ringvet/analyzer"}},
 	// It knows package actors by its names, not by importing it.
 	{"cmd/ringvet/analyzer", nil},
@@ -112,6 +114,8 @@ var importRules = []importRule{
 	{"examples/lock/lockpb", nil},
 	{"examples/room", []string{"actors", "examples/room/roompb"}},
 	{"examples/room/roompb", nil},
+	{"examples/shop", []string{"actors", "examples/shop/shoppb"}},
+	{"examples/shop/shoppb", []string{"messages/actorpb", "actors"}},
 	{"examples/workflow", []string{"actors", "examples/workflow/workflowpb"}},
 	{"examples/workflow/workflowpb", nil},
 	{"examples/masterslave", []string{"actors", "actors/ring", "cluster", "cluster/api", "cluster/client", "examples/register/..."}},

@@ -28,6 +28,9 @@ type Behavior struct {
 	state   protoreflect.MessageType
 	methods []*Method
 	byName  map[string]*Method
+	// served is the argument of Serve; service has its options.
+	served  protoreflect.ServiceDescriptor
+	service *Service
 
 	tasks map[string]*WorkMethod
 	// internal are the names given to Internal.
@@ -54,6 +57,7 @@ type Method struct {
 	Request, Reply protoreflect.MessageType
 
 	behavior *Behavior
+	keyField protoreflect.FieldDescriptor
 	run      func(a *Activation, in Input) (Effects, error)
 }
 
@@ -128,6 +132,7 @@ func Define(kind string, options ...Option) *Behavior {
 	if len(b.methods) == 0 {
 		programmerError(kind, "it has no methods; give it handlers with actors.On and actors.Read")
 	}
+	b.bindService()
 	b.markInternal()
 	b.checkOptions()
 	return b

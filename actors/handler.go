@@ -19,6 +19,7 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 			if err := decodePayload(m, in.Payload, req); err != nil {
 				return Effects{}, err
 			}
+			m.setKey(req, a.id.Key)
 			tx := &Tx[S]{State: a.state.(S), turn: turn{actor: a.id, now: in.Now, seed: in.Seed, live: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired}}
 			defer func() {
 				tx.end()
@@ -44,6 +45,7 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 			if err := decodePayload(m, in.Payload, req); err != nil {
 				return Effects{}, err
 			}
+			m.setKey(req, a.id.Key)
 			read := &reading{live: a}
 			defer func() {
 				read.ended = true

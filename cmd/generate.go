@@ -3,9 +3,9 @@ package cmd
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/protogo"
 	"github.com/ringmaster/ringmaster/cmd/scaffold"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // generateConfig holds the flags of generate.
@@ -31,7 +32,12 @@ func (a *app) generateCommand() *cobra.Command {
 		Long: `Generates the same Go code as protoc with protoc-gen-go, without needing
 either. Without arguments, it processes all proto files below the root. The
 code goes to the directory of its go_package in the enclosing module. Imports
-between proto files are relative to the root.`,
+between proto files are relative to the root.
+
+For each service, it also generates typed commands and queries, an interface
+for the handlers, a client and a test double. If a file imports
+ringmaster/options.proto, a copy goes to the root, for the tools of other
+languages.`,
 		Example: "  ringmaster generate\n  ringmaster generate shop.proto\n  ringmaster generate --check",
 		RunE:    func(c *cobra.Command, args []string) error { return a.generate(c.Context(), &g, args) },
 	}
@@ -53,7 +59,7 @@ func (a *app) generate(ctx context.Context, g *generateConfig, args []string) er
 		sources = append(sources, found...)
 	}
 	slices.Sort(sources)
-	sources = slices.Compact(sources)
+	sources = slices.DeleteFunc(slices.Compact(sources), func(name string) bool { return strings.HasSuffix("/"+name, "/"+protogo.OptionsFile) })
 	if len(sources) == 0 {
 		return exitf(ExitUsage, "no proto files in %s", strings.Join(args, ", "))
 	}
@@ -68,19 +74,40 @@ func (a *app) generate(ctx context.Context, g *generateConfig, args []string) er
 	if err != nil {
 		return exitf(ExitUsage, "%w", err)
 	}
-	return a.writeGenerated(top, files, g.check)
+	stale, err := a.writeGenerated(generatedFiles(top, g.root, files), g.check)
+	switch {
+	case err != nil:
+		return err
+	case len(stale) == 0:
+		a.say("generated code is up to date (%s)", quantity(len(sources), "proto file"))
+	case g.check:
+		return exitf(ExitCheck, "generated code is out of date: %s; run 'ringmaster generate'", strings.Join(stale, ", "))
+	}
+	return nil
 }
 
-// writeGenerated writes the files that differ, or only reports them.
-func (a *app) writeGenerated(top string, files []protogo.File, check bool) error {
-	var stale []string
+// generatedFiles returns the content that each path should have. It is nil for the code of
+// services that no longer exist.
+func generatedFiles(top, root string, files []protogo.File) map[string][]byte {
+	contents := map[string][]byte{}
 	for _, f := range files {
 		name := filepath.Join(top, filepath.FromSlash(f.Name))
-		have, err := os.ReadFile(name)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
+		contents[name] = f.Content
+		services := protogo.ServiceFile(name)
+		if old, err := os.ReadFile(services); err == nil && contents[services] == nil && bytes.HasPrefix(old, []byte(protogo.ServiceHeader)) {
+			contents[services] = nil
 		}
-		if err == nil && bytes.Equal(have, f.Content) {
+		if f.ImportsOptions {
+			contents[filepath.Join(root, filepath.FromSlash(protogo.OptionsFile))] = []byte(messages.OptionsProto)
+		}
+	}
+	return contents
+}
+
+// writeGenerated returns the files that differ. Unless check is set, it updates them.
+func (a *app) writeGenerated(contents map[string][]byte, check bool) (stale []string, err error) {
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
+		if have, err := os.ReadFile(name); err == nil && bytes.Equal(have, contents[name]) {
 			continue
 		}
 		shown := fromHere(name)
@@ -88,21 +115,18 @@ func (a *app) writeGenerated(top string, files []protogo.File, check bool) error
 		if check {
 			continue
 		}
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-			return err
+		if contents[name] == nil {
+			err = os.Remove(name)
+			shown += " (removed)"
+		} else if err = os.MkdirAll(filepath.Dir(name), 0o755); err == nil {
+			err = os.WriteFile(name, contents[name], 0o644)
 		}
-		if err := os.WriteFile(name, f.Content, 0o644); err != nil {
-			return err
+		if err != nil {
+			return nil, fmt.Errorf("cannot update %s: %w", fromHere(name), err)
 		}
 		fmt.Fprintln(a.streams.Out, shown)
 	}
-	if check && len(stale) > 0 {
-		return exitf(ExitCheck, "generated code is out of date: %s; run 'ringmaster generate'", strings.Join(stale, ", "))
-	}
-	if len(stale) == 0 {
-		a.say("generated code is up to date (%s)", quantity(len(files), "proto file"))
-	}
-	return nil
+	return stale, nil
 }
 
 // fromHere returns a path relative to the working directory if it is below it.

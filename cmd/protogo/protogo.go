@@ -17,8 +17,11 @@ import (
 	"github.com/bufbuild/protocompile/reporter"
 	"google.golang.org/protobuf/cmd/protoc-gen-go/internal_gengo"
 	"google.golang.org/protobuf/compiler/protogen"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/pluginpb"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // errorsMax limits the reported errors. Later ones often follow from the first.
@@ -32,12 +35,15 @@ type File struct {
 	// of the proto files if there is no module.
 	Name    string
 	Content []byte
+	// ImportsOptions reports whether the proto file imports [OptionsFile].
+	ImportsOptions bool
 }
 
 // Generate generates the code of proto files. Their names and imports are paths within
-// root; google/protobuf/*.proto are built in. module is the path of the Go module for the
-// code; if empty, the code goes next to its source. An error lists all mistakes with
-// file:line:column, one per line. Generate is safe for concurrent use.
+// root; google/protobuf/*.proto and [OptionsFile] are built in. module is the path of the Go
+// module for the code; if empty, the code goes next to its source. A source with services
+// gets a second file; see [ServiceFile]. An error lists mistakes with file:line:column, one
+// per line. Generate is safe for concurrent use.
 func Generate(ctx context.Context, root fs.FS, module string, sources ...string) ([]File, error) {
 	compiled, err := compile(ctx, root, sources)
 	if err != nil {
@@ -51,9 +57,13 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 	for _, f := range compiled {
 		addFile(request, f, added)
 	}
-	plugin, err := protogen.Options{}.New(request)
+	plugin, err := newPlugin(request)
 	if err != nil {
 		return nil, fmt.Errorf("generate code: %w", err)
+	}
+	services, err := generateServices(plugin)
+	if err != nil {
+		return nil, err
 	}
 	var files []File
 	for _, f := range plugin.Files {
@@ -64,15 +74,41 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 		if err != nil {
 			return nil, fmt.Errorf("generate code for %s: %w", f.Desc.Path(), err)
 		}
-		files = append(files, File{Source: f.Desc.Path(), Name: target(f.Desc.Path(), string(f.GoImportPath), module), Content: content})
+		file := File{Source: f.Desc.Path(), Name: target(f.Desc.Path(), string(f.GoImportPath), module), Content: content, ImportsOptions: importsOptions(f)}
+		files = append(files, file)
+		if services[f] == nil {
+			continue
+		}
+		file.Name = ServiceFile(file.Name)
+		if file.Content, err = services[f].Content(); err != nil {
+			return nil, fmt.Errorf("generate code for the services of %s: %w", f.Desc.Path(), err)
+		}
+		files = append(files, file)
 	}
 	return files, nil
+}
+
+// newPlugin passes the request through its binary form, as protoc does. That gives the compiler's
+// dynamic options the Go types of package actorpb.
+func newPlugin(request *pluginpb.CodeGeneratorRequest) (*protogen.Plugin, error) {
+	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	decoded := &pluginpb.CodeGeneratorRequest{}
+	if err := proto.Unmarshal(data, decoded); err != nil {
+		return nil, err
+	}
+	return protogen.Options{}.New(decoded)
 }
 
 // compile parses and links the sources, and collects their errors.
 func compile(ctx context.Context, root fs.FS, sources []string) (linker.Files, error) {
 	var mistakes []error
 	report := func(err reporter.ErrorWithPos) error {
+		if strings.Contains(err.Error(), "unknown extension ringmaster.") {
+			err = reporter.Errorf(err, "%w; import %q, which has (ringmaster.actor.kind), key_header, ignore, query, internal and key", err.Unwrap(), OptionsFile)
+		}
 		mistakes = append(mistakes, err)
 		if len(mistakes) >= errorsMax {
 			return fmt.Errorf("more than %d errors; showing the first ones", errorsMax)
@@ -103,6 +139,9 @@ func compile(ctx context.Context, root fs.FS, sources []string) (linker.Files, e
 // open opens a source. It checks for UTF-8 itself, because the compiler's error message
 // does not help.
 func open(root fs.FS, name string) (io.ReadCloser, error) {
+	if name == OptionsFile {
+		return io.NopCloser(strings.NewReader(messages.OptionsProto)), nil
+	}
 	text, err := fs.ReadFile(root, name)
 	if err != nil {
 		return nil, err

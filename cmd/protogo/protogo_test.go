@@ -55,7 +55,7 @@ func TestAsProtocGenGo(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(files) != len(names) {
+		if len(files) < len(names) {
 			t.Errorf("%s: got %d files of %d", folder, len(files), len(names))
 		}
 		for _, f := range files {
