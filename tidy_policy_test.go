@@ -65,7 +65,9 @@ var importRules = []importRule{
 	{"cluster/tracing/clienttrace", []string{"messages", "actors", "cluster/client"}},
 	// Authenticates clients and decides what they may do.
 	{"cluster/access", []string{"actors", "internal/files"}},
-	{"cluster/api", []string{"messages", "actors", "actors/ring", "actors/node", "cluster/access", "cluster/client/..."}},
+	{"cluster/api", []string{"messages", "actors", "actors/ring", "actors/node", "cluster/access", "cluster/api/...", "cluster/client/..."}},
+	{"cluster/api/openapi", []string{"actors"}},
+	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
 	{"cluster/enroll", []string{"cluster/access", "cluster/api", "cluster/certs", "cluster/gossip", "internal/files"}},
 	// Changes gossip keys on all members, which it reaches through their API.
@@ -183,7 +185,7 @@ var dependencies = []dependency{
 	},
 	{
 		"connectrpc.com/connect",
-		[]string{"cluster/api", "cmd", "cluster"},
+		[]string{"cluster/api", "cluster/api/service", "cmd", "cluster"},
 		nil,
 		"gRPC, gRPC-Web and plain HTTP with JSON from one handler on one port",
 	},

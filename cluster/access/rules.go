@@ -35,7 +35,7 @@ const (
 )
 
 // Rules that depend on the kind, where the handler checks the limits of the caller, are those
-// with {kind}, the methods of ActorService, and links.
+// with {kind} or {service}, the methods of ActorService, and links.
 var rules = []Rule{
 	{"GET /healthz", Open, ""},
 	{"GET /readyz", Open, ""},
@@ -48,6 +48,7 @@ var rules = []Rule{
 	{"GET /v1/access", Describe, ""},
 	{"GET /v1/kinds", Describe, ""},
 	{"GET /v1/schema", Describe, ""},
+	{"GET /openapi.json", Describe, ""},
 	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, ""},
 	{"POST /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Describe, ""},
 
@@ -77,6 +78,7 @@ var rules = []Rule{
 	{"POST /v1/actors/{kind}/{key}/{method}", Call, ""},
 	{"DELETE /v1/actors/{kind}/{key}", Call, ""},
 	{"POST /v1/outcome/{kind}/{key}", Call, ""},
+	{"POST /{service}/{method}", Call, ""},
 	{"POST /ringmaster.ActorService/Invoke", Call, ""},
 	{"POST /ringmaster.ActorService/Delete", Call, ""},
 	{"POST /ringmaster.ActorService/Outcome", Call, ""},

@@ -68,7 +68,14 @@ func (s *Server) partitionOf(call *messages.Call) uint64 {
 // receipt sets the response headers: the node that answered, and the log entry with the
 // effects or the age of the state. It returns the problem of a failed call.
 func (s *Server) receipt(w http.ResponseWriter, reply *messages.Reply, partition uint64, stale bool) *Problem {
-	h := w.Header()
+	s.receiptHeaders(w.Header(), reply, partition, stale)
+	if reply.GetCode() == messages.Code_CODE_OK {
+		return nil
+	}
+	return s.problemOf(errorOf(reply), &partition)
+}
+
+func (s *Server) receiptHeaders(h http.Header, reply *messages.Reply, partition uint64, stale bool) {
 	h.Set(HeaderPartition, strconv.FormatUint(partition, 10))
 	ok := reply.GetCode() == messages.Code_CODE_OK
 	if ok || reply.GetCode() == messages.Code_CODE_REJECTED {
@@ -85,10 +92,6 @@ func (s *Server) receipt(w http.ResponseWriter, reply *messages.Reply, partition
 			h.Set(HeaderLag, lagText(reply.GetLagMs()))
 		}
 	}
-	if ok {
-		return nil
-	}
-	return s.problemOf(errorOf(reply), &partition)
 }
 
 // parseCall reads path and headers. It reports unknown names first, so a client that
@@ -108,18 +111,23 @@ func (s *Server) parseCall(r *http.Request, path *actorPath) (*method, *messages
 	if err := actors.ValidateKey(call.GetKey()); err != nil {
 		return nil, nil, s.problemOf(asError(err), nil)
 	}
+	if _, given := r.Header[HeaderOutcome]; given { // ignoring it would run the command
+		return nil, nil, invalid("only services accept the header %s; use POST %s{kind}/{key}", HeaderOutcome, outcomePath)
+	}
+	return m, call, s.parseCallHeaders(r, m, call)
+}
+
+// parseCallHeaders reads all headers that apply to the call of a method.
+func (s *Server) parseCallHeaders(r *http.Request, m *method, call *messages.Call) *Problem {
 	read, p := parseRead(r)
 	switch {
 	case p != nil:
-		return nil, nil, p
+		return p
 	case read.MaxLagMillis > 0 && !m.Query:
-		return nil, nil, invalid("%s: %s is a command; only queries accept stale reads", HeaderRead, m)
+		return invalid("%s: %s is a command; only queries accept stale reads", HeaderRead, m)
 	}
 	call.MaxLagMs, call.MinIndex = read.MaxLagMillis, read.MinIndex
-	if p := s.parseHeaders(r, call); p != nil {
-		return nil, nil, p
-	}
-	return m, call, nil
+	return s.parseHeaders(r, call)
 }
 
 // parseHeaders reads the caller's timeout and the idempotency key of a command.

@@ -23,6 +23,12 @@
 // [EventView]. POST /v1/outcome/{kind}/{key} resolves the outcome of a command; see
 // [OutcomeView].
 //
+// # Services
+//
+// POST /{service}/{method} calls a behavior that has a protobuf service, in any protocol and
+// with the same headers. Its errors have the format of gRPC or Connect. GET /openapi.json
+// describes the methods of all behaviors.
+//
 // # The ring
 //
 // GET /v1/status, /v1/members and /v1/ring are this node's view. Each node knows only its

@@ -10,7 +10,7 @@ import (
 // package access.
 func Routes(s *Server) []string {
 	routes := []string{
-		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
+		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug, routeService,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
 		routeList, routeRead, routeDelete, routeWatchKind, routeWatch, routeHistory, routeCall, routeStake, routeFault, routeFaultStake, "POST " + outcomePath + "{kind}/{key}",
 	}

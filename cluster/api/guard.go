@@ -54,7 +54,7 @@ func (s *Server) guarded(w http.ResponseWriter, r *http.Request, route string, o
 		return
 	}
 	// The methods of ActorService have the kind in their message; see permit.
-	if allowed := c.Allows(rule.Needs, on.kind, on.method); !allowed && (!s.endpoints[r.URL.Path].rpc || !c.Has(rule.Needs)) {
+	if allowed := c.Allows(rule.Needs, on.kind, on.method); !allowed && (on.kind != "" || !s.endpoints[r.URL.Path].rpc || !c.Has(rule.Needs)) {
 		lacks := c.Lacks(rule.Needs, on.kind, on.method)
 		s.reject(r, c, route, on, "lacks "+lacks)
 		s.deny(w, r, forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))

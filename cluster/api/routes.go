@@ -32,6 +32,8 @@ type endpoint struct {
 	rpc bool
 	// streams means that a request has no end: its client keeps sending.
 	streams bool
+	// calls is set for the method of a behavior's service.
+	calls *method
 }
 
 // route sets the endpoints. Paths match exactly: a ServeMux would redirect, and answer
@@ -86,13 +88,14 @@ func (s *Server) route() {
 			s.endpoints[path+m] = endpoint{methods: []string{http.MethodPost}, handler: h, rpc: true, streams: m == reflectionMethod}
 		}
 	}
+	services := append(s.addServices(), serviceName)
 	limits := s.rpcOptions()
 	for path, h := range s.actorService(limits) {
 		s.endpoints[path] = endpoint{methods: []string{http.MethodPost}, handler: h, rpc: true}
 	}
-	path, h := grpchealth.NewHandler(checker{s}, limits...)
+	path, h := grpchealth.NewHandler(checker{s, services}, limits...)
 	rpc(path, h, "Check")
-	reflector := grpcreflect.NewStaticReflector(serviceName)
+	reflector := grpcreflect.NewStaticReflector(services...)
 	path, h = grpcreflect.NewHandlerV1(reflector, limits...)
 	rpc(path, h, reflectionMethod)
 	path, h = grpcreflect.NewHandlerV1Alpha(reflector, limits...)

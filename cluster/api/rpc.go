@@ -5,6 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -20,6 +24,14 @@ const (
 	serviceName = "ringmaster.ActorService"
 	// rpcOverheadBytes is the allowed size of a request without its payload.
 	rpcOverheadBytes = 16 << 10
+)
+
+// Headers of gRPC and Connect errors, for clients that cannot decode the error's detail.
+const (
+	// HeaderCode is the code of the call, such as "outcome_unknown".
+	HeaderCode = "Actor-Code"
+	// HeaderRejection is the behavior's code for a rejection, percent-encoded.
+	HeaderRejection = "Actor-Rejection"
 )
 
 func (s *Server) rpcOptions() []connect.HandlerOption {
@@ -135,7 +147,9 @@ func checkRequestID(id *messages.RequestID, byKey bool) error {
 }
 
 // rpcError turns a reply into an error of Connect and gRPC, with the reply as detail.
-func rpcError(r *messages.Reply) error {
+func rpcError(r *messages.Reply) error { return connectError(r) }
+
+func connectError(r *messages.Reply) *connect.Error {
 	e := connect.NewError(rpcCode(r.GetCode()), errors.New(errorOf(r).Error()))
 	if detail, err := connect.NewErrorDetail(&messages.Reply{
 		Code: r.GetCode(), Rejection: r.GetRejection(), Message: r.GetMessage(), Partition: r.GetPartition(), Term: r.GetTerm(),
@@ -144,8 +158,32 @@ func rpcError(r *messages.Reply) error {
 	}); err == nil {
 		e.AddDetail(detail)
 	}
+	e.Meta().Set(HeaderCode, actors.CodeName(r.GetCode()))
+	if r.GetRejection() != nil {
+		e.Meta().Set(HeaderRejection, url.PathEscape(r.GetRejection().GetCode()))
+	}
+	if millis := uint64(r.GetRetryAfterMs()); millis > 0 {
+		e.Meta().Set("Retry-After", strconv.FormatUint((millis+999)/1000, 10))
+	}
 	e.Meta().Set(HeaderExplain, ErrorID(actors.CodeName(r.GetCode()), len(r.GetMissing()) > 0))
 	return e
+}
+
+// serveUnknownPath answers gRPC clients in their protocol, because they discard other bodies.
+func (s *Server) serveUnknownPath(w http.ResponseWriter, r *http.Request) {
+	p := s.unknownPath(r)
+	if !strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+		p.write(w)
+		return
+	}
+	text := fmt.Sprintf("this node's program has no method %.200q", r.URL.Path)
+	if p.DidYouMean != "" {
+		text += fmt.Sprintf(". Did you mean %s?", p.DidYouMean)
+	}
+	e := connect.NewError(connect.CodeUnimplemented, errors.New(text))
+	e.Meta().Set(HeaderCode, p.Code)
+	e.Meta().Set(HeaderExplain, ErrorIDNotFound)
+	_ = s.rpcErrors.Write(w, r, e) // fails only if the client is gone
 }
 
 func rpcCode(code messages.Code) connect.Code {
@@ -176,12 +214,15 @@ func rpcCode(code messages.Code) connect.Code {
 }
 
 // checker answers gRPC health checks like /readyz.
-type checker struct{ server *Server }
+type checker struct {
+	server   *Server
+	services []string
+}
 
 // Check implements grpchealth.Checker.
 func (c checker) Check(ctx context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
-	if req.Service != "" && req.Service != serviceName {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no service %.80q; there is %s", req.Service, serviceName))
+	if req.Service != "" && !slices.Contains(c.services, req.Service) {
+		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no service %.80q; this node has %s", req.Service, strings.Join(c.services, ", ")))
 	}
 	status, err := c.server.status(ctx)
 	if err != nil || !status.Ready {

@@ -192,7 +192,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	e, ok := s.endpoints[r.URL.Path]
 	if !ok {
-		s.answerProblem(w, r, s.unknownPath(r))
+		s.guarded(w, r, access.RouteKnown, target{}, s.serveUnknownPath)
+		return
+	}
+	if e.calls != nil {
+		s.serveService(w, r, &e)
 		return
 	}
 	if p := e.refuses(r); p != nil {
