@@ -120,6 +120,9 @@ func (c *check) handedOver() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 	for _, f := range c.Files {
 		ast.Inspect(f, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
+			if ok {
+				c.addServiceHandlers(call, declared)
+			}
 			if !ok || !isActors(calleeOf(c.TypesInfo, call), "On", "Read", "Upgrade", "OnActivate", "OnPassivate") {
 				return true
 			}
