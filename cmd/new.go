@@ -40,6 +40,7 @@ and passes its tests; adapt it to your needs.`,
 	f := c.Flags()
 	f.StringVar(&p.Kind, "kind", "", "actor kind; default: NAME")
 	f.StringVar(&p.Module, "module", "", "Go module path; default: example.com/NAME")
+	f.BoolVar(&p.Service, "service", false, "declare the methods as a protobuf service, for typed clients in other languages")
 	f.StringVar(&checkout, "ringmaster", "", "Ringmaster checkout to build with; default: the source of this program")
 	return c
 }

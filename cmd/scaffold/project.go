@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/protogo"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 //go:embed template/*.tmpl
@@ -32,6 +33,8 @@ type Project struct {
 	Module string
 	// Library is the Ringmaster version to use.
 	Library Library
+	// Service declares the methods as a protobuf service instead of in Go.
+	Service bool
 }
 
 // Library is the Ringmaster module of a project.
@@ -109,6 +112,9 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.Service {
+		files = append(files, File{protogo.OptionsFile, []byte(messages.OptionsProto)})
+	}
 	return append(files, generated...), nil
 }
 
@@ -131,8 +137,8 @@ func (p *Project) fill(name string) ([]byte, error) {
 		return nil, err
 	}
 	var out bytes.Buffer
-	data := map[string]string{
-		"Name": p.Name, "Kind": p.Kind, "Module": p.Module,
+	data := map[string]any{
+		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service,
 		"Ringmaster": Ringmaster, "Package": strings.ReplaceAll(p.Name, "-", "_"),
 	}
 	if err := t.Execute(&out, data); err != nil {
