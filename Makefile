@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench fuzz sim plants reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench fuzz sim plants reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -62,6 +62,15 @@ profile: ## update that profile
 
 test: ## run the tests
 	$(GO) test ./...
+
+# npm writes this file after an installation.
+SHOP_MODULES := examples/shop/typescript/node_modules/.package-lock.json
+$(SHOP_MODULES): examples/shop/typescript/package-lock.json
+	cd $(<D) && npm ci --no-fund --no-audit --ignore-scripts
+
+clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl; see examples/shop/README.md
+	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
+	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
 
 race: ## run the tests of RACE with the race detector, without slow tests
 	$(GO) test -race -short -timeout 30m $(RACE)

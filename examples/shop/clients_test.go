@@ -1,0 +1,188 @@
+package shop_test
+
+import (
+	"bufio"
+	"cmp"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/cluster/client"
+	pb "github.com/ringmaster/ringmaster/examples/shop/shoppb"
+)
+
+var (
+	program = flag.String("clients.program", "", "the ringmaster program for TestClients")
+	// Distributions install grpcio for their own Python, which may not be the first in PATH.
+	python   = cmp.Or(os.Getenv("PYTHON"), "/usr/bin/python3")
+	chromium = cmp.Or(os.Getenv("CHROMIUM"), "chromium")
+)
+
+// Clients in other languages call three node processes, with stubs from shop.proto alone.
+func TestClients(t *testing.T) {
+	if *program == "" {
+		t.Skip("needs Python, Node.js and Chromium: make clients")
+	}
+	generateStubs(t)
+	files := http.FileServer(http.Dir("typescript"))
+	allowed, foreign := httptest.NewServer(files), httptest.NewServer(files)
+	defer allowed.Close()
+	defer foreign.Close()
+	n := startNodes(t, *program, allowed.URL)
+
+	// The tours read the sales of this product.
+	curl(t, n.addresses[0], "CartService/AddItem", `{"customer":"curl","product":"café 100%","quantity":7}`)
+	curl(t, n.addresses[1], "CartService/Checkout", `{"customer":"curl"}`)
+	await(t, "the sale is recorded", func() bool {
+		return curl(t, n.addresses[2], "ProductService/GetSales", "{}", "-H", "Product-Id: café 100%25") == `{"sold":"7"}`
+	})
+
+	text, err := os.ReadFile("testdata/tour.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tour, query := string(text), "/?node="+n.addresses[0]
+	for _, test := range []struct {
+		name, want string
+		command    []string
+	}{
+		{"grpcio", tour, []string{python, "python/tour_grpc.py", n.addresses[0]}},
+		{"urllib", tour, []string{python, "-I", "-S", "python/tour_http.py", n.addresses[1]}},
+		{"Node.js", tour + tour, []string{"node", "typescript/gen/node.js", n.addresses[2]}},
+		{
+			"browser", tour + tour + "ConnectError: [unknown] Failed to fetch\n",
+			[]string{"node", "typescript/test/page.mjs", tool(t, chromium), allowed.URL + query, foreign.URL + query},
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got := run(t, test.command[0], test.command[1:]...)
+			// A slow node may retry a first attempt itself.
+			got = strings.ReplaceAll(got, "command: 2 replayed", "command: 2 new")
+			if got = regexp.MustCompile(`lag \d+ms`).ReplaceAllString(got, "lag 0ms"); got != test.want {
+				t.Errorf("got:\n%swant:\n%s", got, test.want)
+			}
+		})
+	}
+	t.Run("OpenAPI", func(t *testing.T) {
+		got := run(t, "node", "typescript/test/openapi.mjs", n.addresses[0])
+		if !strings.Contains(got, "/shop.ProductService/GetSales 200") || !strings.Contains(got, "/v1/actors/counter/{key}/Add 200") {
+			t.Errorf("operations:\n%s", got)
+		}
+	})
+	t.Run("kill -9", func(t *testing.T) { testShopSurvivesKill(t, n) })
+}
+
+func tool(t *testing.T, name string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		t.Fatalf("%v; examples/shop/README.md lists the required tools", err)
+	}
+	return path
+}
+
+// generateStubs runs the stock generators. Java and C# are only generated, not run.
+func generateStubs(t *testing.T) {
+	t.Helper()
+	for _, name := range []string{python, chromium, "curl", "node", "npm", "protoc"} {
+		tool(t, name)
+	}
+	dir := t.TempDir()
+	t.Setenv("PYTHONPATH", dir)
+	sources := []string{"-I.", "-I../../messages", "shop.proto", "ringmaster/options.proto"}
+	run(t, python, append([]string{"-m", "grpc_tools.protoc", "--python_out=" + dir, "--grpc_python_out=" + dir}, sources...)...)
+	run(t, "protoc", append(sources, "--java_out="+t.TempDir(), "--csharp_out="+t.TempDir())...)
+	run(t, "npm", "--prefix", "typescript", "run", "--silent", "build")
+}
+
+func curl(t *testing.T, address, method, body string, flags ...string) string {
+	t.Helper()
+	flags = append(flags, "-sS", "--fail-with-body", "-H", "Request-Timeout: 2m", "-d", body, address+"/shop."+method)
+	return strings.TrimSpace(run(t, "curl", flags...))
+}
+
+// testShopSurvivesKill kills the master of a cart while the Python shop places orders. The shop
+// checks each order; the test compares the totals with the actors.
+func testShopSurvivesKill(t *testing.T, n *nodes) {
+	shop := command(t, python, append([]string{"python/shop.py"}, n.addresses...)...)
+	out, err := shop.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := shop.Start(); err != nil {
+		t.Fatal(err)
+	}
+	orders := map[string]int64{}
+	var victim, summary string
+	var stopAt int64
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		var customer string
+		var number int64
+		if _, err := fmt.Sscanf(lines.Text(), "%s placed order %d", &customer, &number); err != nil {
+			summary = lines.Text()
+			continue
+		}
+		orders[customer] = number
+		switch {
+		case victim == "" && number == 10:
+			master := curl(t, n.addresses[0], "CartService/GetCart", `{"customer":"`+customer+`"}`, "-o", os.DevNull, "-w", "%header{actor-node}")
+			n.byName[master].Process.Kill()
+			// The output lags behind the shop, so ask the new master how far the cart is.
+			victim, stopAt = customer, ordersOf(t, dial(t, n), customer)+10
+		case customer == victim && number == stopAt:
+			shop.Process.Signal(os.Interrupt)
+		}
+	}
+	if err := shop.Wait(); err != nil || victim == "" || strings.Contains(summary, " 0 retries") {
+		t.Fatalf("the shop ended with %v: %s", err, summary)
+	}
+	t.Log(summary)
+	checkTotals(t, dial(t, n), orders)
+}
+
+func checkTotals(t *testing.T, c *client.Client, orders map[string]int64) {
+	t.Helper()
+	var total int64
+	for customer, want := range orders {
+		if got := ordersOf(t, c, customer); got != want {
+			t.Errorf("%s has %d orders, but placed %d", customer, got, want)
+		}
+		total += want
+	}
+	for product, want := range map[string]int64{"tea": 2 * total, "cup": total} {
+		var sales *pb.Sales
+		await(t, "all sales are recorded", func() bool {
+			sales, _ = pb.NewProductActorClient(c).GetSales(limited(t), product, &pb.GetSalesRequest{})
+			return sales.GetSold() >= want
+		})
+		if sales.Sold != want {
+			t.Errorf("%s: sold %d, want %d", product, sales.Sold, want)
+		}
+	}
+}
+
+func dial(t *testing.T, n *nodes) *client.Client {
+	t.Helper()
+	c, err := client.Dial(limited(t), n.addresses)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func ordersOf(t *testing.T, c *client.Client, customer string) int64 {
+	t.Helper()
+	var cart *pb.Cart
+	await(t, "the cart answers", func() bool {
+		cart, _ = pb.NewCartActorClient(c).GetCart(limited(t), &pb.GetCartRequest{Customer: customer})
+		return cart != nil
+	})
+	return cart.Orders
+}
