@@ -54,6 +54,8 @@ var importRules = []importRule{
 	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "cluster/hostport"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
+	// Records and merges what nodes see of each other, for the history.
+	{"cluster/timeline", []string{"cluster/access", "cluster/api", "internal/files"}},
 	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows"}},
 	// The Go client. The format of its link, and the queries that read many partitions, are
 	// packages of their own because cluster/api uses them, too.

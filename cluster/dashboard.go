@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/dashboard"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -16,12 +17,33 @@ import (
 // newFeed returns the live data of the dashboard. It is used once the server runs.
 func (n *Node) newFeed(others http.RoundTripper) *overview.Feed {
 	return overview.New(overview.Config{
-		Status: view{n}.Status, Usage: n.usage, Others: others, Secure: n.cfg.currentAPITLS() != nil, Chaos: n.cfg.AllowChaos, Logger: n.logger,
+		Status: view{n}.Status, Usage: n.usage, Others: n.peerAPI(others), Chaos: n.cfg.AllowChaos, Logger: n.logger,
 		Calls: func() []api.CallStats { return n.server.CallStats() }, Masterships: n.masterships.list,
+		Timeline: n.timeline(others).Events, Revision: n.timelineRevision, LastLoss: n.journal.LastLoss,
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {
 			return n.server.FollowRingEvents(ctx, from, emit)
 		},
 	})
+}
+
+func (n *Node) peerAPI(others http.RoundTripper) api.Peers {
+	return api.Peers{Transport: others, Secure: n.cfg.currentAPITLS() != nil}
+}
+
+// firstVerdict returns the verdict for a page; nil if its client may not see it, or if it takes
+// longer than the page's script would.
+func (n *Node) firstVerdict(r *http.Request) *dashboard.Verdict {
+	if !n.server.MayView(r) {
+		return nil
+	}
+	const patience = 250 * time.Millisecond
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	h := n.feed.Health(ctx)
+	if h == nil {
+		return nil
+	}
+	return &dashboard.Verdict{Word: h.Word, Headline: h.Headline, Reasons: h.Reasons}
 }
 
 // memberOrigins returns the origins of the members in the ring's table, as browsers write
@@ -101,6 +123,13 @@ func (l *mastershipLog) count() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.lost
+}
+
+// revision changes with the list.
+func (l *mastershipLog) revision() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return uint64(len(l.changes))
 }
 
 // list returns the newest changes, oldest first.

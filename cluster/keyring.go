@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
+	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -54,6 +55,7 @@ func (n *Node) ReloadGossipKeys() (changed bool, err error) { return n.keyring.R
 // routes are the routes of the API that other packages serve.
 func (n *Node) routes() map[string]http.Handler {
 	all := n.keyringRoutes()
+	maps.Copy(all, timeline.Routes(n.timelineReport))
 	maps.Copy(all, n.enrollRoutes())
 	maps.Copy(all, n.renewalRoutes())
 	return all

@@ -21,6 +21,7 @@ func (n *Node) tick() {
 	n.connectMembers()
 	n.watchLoads()
 	n.watchClocks()
+	n.recordRestarts()
 	if n.masterships.check(n.engine.Route(), n.engine.Table(), time.Now()) {
 		n.feed.Changed()
 	}
@@ -67,6 +68,7 @@ func (n *Node) connectMembers() {
 func (n *Node) peerEvent(nodeID string, up bool) {
 	if n.awaitEngine() {
 		n.engine.PeerEvent(nodeID, up)
+		n.recordLink(nodeID, up)
 		n.feed.LinkChanged(nodeID, up)
 	}
 }
@@ -89,6 +91,9 @@ func (n *Node) gossipEvent(e gossip.Event) {
 		return
 	}
 	m := e.Member
+	if e.Kind == gossip.MemberLeft {
+		n.recordStop(m.NodeID)
+	}
 	gone := m.State != gossip.Alive
 	n.engine.MemberEvent(node.Gossip{Member: memberOf(m), ClusterID: m.ClusterID, Expect: m.Expect, Gone: gone})
 	switch {

@@ -32,6 +32,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -84,6 +85,11 @@ type Node struct {
 	// masterships records changes of masters, and feed is the live data of the dashboard.
 	masterships mastershipLog
 	feed        *overview.Feed
+	// journal records starts and failures of nodes; journaled is the table of the last tick.
+	journal   timeline.Journal
+	journaled *messages.Table
+	// reached has the IDs of the nodes that this one has a link to.
+	reached sync.Map
 	// events calls the listener of the config; nil: there is none.
 	events *eventWatcher
 	// nextSample is when the loads are sampled next; used by ticks.
@@ -124,6 +130,7 @@ func startOnce(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) 
 	// closed in the opposite order, as Stop does.
 	for _, step := range []func() error{
 		func() error { return n.openStore(n.faultyDisk(disk)) }, // identity and data
+		n.openJournal,
 		func() error { return n.startTracing(ctx) },
 		n.openAccess, // the rules for clients and nodes
 		n.openPort,   // clients can connect, and wait until the server starts
@@ -345,8 +352,8 @@ func (n *Node) startServer(others *http.Transport) error {
 	server, err := api.New(api.Config{
 		Forward: others,
 		Engine:  view{n}, Operations: operations{n}, Finalize: n.finalize, Limits: n.cfg.APILimits, Registry: registry, Logger: n.logger, TLS: n.clientTLS(), Access: n.access, Audit: n.audit, Chaos: n.chaosHandler(),
-		Dashboard: n.feed, Masterships: n.masterships.list,
-		Pages:      dashboard.Handler(n.memberOrigins),
+		Dashboard: n.feed, Masterships: n.masterships.list, Timeline: n.timeline(others).Events,
+		Pages:      dashboard.Handler(n.memberOrigins, n.firstVerdict),
 		NodeFaults: n.nodeFaults(others), Turns: n.turnsOf,
 		AllowOrigins: n.cfg.AllowOrigins, Hosts: []string{n.cfg.Listen, n.cfg.Advertise, n.Addr()}, Tracer: n.apiTracer(),
 		Routes: n.routes(),

@@ -106,6 +106,7 @@ func (n *Node) stop(ctx context.Context, others bool) error {
 	n.ending.once.Do(func() {
 		n.endPause()
 		n.logger.Info("node stops")
+		n.recordStop(n.ID())
 		var drained error
 		if others {
 			drained = n.Drain(ctx)
@@ -155,6 +156,7 @@ func (n *Node) leave(ctx context.Context, others bool) error {
 // closeParts closes the parts that were started, in the opposite order.
 func (n *Node) closeParts(dead bool) error {
 	var errs []error
+	n.journal.Close()
 	n.feed.Close()
 	n.share.close()
 	if n.server != nil {

@@ -70,7 +70,7 @@ func (a *app) lab(ctx context.Context, name string, l *labConfig) error {
 		}
 		return nil
 	}
-	return a.serveLab(ctx, l.listen, labs.NewPlayer(lab, l.seed, recording, dashboard.Handler(nil), tell))
+	return a.serveLab(ctx, l.listen, labs.NewPlayer(lab, l.seed, recording, dashboard.Handler(nil, nil), tell))
 }
 
 // serveLab serves the dashboard until the context ends.

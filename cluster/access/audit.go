@@ -68,7 +68,8 @@ type AuditLog struct {
 	// failing means that the last write failed.
 	failing bool
 	// newest are the newest administrative actions, oldest first.
-	newest []Entry
+	newest   []Entry
+	revision uint64
 }
 
 // OpenAuditLog appends to a file, which it creates if it does not exist. With name "", entries
@@ -115,6 +116,17 @@ func (a *AuditLog) remember(e Entry) {
 		a.newest = slices.Delete(a.newest, 0, 1)
 	}
 	a.newest = append(a.newest, e)
+	a.revision++
+}
+
+// Revision grows with each administrative action.
+func (a *AuditLog) Revision() uint64 {
+	if a == nil {
+		return 0
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.revision
 }
 
 // Newest returns the newest administrative actions since a time, oldest first, at most 1,000.

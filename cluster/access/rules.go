@@ -59,6 +59,8 @@ var rules = []Rule{
 	{"GET /v1/ring", View, ""},
 	{"GET /v1/events", View, ""},
 	{"GET /v1/events/watch", View, ""},
+	{"GET /v1/history", View, ""},
+	{"GET /v1/history/node", Operate, ""},
 	{"GET /v1/masterships", View, ""},
 	{"GET /v1/dashboard/watch", View, ""},
 	{"GET /v1/dashboard/node", View, ""},

@@ -111,7 +111,7 @@ func (s *Server) serveNodeFault(w http.ResponseWriter, r *http.Request, rest str
 	if r.Method == http.MethodGet {
 		route = routeFaultStake
 	}
-	s.guarded(w, r, route, target{name: name}, func(w http.ResponseWriter, r *http.Request) {
+	s.guarded(w, r, route, target{name: name + " (" + fault + ")"}, func(w http.ResponseWriter, r *http.Request) {
 		view, p := s.inject(r, name, fault)
 		if p != nil {
 			p.write(w)
@@ -144,7 +144,11 @@ func (s *Server) inject(r *http.Request, name, fault string) (any, *Problem) {
 	}
 	name = member.GetName()
 	stake := faultText(name, fault, duration, delay)
-	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?for=%s'", s.ownURL(r), chaosNodesPath, url.PathEscape(name), fault, shortDuration(duration))
+	parameters := "for=" + shortDuration(duration)
+	if values.Has("delay") {
+		parameters += "&delay=" + shortDuration(delay)
+	}
+	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?%s'", s.ownURL(r), chaosNodesPath, url.PathEscape(name), fault, parameters)
 	if r.Method == http.MethodGet {
 		return StakeView{Stake: stake, Command: command}, nil
 	}

@@ -62,6 +62,9 @@ type Config struct {
 	// Masterships returns the newest changes of masters that this node saw, oldest first. Nil:
 	// the path does not exist.
 	Masterships func() []MastershipChange
+	// Timeline returns the events that nodes record by themselves, and the members that did not
+	// answer. Nil: the path does not exist.
+	Timeline func(ctx context.Context, q TimelineQuery) (events []TimelineEvent, missing []string)
 	// Finalize ends an upgrade. Nil: the paths of upgrades do not exist.
 	Finalize func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error)
 }

@@ -31,6 +31,8 @@ type NodeReport struct {
 	// Fsync has the times of the fsyncs of its store.
 	Fsync       Histogram `json:"fsync"`
 	MemoryBytes uint64    `json:"memory_bytes"`
+	// Revision changes whenever the node records something for the history.
+	Revision uint64 `json:"revision"`
 }
 
 // CallStats counts the calls of one method at one node.
@@ -154,6 +156,9 @@ func (s *Server) serveDashboardWatch(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 }
+
+// MayView reports whether the client of a page may see the state of the cluster.
+func (s *Server) MayView(r *http.Request) bool { return s.seesDetails(r) }
 
 // wantsPage reports whether a browser requests a page of the dashboard. Deep links have
 // paths that the API does not know.

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
+	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,6 +23,8 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Operations = struct{ api.Operations }{}
 		c.Routes = (&keyring.Cluster{}).Routes()
 		c.Dashboard, c.Masterships = struct{ api.Dashboard }{}, func() []api.MastershipChange { return nil }
+		c.Timeline = (&timeline.Reader{}).Events
+		maps.Copy(c.Routes, timeline.Routes(nil))
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }

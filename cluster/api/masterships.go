@@ -21,7 +21,8 @@ type MastershipsView struct {
 	Changes []MastershipChange `json:"changes"`
 }
 
-const mastershipsPath = "/v1/masterships"
+// MastershipsPath is the path of a MastershipsView.
+const MastershipsPath = "/v1/masterships"
 
 // serveMasterships answers GET /v1/masterships: the newest changes since this node started,
 // oldest first.

@@ -130,14 +130,20 @@ func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *RingEven
 	if e.GetTime() != 0 {
 		v.Time = timeOf(e.GetTime())
 	}
-	if !f.until.IsZero() && v.Time.After(f.until) || f.node != "" && v.Node != f.node ||
-		f.partition != nil && (v.Partition == nil || *v.Partition != *f.partition) {
-		return nil
-	}
-	if v.Time.Before(f.since) || len(f.types) > 0 && !slices.ContainsFunc(f.types, func(t string) bool { return isType(v.Type, t) }) {
+	if !f.matches(v.InTimeline()) {
 		return nil
 	}
 	return v
+}
+
+func (f *eventFilter) matches(e TimelineEvent) bool {
+	switch {
+	case e.Time.Before(f.since), !f.until.IsZero() && e.Time.After(f.until):
+		return false
+	case f.node != "" && e.Node != f.node, f.partition != nil && (e.Partition == nil || *e.Partition != *f.partition):
+		return false
+	}
+	return len(f.types) == 0 || slices.ContainsFunc(f.types, func(t string) bool { return isType(e.Type, t) })
 }
 
 // isType reports whether an event's type is the requested one or begins with it: "move"

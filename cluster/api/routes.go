@@ -76,7 +76,10 @@ func (s *Server) route() {
 	}
 	s.endpoints[schemaPath] = get(s.serveSchema)
 	if s.cfg.Masterships != nil {
-		s.endpoints[mastershipsPath] = get(s.serveMasterships)
+		s.endpoints[MastershipsPath] = get(s.serveMasterships)
+	}
+	if s.cfg.Timeline != nil {
+		s.endpoints[TimelinePath] = get(s.serveTimeline)
 	}
 	if s.cfg.Finalize != nil {
 		s.endpoints[UpgradePath] = get(s.serveUpgrade)

@@ -33,15 +33,16 @@ var types = map[string]string{
 // Handler serves the dashboard: its scripts and styles below /assets/, and the page at every
 // other path, because each view has a URL. If the node fails, the page continues at another
 // member. origins returns the origins of the members, such as "https://10.0.0.2:7420"; nil
-// allows none besides the page's own.
-func Handler(origins func() []string) http.Handler {
+// allows none besides the page's own. verdict returns what the client may see of the cluster's
+// health, or nil; the function may be nil, too.
+func Handler(origins func() []string, verdict func(*http.Request) *Verdict) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			w.Header().Set("Allow", "GET, HEAD")
 			http.Error(w, "the dashboard answers only GET and HEAD", http.StatusMethodNotAllowed)
 			return
 		}
-		name, caching := "index.html", "no-cache"
+		name, caching := "index.html", "no-store"
 		if strings.HasPrefix(r.URL.Path, "/assets/") {
 			// The names contain a hash of the content.
 			name, caching = r.URL.Path[1:], "public, max-age=31536000, immutable"
@@ -58,7 +59,11 @@ func Handler(origins func() []string) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Content-Security-Policy", policy(origins))
-		if !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+		var first *Verdict
+		if verdict != nil && r.URL.Path == "/" {
+			first = verdict(r)
+		}
+		if first != nil || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 			packed, err = unpack(packed)
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -66,6 +71,9 @@ func Handler(origins func() []string) http.Handler {
 			}
 		} else {
 			h.Set("Content-Encoding", "gzip")
+		}
+		if first != nil {
+			packed = first.insertInto(packed)
 		}
 		h.Set("Content-Length", strconv.Itoa(len(packed)))
 		if r.Method == http.MethodGet {

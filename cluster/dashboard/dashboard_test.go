@@ -27,7 +27,7 @@ func get(t *testing.T, h http.Handler, path, encoding string) answer {
 }
 
 func TestPageAndItsFiles(t *testing.T) {
-	h := dashboard.Handler(nil)
+	h := dashboard.Handler(nil, nil)
 	page := get(t, h, "/actors/counter/a%2Fb", "")
 	if page.status != http.StatusOK || !strings.Contains(page.body, `<div id="app">`) {
 		t.Fatalf("a deep link: status %d, page %.200q", page.status, page.body)
@@ -56,9 +56,24 @@ func TestPageAndItsFiles(t *testing.T) {
 func TestPolicyNamesOnlyMembers(t *testing.T) {
 	h := dashboard.Handler(func() []string {
 		return []string{"http://127.0.0.1:7430", "http://x; script-src *", "http://n3:7420"}
-	})
+	}, nil)
 	got := get(t, h, "/", "").header.Get("Content-Security-Policy")
 	if !strings.HasSuffix(got, "connect-src 'self' http://127.0.0.1:7430 http://n3:7420") || strings.Contains(got, "unsafe") {
 		t.Errorf("policy %q", got)
+	}
+}
+
+func TestFirstResponseHasTheVerdictAsText(t *testing.T) {
+	h := dashboard.Handler(nil, func(*http.Request) *dashboard.Verdict {
+		return &dashboard.Verdict{Word: "DEGRADED", Headline: "2 of 3 nodes", Reasons: []string{"<b> is down"}}
+	})
+	page := get(t, h, "/", "gzip")
+	for _, want := range []string{"DEGRADED", "2 of 3 nodes", "&lt;b&gt; is down"} {
+		if !strings.Contains(page.body, want) {
+			t.Errorf("the page lacks %q: %s", want, page.body)
+		}
+	}
+	if got := page.header.Get("Cache-Control"); got != "no-store" {
+		t.Errorf("Cache-Control %q: other clients may not see the verdict", got)
 	}
 }

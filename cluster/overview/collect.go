@@ -3,10 +3,6 @@ package overview
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -21,8 +17,6 @@ const (
 	// askTimeout limits one request, answerWait how long an update waits for the responses.
 	askTimeout = time.Second
 	answerWait = 200 * time.Millisecond
-	// reportBytesMax limits a response.
-	reportBytesMax = 16 << 20
 )
 
 // collector asks the nodes for their reports and merges them. One goroutine uses it.
@@ -36,6 +30,8 @@ type collector struct {
 	// waited is how long the last snapshot waited for other nodes.
 	waited   time.Duration
 	failover tracker
+	// revisions are those of the nodes' histories in the last snapshot, by node ID.
+	revisions map[string]uint64
 	// health is the one shown last, and lowSince is for settled.
 	health   *Health
 	lowSince time.Time
@@ -84,7 +80,11 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	merged := operator.Merge(own, views)
 
 	fsync, memory := c.cfg.Usage()
-	reports[own.NodeID] = &api.NodeReport{Status: own, Calls: c.cfg.Calls(), Fsync: fsync, MemoryBytes: memory}
+	reports[own.NodeID] = &api.NodeReport{Status: own, Calls: c.cfg.Calls(), Fsync: fsync, MemoryBytes: memory, Revision: c.cfg.Revision()}
+	c.revisions = map[string]uint64{}
+	for id, r := range reports {
+		c.revisions[id] = r.Revision
+	}
 	c.traffic.add(reports, now)
 	c.health = settled(c.health, healthOf(merged), &c.lowSince, now)
 	p := &Snapshot{
@@ -92,13 +92,21 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 		Members: c.membersOf(merged, reports), Load: c.traffic.load(now), Methods: c.traffic.methods(merged, now), Failing: failingOf(views),
 	}
 	p.Partitions, p.Rates = partitionsOf(merged)
+	if node, at := c.cfg.LastLoss(); now.Sub(at) > electedFirst {
+		c.failover.recall(node, at)
+	}
 	p.Failover = c.failover.follow(merged, time.Now(), broken) // after the reports arrived
 	return p, nil
 }
 
+// roundOf is the time between two requests to the same node.
+func roundOf(members int) time.Duration {
+	return max(period, time.Duration(members)*time.Second/nodesPerSecond)
+}
+
 // ask requests the reports of the other members, and waits a moment for them.
 func (c *collector) ask(own *api.Status, now time.Time) {
-	every := max(period, time.Duration(len(own.Members))*time.Second/nodesPerSecond)
+	every := roundOf(len(own.Members))
 	urgent := false
 	known := map[string]bool{}
 	for i := range own.Members {
@@ -164,39 +172,13 @@ func (c *collector) askOne(k *member, address string, now time.Time, done chan s
 	defer close(done)
 	ctx, cancel := context.WithTimeout(c.life, askTimeout)
 	defer cancel()
-	report, err := c.fetch(ctx, address)
+	report := &api.NodeReport{}
+	err := c.cfg.Others.Get(ctx, address, api.DashboardNodePath, report)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.failed = err != nil; !k.failed {
+	if k.failed = err != nil || report.Status == nil; !k.failed {
 		k.report, k.reported = report, now
 	}
-}
-
-func (c *collector) fetch(ctx context.Context, address string) (*api.NodeReport, error) {
-	scheme := "http"
-	if c.cfg.Secure {
-		scheme = "https"
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+address+api.DashboardNodePath, nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := c.cfg.Others.RoundTrip(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	report := &api.NodeReport{}
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s", address, response.Status)
-	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, reportBytesMax)).Decode(report); err != nil {
-		return nil, fmt.Errorf("%s: invalid report: %w", address, err)
-	}
-	if report.Status == nil {
-		return nil, fmt.Errorf("%s: empty report", address)
-	}
-	return report, nil
 }
 
 // reports returns the newest reports of the members that answer.

@@ -7,10 +7,12 @@ import (
 	"slices"
 )
 
-// deltaTo returns what changed from one state to the next one. Events are separate: next
-// has the new ones only.
+// deltaTo returns what changed from one state to the next one.
 func (p *Snapshot) deltaTo(next *Snapshot) *Snapshot {
-	d := &Snapshot{Seq: next.Seq, Time: next.Time, Load: next.Load, Events: next.Events}
+	d := &Snapshot{Seq: next.Seq, Time: next.Time, Load: next.Load}
+	if p.History != next.History {
+		d.History = next.History
+	}
 	if !reflect.DeepEqual(p.Cluster, next.Cluster) {
 		d.Cluster = next.Cluster
 	}

@@ -16,6 +16,8 @@ type tracker struct {
 	newest  *Failover
 	// lost are the partitions of the newest failover that have no new master yet.
 	lost map[uint64]bool
+	// recalled is the time of the last loss that recall examined.
+	recalled time.Time
 }
 
 // mastership is a partition's master and the one before it, when that one lost the partition
@@ -62,6 +64,33 @@ func (t *tracker) follow(c *operator.ClusterStatus, now time.Time, broken map[st
 		t.newest = &next
 	}
 	return t.newest
+}
+
+// recall finds a failover that ended while nobody watched. broken is when the link to the node
+// broke.
+func (t *tracker) recall(node string, broken time.Time) {
+	if t.changes == nil || broken.Equal(t.recalled) || t.newest != nil && t.newest.Started.After(broken.Add(-2*electedFirst)) {
+		return
+	}
+	t.recalled = broken
+	f, ended, waiting := &Failover{Node: node, Started: broken, Done: true}, time.Time{}, map[uint64]bool{}
+	for _, c := range t.changes() {
+		if c.From == node && c.Time.Sub(broken).Abs() <= electedFirst {
+			f.Partitions++
+			waiting[c.Partition] = true
+			if at := c.Time.Add(-resolution); at.Before(f.Started) {
+				f.Started = at
+			}
+		}
+		if waiting[c.Partition] && c.To != "" {
+			delete(waiting, c.Partition)
+			ended = c.Time
+		}
+	}
+	if f.Partitions > 0 && len(waiting) == 0 {
+		f.Recovered, f.DurationMillis = f.Partitions, ended.Sub(f.Started).Milliseconds()
+		t.newest = f
+	}
 }
 
 // update records the new masters.
@@ -114,6 +143,9 @@ func (t *tracker) begin(node string, now, broken time.Time) {
 	}
 	if len(lost) == 0 || t.newest != nil && t.newest.Node == node && now.Sub(t.newest.Started) <= 2*electedFirst {
 		return
+	}
+	if t.newest != nil && !started.Truncate(time.Millisecond).After(t.newest.Started) {
+		return // the node is still down after an earlier failure
 	}
 	t.lost = lost
 	t.newest = &Failover{Node: node, Started: started.UTC().Truncate(time.Millisecond), Partitions: len(lost)}

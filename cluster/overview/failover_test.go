@@ -36,5 +36,25 @@ func TestFailoverTimes(t *testing.T) {
 		if got == nil || !got.Done || got.Recovered != 2 || !got.Started.Equal(at(test.started)) || got.DurationMillis != int64(test.duration) {
 			t.Errorf("%s: got %+v, want 2 partitions in %d ms from %v on", test.name, got, test.duration, at(test.started))
 		}
+		status.Members[0].State = "failed"
+		if got := f.follow(status, at(60_000), map[string]time.Time{"1": at(59_000), "2": at(test.broken)}); got.Node != "n1" || got.Done {
+			t.Errorf("%s: after a second failure: got %+v, want the pending failover of n1", test.name, got)
+		}
+	}
+}
+
+func TestFailoverThatNobodyWatched(t *testing.T) {
+	at := time.UnixMilli
+	f := tracker{changes: func() []api.MastershipChange {
+		return []api.MastershipChange{
+			{Time: at(200), Partition: 1, From: "n2"},
+			{Time: at(300), Partition: 2, From: "n2", To: "n3"},
+			{Time: at(700), Partition: 1, To: "n1"},
+			{Time: at(60_000), Partition: 1, From: "n1", To: "n2"},
+		}
+	}}
+	f.recall("n2", at(100))
+	if want := (Failover{Node: "n2", Started: at(100), Partitions: 2, Recovered: 2, DurationMillis: 600, Done: true}); f.newest == nil || *f.newest != want {
+		t.Errorf("got %+v, want %+v", f.newest, want)
 	}
 }

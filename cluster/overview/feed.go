@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,9 +28,13 @@ type Config struct {
 	Masterships func() []api.MastershipChange
 	// Events calls emit for all ring events after a position until the context ends.
 	Events func(ctx context.Context, from string, emit func(e api.RingEventView, more bool)) error
-	// Others carries requests to other nodes, over TLS if Secure is set.
-	Others http.RoundTripper
-	Secure bool
+	// Timeline returns the other events of the history. Revision changes when this node records one.
+	Timeline func(ctx context.Context, q api.TimelineQuery) (events []api.TimelineEvent, missing []string)
+	Revision func() uint64
+	// LastLoss returns the node that this one lost its link to last.
+	LastLoss func() (node string, at time.Time)
+	// Others carries requests to other nodes.
+	Others api.Peers
 	// Chaos means that faults can be injected into this node.
 	Chaos  bool
 	Logger *slog.Logger
@@ -61,11 +64,12 @@ const (
 type Feed struct {
 	cfg Config
 	// id distinguishes the sequence numbers of this process from those of others.
-	id      string
-	changed chan struct{}
-	life    context.Context //nolint:containedctx // the life of the feed, not of a request
-	end     context.CancelFunc
-	ending  sync.WaitGroup
+	id string
+	// changed requests an update, recorded a new history.
+	changed, recorded chan struct{}
+	life              context.Context //nolint:containedctx // the life of the feed, not of a request
+	end               context.CancelFunc
+	ending            sync.WaitGroup
 	// collector is used by the goroutine of run.
 	collector collector
 
@@ -84,8 +88,9 @@ type Feed struct {
 	recent  []message
 	encoded []byte
 	loads   []Load
-	// events are the newest ring events, and unsent those since the last message.
-	events, unsent []RingEvent
+	// ringEvents are the newest ones, oldest first. history includes them.
+	ringEvents []api.TimelineEvent
+	history    *History
 }
 
 // message is one encoded event of the stream.
@@ -102,7 +107,8 @@ type viewer struct {
 
 // New returns a feed; Close ends it.
 func New(cfg Config) *Feed {
-	f := &Feed{cfg: cfg, id: rand.Text()[:8], changed: make(chan struct{}, 1), viewers: map[*viewer]struct{}{}, broken: map[string]time.Time{}}
+	f := &Feed{cfg: cfg, id: rand.Text()[:8], viewers: map[*viewer]struct{}{}, broken: map[string]time.Time{}}
+	f.changed, f.recorded = make(chan struct{}, 1), make(chan struct{}, 1)
 	f.life, f.end = context.WithCancel(context.Background())
 	f.collector.init(f.life, &f.cfg)
 	return f
@@ -125,12 +131,8 @@ func (f *Feed) Close() {
 func (f *Feed) Changed() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.running {
-		return
-	}
-	select {
-	case f.changed <- struct{}{}:
-	default:
+	if f.running {
+		notify(f.changed)
 	}
 }
 
@@ -209,7 +211,7 @@ func (f *Feed) run() {
 func (f *Feed) begin() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.current, f.recent, f.encoded, f.events, f.unsent = nil, nil, nil, nil, nil
+	f.current, f.recent, f.encoded, f.ringEvents, f.history = nil, nil, nil, nil, nil
 	for v := range f.viewers {
 		v.fresh = false
 	}
@@ -223,7 +225,8 @@ func (f *Feed) follow() {
 	var following sync.WaitGroup
 	defer following.Wait()
 	defer cancel()
-	following.Go(func() { f.followEvents(ctx) })
+	following.Go(func() { f.followRingEvents(ctx) })
+	following.Go(func() { f.followHistory(ctx) })
 	for !f.abandoned() {
 		began := time.Now()
 		f.update(ctx, began)
@@ -260,6 +263,7 @@ func (f *Feed) update(ctx context.Context, now time.Time) {
 	f.mu.Lock()
 	broken := maps.Clone(f.broken)
 	f.mu.Unlock()
+	revisions := f.collector.revisions
 	next, err := f.collector.collect(ctx, now, broken)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -269,7 +273,10 @@ func (f *Feed) update(ctx context.Context, now time.Time) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	next.Events, f.unsent = f.unsent, nil
+	if !maps.Equal(revisions, f.collector.revisions) {
+		notify(f.recorded)
+	}
+	next.History = f.history
 	f.seq++
 	next.Seq = f.seq
 	if next.Load != nil {
@@ -298,15 +305,14 @@ func (f *Feed) encodedSnapshot() []byte {
 	if f.encoded == nil {
 		p := *f.current
 		p.LoadHistory = append([]Load{}, f.loads...)
-		p.Events = append([]RingEvent{}, f.events[:len(f.events)-len(f.unsent)]...)
 		f.encoded = Message(f.id, nil, &p)
 	}
 	return f.encoded
 }
 
-// Message returns the event of the stream that leads from one state of the cluster to the next,
-// whose Events are only the new ones. Without a previous state it is a snapshot. stream
-// distinguishes the sequence numbers from those of other streams.
+// Message returns the event of the stream that leads from one state of the cluster to the next.
+// Without a previous state it is a snapshot. stream distinguishes the sequence numbers
+// from those of other streams.
 func Message(stream string, before, next *Snapshot) []byte {
 	event, data := "snapshot", next
 	if before != nil {
@@ -319,25 +325,21 @@ func Message(stream string, before, next *Snapshot) []byte {
 	return fmt.Appendf(nil, "id: %s-%d\nevent: %s\ndata: %s\n\n", stream, next.Seq, event, text)
 }
 
-// followEvents adds the ring events. It begins with the newest stored ones.
-func (f *Feed) followEvents(ctx context.Context) {
-	err := f.cfg.Events(ctx, "", func(e RingEvent, more bool) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.events = append(f.events, e)
-		f.unsent = append(f.unsent, e)
-		f.events = f.events[max(0, len(f.events)-eventsMax):]
-		f.unsent = f.unsent[max(0, len(f.unsent)-eventsMax):]
-		if !more {
-			select {
-			case f.changed <- struct{}{}:
-			default:
-			}
-		}
-	})
-	if err != nil && ctx.Err() == nil {
-		f.cfg.Logger.Debug("dashboard without ring events", "error", err)
+// Health returns the current health; nil if the context ends first. The feed keeps running for
+// a while, so a stream that follows begins immediately.
+func (f *Feed) Health(ctx context.Context) *Health {
+	messages, stop := f.Watch("")
+	defer stop()
+	select {
+	case <-messages:
+	case <-ctx.Done():
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.current == nil {
+		return nil
+	}
+	return f.current.Health
 }
 
 // Report implements [api.Dashboard].
@@ -347,7 +349,7 @@ func (f *Feed) Report(ctx context.Context) (*api.NodeReport, error) {
 		return nil, err
 	}
 	fsync, memory := f.cfg.Usage()
-	return &api.NodeReport{Status: ownPart(status), Calls: f.cfg.Calls(), Fsync: fsync, MemoryBytes: memory}, nil
+	return &api.NodeReport{Status: ownPart(status), Calls: f.cfg.Calls(), Fsync: fsync, MemoryBytes: memory, Revision: f.cfg.Revision()}, nil
 }
 
 // ownPart reduces a node's status to what other nodes do not know.

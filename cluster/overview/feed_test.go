@@ -89,7 +89,10 @@ func (w *world) feedOf(node string, events func(ctx context.Context, from string
 		Status: func(context.Context) (*api.Status, error) { return w.status(node), nil },
 		Usage:  func() (api.Histogram, uint64) { return api.Histogram{}, 1 << 20 },
 		Calls:  func() []api.CallStats { return w.callStats(node) },
-		Events: events, Others: w, Logger: slog.New(slog.DiscardHandler),
+		Events: events, Others: api.Peers{Transport: w}, Logger: slog.New(slog.DiscardHandler),
+		Timeline: func(context.Context, api.TimelineQuery) ([]api.TimelineEvent, []string) { return nil, nil },
+		Revision: func() uint64 { return 0 },
+		LastLoss: func() (string, time.Time) { return "", time.Time{} },
 	})
 }
 
@@ -216,7 +219,7 @@ func TestStreamResumes(t *testing.T) {
 		}
 		for _, unknown := range []string{"other-2", id + "000", "x", f.id + "-0"} {
 			late, stop := f.Watch(unknown)
-			if event, _ := next(t, late, &p); event != "snapshot" || p.LoadHistory == nil || p.Events == nil {
+			if event, _ := next(t, late, &p); event != "snapshot" || p.LoadHistory == nil || p.History == nil {
 				t.Errorf("a viewer with the event ID %q gets %s, want a complete snapshot", unknown, event)
 			}
 			stop()
@@ -275,7 +278,7 @@ func TestRingEventsFollow(t *testing.T) {
 		news := make(chan api.RingEventView)
 		f := newWorld(3, 8).feedOf("n1", func(ctx context.Context, _ string, emit func(api.RingEventView, bool)) error {
 			for i := range eventsMax + 10 {
-				emit(api.RingEventView{Text: fmt.Sprint(i)}, i < eventsMax+9)
+				emit(api.RingEventView{Time: time.Unix(int64(i), 0), Text: fmt.Sprint(i)}, i < eventsMax+9)
 			}
 			for {
 				select {
@@ -287,23 +290,17 @@ func TestRingEventsFollow(t *testing.T) {
 			}
 		})
 		defer f.Close()
-		first, stopFirst := f.Watch("")
-		defer stopFirst()
-		time.Sleep(1500 * time.Millisecond)
 		messages, stop := f.Watch("")
 		defer stop()
 		var p Snapshot
 		next(t, messages, &p)
-		if len(p.Events) != eventsMax || p.Events[0].Text != "10" {
-			t.Fatalf("the snapshot has %d events from %+v on, want the newest %d", len(p.Events), p.Events[0], eventsMax)
+		news <- api.RingEventView{Time: time.Now(), Text: "new"}
+		for p.History == nil || len(p.History.Events) == 0 || p.History.Events[0].Text != "new" {
+			next(t, messages, &p)
 		}
-		news <- api.RingEventView{Text: "new"}
-		for p.Events = nil; p.Events == nil; next(t, messages, &p) {
+		if events := p.History.Events; len(events) != eventsMax || events[eventsMax-1].Text != "11" {
+			t.Errorf("events: %+v, want the newest %d", events, eventsMax)
 		}
-		if len(p.Events) != 1 || p.Events[0].Text != "new" {
-			t.Errorf("events of a delta: %+v, want the new one", p.Events)
-		}
-		_ = first
 	})
 }
 

@@ -24,15 +24,12 @@ type Snapshot struct {
 	// LoadHistory is only in a snapshot: one value per second while somebody watched.
 	LoadHistory []Load `json:"load_history,omitzero"`
 	// Rates are the calls per second of the partitions, by their IDs.
-	Rates    []float64   `json:"rates,omitzero"`
-	Methods  []Method    `json:"methods,omitzero"`
-	Failing  []Failing   `json:"failing,omitzero"`
-	Failover *Failover   `json:"failover,omitzero"`
-	Events   []RingEvent `json:"events,omitzero"`
+	Rates    []float64 `json:"rates,omitzero"`
+	Methods  []Method  `json:"methods,omitzero"`
+	Failing  []Failing `json:"failing,omitzero"`
+	Failover *Failover `json:"failover,omitzero"`
+	History  *History  `json:"history,omitzero"`
 }
-
-// RingEvent is an event as GET /v1/events shows it.
-type RingEvent = api.RingEventView
 
 // Cluster has what seldom changes.
 type Cluster struct {

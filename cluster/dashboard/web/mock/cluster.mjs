@@ -52,14 +52,16 @@ export class Cluster {
     for (let i = 120; i > 0; i--) this.load(this.started - i * 1000);
     this.count();
     this.changed = new Set();
-    this.fresh = [];
   }
 
   event(type, text, node, partition, time = Date.now()) {
-    const e = { position: `${this.events.length + 1}`, time: iso(time), type, epoch: 12, node, partition, text };
+    const e = { time: iso(time), type, level: /failed/.test(type) ? "error" : "info", node, partition, text };
     this.events.push(e);
-    this.fresh ??= [];
-    this.fresh.push(e);
+    this.fresh = true;
+  }
+
+  latest() {
+    return { revision: this.events.length, events: this.events.slice(-50).reverse() };
   }
 
   count() {
@@ -118,7 +120,7 @@ export class Cluster {
   snapshot(node) {
     return {
       seq: this.seq, time: iso(Date.now()), ...this.about(node), health: this.health(), members: this.members, partitions: this.partitions, load: this.history.at(-1),
-      load_history: this.history, rates: this.rates(), methods: this.methods(), failing: this.failing, failover: this.failover, events: this.events.slice(-50), lab: this.lab,
+      load_history: this.history, rates: this.rates(), methods: this.methods(), failing: this.failing, failover: this.failover, history: this.latest(), lab: this.lab,
     };
   }
 
@@ -140,13 +142,13 @@ export class Cluster {
       d.partitions = [...this.changed].map((id) => this.partitions[id]);
       this.changed.clear();
     }
-    if (this.fresh?.length) {
-      d.events = this.fresh;
+    if (this.fresh) {
+      d.history = this.latest();
       d.members = this.members;
       d.health = this.health();
       d.failover = this.failover;
     }
-    this.fresh = [];
+    this.fresh = false;
     return d;
   }
 

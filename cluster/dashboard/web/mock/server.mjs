@@ -86,19 +86,15 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
       streams.add(stream);
       return res.on("close", () => streams.delete(stream));
     }
-    if (first === "audit") {
-      const entries = node === cluster.members[0] ? [{ time: iso(), identity: "alice", address: "127.0.0.1:51022", action: "drain", target: "n2", result: "ok" }] : [];
-      return answer(res, 200, { node: node.name, entries });
-    }
     if (first === "lab") return answer(res, 200, {});
     if (first === "access") return answer(res, 200, token ? { mode: "roles", name: "alice", roles: ["admin"], permissions: ["view", "operate", "admin"] } : { mode: "open" });
     if (first === "kinds") return answer(res, 200, { node: node.name, kinds: ["account", "counter", "room"].map((kind) => ({ kind, version: 1, state: "", methods: [] })) });
     if (first === "schema") return answer(res, 200, { kind: url.searchParams.get("kind"), ...schema });
     if (first === "masterships") return answer(res, 200, { node: node.name, changes: cluster.masterships.filter((c) => c.time >= (url.searchParams.get("since") ?? "")) });
-    if (first === "events") {
+    if (first === "history") {
       const q = url.searchParams;
       const events = cluster.events.filter((e) => (!q.get("type") || e.type.startsWith(q.get("type"))) && (!q.get("node") || e.node === q.get("node")) && (!q.get("partition") || String(e.partition) === q.get("partition")));
-      return answer(res, 200, { node: node.name, events, next: "", more: false });
+      return answer(res, 200, { node: node.name, events: events.reverse(), notes: [], more: false });
     }
     if ((first === "members" || (first === "chaos" && fourth)) && req.method === "GET") {
       return answer(res, 200, { stake: `Calls to the actors on ${member.name} wait for some milliseconds; none fails.`, command: `ringmaster node ${third} ${member.name}` });

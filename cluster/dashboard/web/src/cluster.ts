@@ -3,7 +3,7 @@ import { batch, computed, signal } from "@preact/signals";
 import { ApiError, access, base, get, readOnly, signIn } from "./api";
 import { time } from "./format";
 import { events } from "./sse";
-import type { About, Delta, Failover, FailingActor, Health, Lab, Load, Member, Method, Partition, RingEvent } from "./types";
+import type { About, Delta, Failover, FailingActor, Health, Lab, Load, Member, Method, Partition, Snapshot } from "./types";
 
 export const about = signal<About | undefined>(undefined);
 export const health = signal<Health | undefined>(undefined);
@@ -16,7 +16,7 @@ export const methods = signal<Method[]>([]);
 export const failing = signal<FailingActor[]>([]);
 export const failover = signal<Failover | null>(null);
 export const lab = signal<Lab | undefined>(undefined);
-export const events_ = signal<RingEvent[]>([]);
+export const latest = signal<Snapshot["history"]>(undefined);
 
 /** Link is the connection to the cluster, for the status bar. */
 export type Link =
@@ -38,7 +38,6 @@ setInterval(() => {
 }, 1000);
 
 const historyMax = 300;
-const eventsMax = 500;
 
 /** apply merges a snapshot or a delta into the state. */
 export function apply(d: Delta, whole: boolean) {
@@ -72,8 +71,7 @@ export function apply(d: Delta, whole: boolean) {
     if (d.methods) methods.value = d.methods;
     if (d.failing) failing.value = d.failing;
     if (whole || d.failover !== undefined) failover.value = d.failover ?? null;
-    if (whole) events_.value = d.events ?? [];
-    else if (d.events) events_.value = [...events_.value, ...d.events].slice(-eventsMax);
+    if (d.history) latest.value = d.history;
   });
 }
 

@@ -176,6 +176,17 @@ function App() {
 
 const root = document.getElementById("app");
 if (root) {
-  render(<App />, root);
+  const show = () => {
+    root.replaceChildren();
+    render(<App />, root);
+  };
+  // The verdict that came with the page stays until the stream has more.
+  if (root.querySelector(".verdict")) {
+    const stop = link.subscribe(({ state }) => {
+      if (state === "connecting") return;
+      stop();
+      show();
+    });
+  } else show();
   run();
 }

@@ -104,11 +104,10 @@ export interface Failover {
   done: boolean;
 }
 
-export interface RingEvent {
-  position: string;
+export interface HistoryEvent {
   time: string;
   type: string;
-  epoch: number;
+  level: string;
   partition?: number;
   node?: string;
   text: string;
@@ -148,7 +147,7 @@ export interface Snapshot extends About {
   methods: Method[];
   failing: FailingActor[];
   failover: Failover | null;
-  events: RingEvent[];
+  history?: { revision: number; events: HistoryEvent[] };
   lab?: Lab;
 }
 

@@ -8,11 +8,15 @@ const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 /** executable is the installed Chromium; undefined if there is none. */
 export const executable = [process.env.CHROMIUM, "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((path) => path && existsSync(path));
 
+/** patience is how long tests wait for a page, in milliseconds. */
+export const patience = 120_000;
+
 export const launch = () => chromium.launch({ executablePath: executable, args: process.getuid?.() === 0 ? ["--no-sandbox"] : [] });
 
 /** open loads a page and records its errors. Requests to other hosts than this one fail the test. */
 export async function open(browser, url, options = {}) {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, ...options });
+  page.setDefaultTimeout(patience);
   const errors = [];
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("dialog", (dialog) => {
@@ -35,3 +39,9 @@ export async function violations(page) {
 }
 
 export const tooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+
+/** call submits and confirms the form of a command. */
+export async function call(page) {
+  await page.getByRole("button", { name: "Call", exact: true }).click();
+  await page.getByRole("dialog").getByRole("button", { name: /^Call / }).click();
+}

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { listen } from "../mock/server.mjs";
-import { executable, launch, open, tooWide, violations } from "./browser.mjs";
+import { call, executable, launch, open, tooWide, violations } from "./browser.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
-const port = 45720;
+const port = 15720;
 const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",
@@ -72,11 +72,11 @@ test("call an actor, and see mistakes explained", { skip }, async () => {
   await page.getByText(`ringmaster call counter/alice Add '{"delta":1}'`).waitFor();
   await page.getByRole("button", { name: "Go", exact: true }).click();
   await page.getByText('counter.Add.Call(ctx, c, "alice", &counterpb.AddRequest{Delta: 1})').waitFor();
-  await page.getByRole("button", { name: "Call", exact: true }).click();
+  await call(page);
   await page.getByRole("region", { name: "reply" }).getByText('"value": "42"').waitFor();
   await page.getByRole("region", { name: "state" }).getByText('"value": "42"').waitFor();
   await page.getByLabel("delta").fill("one");
-  await page.getByRole("button", { name: "Call", exact: true }).click();
+  await call(page);
   await page.getByRole("alert").getByText("invalid value for int64 field delta").waitFor();
   await page.close();
 });

@@ -1,6 +1,10 @@
 // Starts real nodes on loopback.
-import { spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,46 +20,67 @@ function program() {
   return path;
 }
 
-/** start runs a cluster and waits until every node is ready. Each node has three ports from the given one on. */
-export async function start({ port, nodes = 3, flags = [] }) {
+/** freePorts returns unused ports below the range of outgoing connections, so a node that restarts gets its ports back. */
+async function freePorts(count) {
+  const ports = [];
+  for (let port = 20_000 + Math.floor(Math.random() * 10_000); ports.length < count; port++) {
+    const server = createServer().listen(port, "127.0.0.1");
+    if (await once(server, "listening").catch(() => false)) ports.push(port);
+    await new Promise((done) => server.close(done));
+  }
+  return ports;
+}
+
+async function kill(child, signal = "SIGKILL") {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  child.kill(signal);
+  await once(child, "exit");
+}
+
+/** start runs three nodes and waits until they are ready. Secure nodes have certificates and roles. */
+export async function start({ secure = false, flags = [] }) {
   const ringmaster = program();
   const dir = mkdtempSync(join(tmpdir(), "ringmaster-dashboard-"));
-  const address = (i, offset = 0) => `127.0.0.1:${port + 3 * i + offset}`;
+  const ports = await freePorts(9);
+  const address = (i, offset = 0) => `127.0.0.1:${ports[3 * i + offset]}`;
+  const url = (i) => `${secure ? "https" : "http"}://${address(i)}`;
+  const command = (...args) => execFileSync(ringmaster, args, { cwd: dir, encoding: "utf8", stdio: "pipe" });
+  let token;
+  if (secure) {
+    command("certs", "init", "--host", "127.0.0.1");
+    token = command("access", "token", "ops", "--role", "operator");
+    for (const name of ["n2", "n3"]) command("certs", "node", name, "127.0.0.1");
+  }
+  const ready = (i) =>
+    new Promise((done) => {
+      const options = secure ? { ca: readFileSync(join(dir, "certs/ca.crt")) } : {};
+      (secure ? https : http).get(`${url(i)}/readyz`, options, (r) => done(r.resume().statusCode === 200)).on("error", () => done(false));
+    });
   const running = new Map();
-  const run = (i) => {
+  const run = async (i) => {
     const name = `n${i + 1}`;
-    const join_ = Array.from({ length: nodes }, (_, j) => address(j, 2)).join(",");
-    const args = ["node", "--name", name, "--data-dir", join(dir, name), "--expect", String(nodes), "--listen", address(i), "--peer-listen", address(i, 1), "--gossip-listen", address(i, 2), "--join", join_, ...flags];
-    const child = spawn(ringmaster, args, { stdio: ["ignore", "ignore", process.env.VERBOSE ? "inherit" : "ignore"] });
+    const seeds = [0, 1, 2].map((j) => address(j, 2)).join(",");
+    const args = ["node", "--name", name, "--data-dir", name, "--expect", "3", "--listen", address(i), "--peer-listen", address(i, 1), "--gossip-listen", address(i, 2), "--join", seeds, ...flags];
+    if (secure) args.push("--certs-dir", i === 0 ? "certs" : `certs/nodes/${name}`);
+    const child = spawn(ringmaster, args, { cwd: dir, stdio: ["ignore", "ignore", process.env.VERBOSE ? "inherit" : "ignore"] });
     running.set(name, child);
-    return ready(address(i), child);
-  };
-  const ready = async (host, child) => {
-    while (child.exitCode === null) {
-      const ok = await fetch(`http://${host}/readyz`).then((r) => r.ok, () => false);
-      if (ok) return;
+    while (!(await ready(i))) {
+      if (child.exitCode !== null || child.signalCode !== null) throw new Error(`${name} ended; VERBOSE=1 shows its log`);
       await new Promise((done) => setTimeout(done, 100));
     }
-    throw new Error(`the node at ${host} ended with ${child.exitCode}`);
   };
-  await Promise.all(Array.from({ length: nodes }, (_, i) => run(i)));
   const exec = (...args) => {
-    const child = spawn(ringmaster, [...args, "--addr", address(0)], { stdio: "ignore" });
+    const child = spawn(ringmaster, [...args, "--addr", address(0)], { stdio: ["ignore", "pipe", "ignore"] });
     running.set(`command ${running.size}`, child);
     return child;
   };
-  return {
-    url: (i) => `http://${address(i)}`,
-    restart: run,
-    exec,
-    kill: (name) => running.get(name).kill("SIGKILL"),
-    end: async () => {
-      await Promise.all([...running.values()].map((child) => {
-        const ended = child.exitCode !== null || child.signalCode !== null ? undefined : new Promise((done) => child.once("exit", done));
-        child.kill("SIGKILL");
-        return ended;
-      }));
-      rmSync(dir, { recursive: true, force: true });
-    },
+  const end = async () => {
+    await Promise.all([...running.values()].map((child) => kill(child)));
+    rmSync(dir, { recursive: true, force: true });
   };
+  await Promise.all([0, 1, 2].map(run)).catch(async (error) => {
+    await end();
+    throw error;
+  });
+  return { dir, token, address, url, command, exec, end, restart: run, pid: (name) => running.get(name).pid, kill: (name, signal) => kill(running.get(name), signal) };
 }

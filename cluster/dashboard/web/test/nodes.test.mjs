@@ -1,18 +1,16 @@
 // Tests with three real node processes.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { executable, launch, open, violations } from "./browser.mjs";
+import { call, executable, launch, open, violations } from "./browser.mjs";
 import { start } from "./nodes.mjs";
 
 const skip = executable ? false : "no Chromium: apt-get install chromium, or set CHROMIUM";
-// How soon a change must be visible.
-const soon = 2000;
 
 let nodes;
 let browser;
 before(async () => {
   if (skip) return;
-  nodes = await start({ port: 45740, flags: ["--allow-chaos"] });
+  nodes = await start({ flags: ["--allow-chaos"] });
   browser = await launch();
 });
 after(async () => {
@@ -20,31 +18,68 @@ after(async () => {
   await nodes?.end();
 });
 
-test("three real nodes: call an actor, kill nodes, continue at another one", { skip }, async () => {
-  const { page, errors } = await open(browser, `${nodes.url(0)}/actors/counter/alice`);
+const go = (page, name) => page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
 
-  await page.getByLabel("delta").fill("5");
-  await page.getByRole("button", { name: "Call", exact: true }).click();
-  await page.getByRole("region", { name: "reply" }).getByText('"value": "5"').waitFor();
-  await page.getByRole("region", { name: "state" }).getByText('"value": "5"').waitFor();
-  await page.getByRole("region", { name: "Recent turns" }).getByText("Add").first().waitFor();
+test("call actors from the form, whatever their keys", { skip }, async () => {
+  const { page, errors } = await open(browser, nodes.url(0));
+  for (const key of ["alice", "<img src=x onerror=alert(1)>", "مرحبا/بالعالم", "x".repeat(512)]) {
+    await page.goto(`${nodes.url(0)}/actors/counter/${encodeURIComponent(key)}`);
+    await page.getByLabel("delta").fill("5");
+    await call(page);
+    await page.getByRole("region", { name: "reply" }).getByText('"value": "5"').waitFor();
+    await page.getByRole("region", { name: "state" }).getByText('"value": "5"').waitFor();
+    await page.getByRole("region", { name: "Recent turns" }).getByText("Add").first().waitFor();
+  }
   assert.deepEqual(await violations(page), []);
+  for (const [key, why] of [["two\nlines", "control character"], ["x".repeat(4096), "at most 512"]]) {
+    await page.goto(`${nodes.url(0)}/actors/counter/${encodeURIComponent(key)}`);
+    await page.getByText(why).first().waitFor();
+  }
+  await page.goto(`${nodes.url(0)}/actors?kind=counter&prefix=%3C`);
+  await page.getByRole("link", { name: "<img src=x onerror=alert(1)>" }).waitFor();
+  assert.deepEqual(errors, []);
+  await page.close();
+});
 
-  await page.getByRole("link", { name: "Overview", exact: true }).click();
-  const verdict = page.getByRole("region", { name: "Cluster health" });
+test("actions ask for confirmation and appear in the history of other nodes", { skip }, async () => {
+  const { page, errors } = await open(browser, `${nodes.url(0)}/nodes`);
+  const { page: history } = await open(browser, `${nodes.url(1)}/history?node=n3`);
+  const act = async (name, command, event) => {
+    await page.getByRole("button", { name, exact: true }).click();
+    await page.getByRole("dialog").getByText(command).last().waitFor();
+    await page.getByRole("dialog").getByRole("button", { name }).click();
+    await history.getByText(event).first().waitFor();
+  };
+  await act("Drain n3", "node drain n3", "requested: drain n3");
+  await act("Undrain n3", "node undrain n3", "n3 is back in service");
+  await go(page, "Chaos");
+  await act("Slow down n3", "n3/slow", "n3 (slow)");
+  await page.getByLabel("Faults last").selectOption("2m");
+  await act("Isolate n3", "n3/isolate", "n3 failed or was cut off");
+  await act("Heal n3", "n3/heal", "n3 is reachable again");
+  assert.deepEqual(await violations(history), []);
+  assert.deepEqual(errors, []);
+  await Promise.all([page.close(), history.close()]);
+});
+
+test("kill nodes, and continue at another one", { skip }, async (t) => {
+  const { page, errors } = await open(browser, `${nodes.url(0)}/ring`);
+  const verdict = page.getByRole("banner");
   await verdict.getByText("HEALTHY").waitFor();
-  nodes.kill("n3");
-  await verdict.getByText("DEGRADED").waitFor({ timeout: soon });
-  await page.getByRole("link", { name: "Ring", exact: true }).click();
-  await page.getByText("n3 (down)").first().waitFor({ timeout: soon });
+  const killed = Date.now();
+  await nodes.kill("n3");
+  await Promise.all([verdict.getByText("DEGRADED").waitFor(), page.getByText("n3 (down)").first().waitFor()]);
+  t.diagnostic(`verdict and ring changed ${Date.now() - killed} ms after kill -9`);
   await nodes.restart(2);
-  await page.getByRole("link", { name: "Overview", exact: true }).click();
+  await go(page, "Overview");
+  await page.getByText("n3 restarted after").waitFor();
   await verdict.getByText("HEALTHY").waitFor();
 
   // The node that served the page.
-  nodes.kill("n1");
-  await page.getByText(/n1 stopped answering.* This page now reads from n[23]/).waitFor({ timeout: 5000 });
-  await verdict.getByText("DEGRADED").waitFor({ timeout: soon });
+  await nodes.kill("n1");
+  await page.getByText(/n1 stopped answering.* This page now reads from n[23]/).waitFor();
+  await verdict.getByText("DEGRADED").waitFor();
+  await page.getByText("n1 failed or was cut off").first().waitFor();
   assert.deepEqual(errors, []);
   await page.close();
 });

@@ -1,12 +1,13 @@
-// Takes the screenshots of the documentation, from real nodes under load.
+// Takes the screenshots of the documentation, from real nodes under load. With a directory as
+// its argument, it also saves every screen there, in both themes and on a phone.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { launch, open } from "./browser.mjs";
+import { call, launch, open } from "./browser.mjs";
 import { start } from "./nodes.mjs";
 
 const dir = fileURLToPath(new URL("../../../../docs/images/", import.meta.url));
 mkdirSync(dir, { recursive: true });
-const nodes = await start({ port: Number(process.env.PORT ?? 45760), flags: ["--allow-chaos"] });
+const nodes = await start({ flags: ["--allow-chaos"] });
 const browser = await launch();
 const encoder = await browser.newPage();
 
@@ -29,27 +30,63 @@ async function save(page, name) {
   console.log(`docs/images/${name}.webp: ${(content.length / 1024).toFixed(0)} KB`);
 }
 
-const at = (path, colorScheme) => open(browser, nodes.url(0) + path, { colorScheme, viewport: { width: 1280, height: 800 }, deviceScaleFactor: 1 });
-try {
-  const { page } = await at("/", "light");
-  nodes.exec("bench", "--duration", "10m", "--workload", "counter", "--clients", "8", "--keys", "500");
-  // The charts show the last two minutes.
-  await page.waitForTimeout(Number(process.env.WATCH_SECONDS ?? 125) * 1000);
-  await save(page, "dashboard-overview");
-  const { page: actor } = await at("/actors/counter/alice", "light");
-  await actor.getByLabel("delta").fill("1");
-  for (let i = 0; i < 3; i++) {
-    await actor.getByRole("button", { name: "Call", exact: true }).click();
-    await actor.getByRole("region", { name: "state" }).getByText(`"value": "${i + 1}"`).waitFor();
+const desktop = { width: 1280, height: 800 };
+const { page } = await open(browser, nodes.url(0), { viewport: desktop });
+
+/** show opens a screen and lets its requests end. */
+async function show(path, colorScheme = "light") {
+  await page.emulateMedia({ colorScheme });
+  await page.goto(nodes.url(0) + path);
+  await page.waitForSelector("main h1");
+  await page.waitForTimeout(2500);
+}
+
+async function review(screens) {
+  const to = process.argv[2];
+  for (const [name, path] of Object.entries(to ? screens : {})) {
+    await show(path);
+    for (const [colorScheme, viewport] of [["light", desktop], ["dark", desktop], ["light", { width: 360, height: 800 }]]) {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(viewport);
+      await page.waitForTimeout(300);
+      await page.screenshot({ path: `${to}/${name}-${viewport.width}-${colorScheme}.png` });
+    }
+    await page.setViewportSize(desktop);
   }
-  await save(actor, "dashboard-actor");
-  const { page: ring } = await at("/ring", "dark");
-  nodes.kill("n3");
-  await ring.getByText("n3 (down)").first().waitFor();
-  await ring.getByRole("button", { name: "Replay the last failover" }).click();
-  await ring.getByRole("button", { name: "Pause" }).click();
-  await ring.getByRole("slider", { name: "Time since the failure" }).fill("20");
-  await save(ring, "dashboard-ring");
+}
+
+try {
+  const workloads = [["--workload", "counter"], ["--workload", "register"], ["--actor", "counter", "--method", "Get"], ["--actor", "register", "--method", "Read"]];
+  const loads = workloads.map((flags) => nodes.exec("bench", "--duration", "10m", "--clients", "2", "--keys", "500", ...flags));
+  // The charts show the last two minutes, with a crash and a planned restart.
+  const fifth = Number(process.env.WATCH_SECONDS ?? 125) * 200;
+  for (const step of [() => nodes.kill("n3"), () => nodes.restart(2), () => nodes.kill("n2", "SIGTERM"), () => nodes.restart(1), () => save(page, "dashboard-overview")]) {
+    await page.waitForTimeout(fifth);
+    await step();
+  }
+  await review({ overview: "/", load: "/ring?view=load&partition=17" });
+  for (const load of loads) load.kill("SIGKILL");
+  await show("/actors/counter/alice");
+  await page.getByLabel("delta").fill("1");
+  for (let i = 0; i < 3; i++) {
+    await call(page);
+    await page.getByRole("region", { name: "state" }).getByText(`"value": "${i + 1}"`).waitFor();
+  }
+  await save(page, "dashboard-actor");
+  await show("/history");
+  await save(page, "dashboard-history");
+  await review({ actors: "/actors?kind=counter", actor: "/actors/counter/alice", node: "/nodes/n2" });
+  await show("/ring", "dark");
+  await nodes.kill("n3");
+  await page.getByText("n3 (down)").first().waitFor();
+  await page.waitForTimeout(3000);
+  await page.getByRole("button", { name: "Replay the last failover" }).click();
+  await page.getByRole("button", { name: "Pause" }).click();
+  await page.getByRole("slider", { name: "Time since the failure" }).fill("20");
+  await save(page, "dashboard-ring");
+  await review({ nodes: "/nodes", chaos: "/chaos" });
+  await nodes.kill("n2");
+  await review({ state: "/ring?view=state", unavailable: "/", history: "/history" });
 } finally {
   await browser.close();
   await nodes.end();

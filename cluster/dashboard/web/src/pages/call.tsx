@@ -3,7 +3,7 @@ import { useEffect } from "preact/hooks";
 import { ApiError, actorPath, get, open } from "../api";
 import { Message } from "../form";
 import { millis } from "../format";
-import { Choice, Copy, Empty, Failure, Panel, Status, cli, useLoad } from "../parts";
+import { Choice, Copy, Empty, Failure, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
 import { parameters, setParameters } from "../router";
 import { type CallParts, commandLine, curl, go } from "../snippets";
 import type { Schema } from "../types";
@@ -83,6 +83,20 @@ function Form({ parts, done }: { parts: CallParts; done: () => void }) {
     }
     busy.value = false;
   };
+  const submit = () => {
+    // A retry was confirmed with its first attempt.
+    if (method.query || idempotency.value) return send();
+    return confirm({
+      title: `Call ${method.name}?`,
+      stake: <p>This command may change <Text of={`${kind}/${key}`} /> and send commands to other actors. It cannot be undone.</p>,
+      command: cli(commandLine({ ...parts, value: value.value })),
+      verb: `Call ${method.name}`,
+      run: async () => {
+        send(); // the form shows the result
+        return "";
+      },
+    });
+  };
   const snippet = () => {
     const p = { ...parts, value: value.value };
     try {
@@ -98,10 +112,10 @@ function Form({ parts, done }: { parts: CallParts; done: () => void }) {
     <form
       onSubmit={(e) => {
         e.preventDefault();
-        send();
+        submit();
       }}
       onKeyDown={(e) => {
-        if (e.key === "Enter" && (e.ctrlKey || e.metaKey)) send();
+        if (e.key === "Enter" && (e.ctrlKey || e.metaKey)) submit();
       }}
     >
       {none ? (

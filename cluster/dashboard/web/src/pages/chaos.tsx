@@ -1,7 +1,8 @@
 import { useSignal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
 import { get, post, query } from "../api";
 import { Chart } from "../chart";
-import { about, failover, health, load, members, node, partitions, rates } from "../cluster";
+import { about, failover, health, latest, load, members, node, now, partitions, rates } from "../cluster";
 import { interval, number, plural } from "../format";
 import { Ago, Command, Failure, Panel, Status, attempt, cli, confirm, here, useLoad } from "../parts";
 import { Ring } from "../ring";
@@ -27,6 +28,8 @@ const faults: Record<string, { verb: string; dangerous?: boolean }> = {
 
 export function Chaos() {
   const state = useLoad<{ nodes: Fault[] }>("chaos", (signal) => get("/v1/chaos/nodes", { signal }));
+  // Other people inject faults, too, and stopped nodes return.
+  useEffect(state.again, [latest.value?.revision]);
   const length = useSignal("10s");
   const inject = async (m: Member, name: string) => {
     const f = faults[name]!;
@@ -56,56 +59,57 @@ export function Chaos() {
       </>
     );
   const f = failover.value;
-  const of = (m: Member) => state.data?.nodes.find((x) => x.node === m.name);
+  const active = state.data?.nodes.filter((x) => !x.until || Date.parse(x.until) > now.value) ?? [];
+  const of = (m: Member) => active.find((x) => x.node === m.name);
   return (
     <>
       <h1 tabIndex={-1}>Chaos</h1>
       <div class="columns chaos">
         <div>
           <Panel
-          title="Nodes"
-          aside={
-            <label>
-              Faults last{" "}
-              <select
-                value={length.value}
-                onChange={(e) => {
-                  length.value = e.currentTarget.value;
-                }}
-              >
-                {["5s", "10s", "30s", "2m"].map((v) => (
-                  <option key={v}>{v}</option>
-                ))}
-              </select>
-            </label>
-          }
-        >
-          {state.error !== undefined && <Failure error={state.error} />}
-          <Table
-            label="Nodes"
-            rows={members.value.filter((m) => m.state !== "left")}
-            id={(m) => m.node_id}
-            version={state.data}
-            empty="No nodes."
-            columns={[
-              { title: "Node", cell: (m) => <a href={path("nodes", m.name)}><bdi>{m.name}</bdi></a> },
-              { title: "State", cell: (m) => <><NodeState of={m} />{of(m)?.fault && <Status level="warn">{of(m)?.fault}</Status>}</> },
-              { title: "Masters", number: true, minor: true, cell: (m) => number(m.masters) },
-              {
-                title: "Faults",
-                wide: true,
-                cell: (m) => (
-                  <span class="actions">
-                    {Object.keys(faults).map((name) => (
-                      <button key={name} type="button" aria-label={`${faults[name]!.verb} ${m.name}`} onClick={() => attempt(inject(m, name))}>
-                        {faults[name]!.verb}
-                      </button>
-                    ))}
-                  </span>
-                ),
-              },
-            ]}
-          />
+            title="Nodes"
+            aside={
+              <label>
+                Faults last{" "}
+                <select
+                  value={length.value}
+                  onChange={(e) => {
+                    length.value = e.currentTarget.value;
+                  }}
+                >
+                  {["5s", "10s", "30s", "2m"].map((v) => (
+                    <option key={v}>{v}</option>
+                  ))}
+                </select>
+              </label>
+            }
+          >
+            {state.error !== undefined && <Failure error={state.error} />}
+            <Table
+              label="Nodes"
+              rows={members.value.filter((m) => m.state !== "left")}
+              id={(m) => m.node_id}
+              version={JSON.stringify(active)}
+              empty="No nodes."
+              columns={[
+                { title: "Node", cell: (m) => <a href={path("nodes", m.name)}><bdi>{m.name}</bdi></a> },
+                { title: "State", cell: (m) => <><NodeState of={m} /> {of(m)?.fault && <Status level="warn">{of(m)?.fault}</Status>}</> },
+                { title: "Masters", number: true, minor: true, cell: (m) => number(m.masters) },
+                {
+                  title: "Faults",
+                  wide: true,
+                  cell: (m) => (
+                    <span class="actions">
+                      {Object.keys(faults).map((name) => (
+                        <button key={name} type="button" aria-label={`${faults[name]!.verb} ${m.name}`} onClick={() => attempt(inject(m, name))}>
+                          {faults[name]!.verb}
+                        </button>
+                      ))}
+                    </span>
+                  ),
+                },
+              ]}
+            />
           </Panel>
           <Panel title="Ring" aside={<a href="/ring">Open</a>}>
             <Ring partitions={partitions.value} rates={rates.value} view="node">

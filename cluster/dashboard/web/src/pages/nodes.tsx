@@ -1,5 +1,5 @@
 import { get, may, post, query } from "../api";
-import { about, events_, health, lab, members, node, partitions } from "../cluster";
+import { about, health, lab, latest, members, node, partitions } from "../cluster";
 import { bytes, millis, number, plural } from "../format";
 import { Ago, Command, Empty, Panel, Status, attempt, confirm, here, type Level } from "../parts";
 import { path } from "../router";
@@ -59,6 +59,9 @@ function Actions({ m, all }: { m: Member; all?: boolean }) {
   );
 }
 
+/** measured hides the figures of a node that does not answer. */
+const measured = (m: Member) => (m.answers === false ? undefined : m);
+
 // A lab does not record these columns.
 const unrecorded = ["Zone", "Round trip", "Disk p99", "Memory", "Version", "Up", "Actions"];
 
@@ -85,15 +88,15 @@ export function Nodes() {
               sort: (m) => m.masters,
               cell: (m) => (
                 <span class="bar">
-                  <meter min={0} max={most} value={m.masters} aria-hidden="true" />
                   {number(m.masters)}
+                  <meter class="minor" min={0} max={most} value={m.masters} aria-hidden="true" />
                 </span>
               ),
             },
             { title: "Replicas", number: true, minor: true, sort: (m) => m.copies, cell: (m) => number(m.copies) },
-            { title: "Round trip", number: true, minor: true, sort: (m) => m.rtt_ms ?? 0, cell: (m) => (m.node_id === about.value?.node_id ? "–" : millis(m.rtt_ms)) },
-            { title: "Disk p99", number: true, minor: true, sort: (m) => m.fsync_p99_ms ?? 0, cell: (m) => millis(m.fsync_p99_ms) },
-            { title: "Memory", number: true, minor: true, sort: (m) => m.memory_bytes ?? 0, cell: (m) => bytes(m.memory_bytes) },
+            { title: "Round trip", number: true, minor: true, sort: (m) => m.rtt_ms ?? 0, cell: (m) => (m.node_id === about.value?.node_id ? "–" : millis(measured(m)?.rtt_ms)) },
+            { title: "Disk p99", number: true, minor: true, sort: (m) => m.fsync_p99_ms ?? 0, cell: (m) => millis(measured(m)?.fsync_p99_ms) },
+            { title: "Memory", number: true, minor: true, sort: (m) => m.memory_bytes ?? 0, cell: (m) => bytes(measured(m)?.memory_bytes) },
             { title: "Version", minor: true, sort: (m) => m.version, cell: (m) => m.version || "–" },
             { title: "Up", number: true, minor: true, sort: (m) => Date.parse(m.started ?? "") || 0, cell: (m) => (m.state === "alive" ? <Ago time={m.started} /> : "–") },
             { title: "Actions", cell: (m) => <Actions m={m} /> },
@@ -124,7 +127,7 @@ export function NodePage({ name }: { name: string }) {
     );
   const masters = partitions.value.filter((p) => p?.master === m.name);
   const behind = partitions.value.filter((p) => p && p.state !== "ok" && p.replicas.some((r) => r.node === m.name));
-  const recent = events_.value.filter((e) => e.node === m.name).slice(-10).reverse();
+  const recent = latest.value?.events.filter((e) => e.node === m.name).slice(0, 10) ?? [];
   return (
     <>
       <p class="crumbs">
@@ -143,16 +146,16 @@ export function NodePage({ name }: { name: string }) {
           {m.standing_since && <>, <Ago time={m.standing_since} /> ago</>}
         </p>
       )}
-      <div class="columns">
+      <div class="columns even">
         <Panel title="Node">
           <dl class="facts">
             <Fact name="Address">{m.api_address || "–"}</Fact>
             <Fact name="Zone">{m.zone || "–"}</Fact>
             <Fact name="Version">{m.version || "–"}</Fact>
             <Fact name="Up">{m.state === "alive" ? <Ago time={m.started} /> : "–"}</Fact>
-            <Fact name="Memory">{bytes(m.memory_bytes)}</Fact>
-            <Fact name="Disk p99">{millis(m.fsync_p99_ms)}</Fact>
-            <Fact name={`Round trip from ${node.value}`}>{m.node_id === about.value?.node_id ? "–" : millis(m.rtt_ms)}</Fact>
+            <Fact name="Memory">{bytes(measured(m)?.memory_bytes)}</Fact>
+            <Fact name="Disk p99">{millis(measured(m)?.fsync_p99_ms)}</Fact>
+            <Fact name={`Round trip from ${node.value}`}>{m.node_id === about.value?.node_id ? "–" : millis(measured(m)?.rtt_ms)}</Fact>
             <Fact name="ID">
               <code>{m.node_id}</code>
             </Fact>
@@ -172,7 +175,7 @@ export function NodePage({ name }: { name: string }) {
           )}
         </Panel>
         <Panel title="Latest events" class="full" aside={<a href={`/history?node=${encodeURIComponent(m.name)}`}>History</a>}>
-          {recent.length > 0 ? <EventList events={recent} /> : <Empty>No recent event concerns this node.</Empty>}
+          {recent.length > 0 ? <EventList events={recent} short /> : <Empty>No recent event concerns this node.</Empty>}
         </Panel>
       </div>
       {m.state !== "alive" && m.state !== "left" && (health.value?.fixes.length ?? 0) > 0 && (

@@ -1,5 +1,5 @@
 import { Chart } from "../chart";
-import { events_, failing, failover, health, lab, load, members, methods, partitions, rates } from "../cluster";
+import { failing, failover, health, lab, latest, load, members, methods, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { Command, Empty, Panel, Status, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
@@ -22,7 +22,7 @@ function Verdict() {
         <p class="word" role="status">
           <Status level={level}>{h.verdict}</Status>
         </p>
-        <p class="headline">{h.headline}</p>
+        <p class="headline" {...{ elementtiming: "verdict" }}>{h.headline}</p>
         {h.reasons.length > 0 && (
           <ul>
             {h.reasons.map((r) => (
@@ -112,9 +112,8 @@ function SmallRing() {
   return (
     <Panel title="Ring" class="small-ring" aside={<a href="/ring">Open</a>}>
       <Ring partitions={partitions.value} rates={rates.value} view="node">
-        <b>{number(list.length)}</b>
-        <span>partitions</span>
-        {bad > 0 && <Status level="bad">{number(bad)} without master</Status>}
+        <b>{bad > 0 ? `${number(bad)} of ${number(list.length)}` : number(list.length)}</b>
+        {bad > 0 ? <span class="down">without a master</span> : <span>partitions</span>}
       </Ring>
       <Shares />
     </Panel>
@@ -159,7 +158,7 @@ export function Overview() {
         {!lab.value && (
           <>
             <Panel title="Latest events" aside={<a href="/history">History</a>}>
-              {events_.value.length > 0 ? <EventList events={events_.value.slice(-8).reverse()} short /> : <Empty>Nothing has changed since the cluster started.</Empty>}
+              {latest.value?.events.length ? <EventList events={latest.value.events.slice(0, 8)} short /> : <Empty>{latest.value ? "Nothing has changed since the cluster started." : "Loading…"}</Empty>}
             </Panel>
             <Panel title="Slowest and failing methods" class="methods" aside={<a href="/actors">All methods</a>}>
               <Methods list={methods.value.slice(0, 8)} />

@@ -328,7 +328,7 @@ export function RingPage() {
             </Panel>
           )}
           {chosen && <Details p={chosen} />}
-          {!chosen && !p.replay && <p class="hint">Select a partition in the ring or in the table. The outer band is its master, the inner bands are its other replicas.</p>}
+          {!chosen && !p.replay && <p class="hint">Select a partition in the ring or in the table. The outer band is its master, the inner bands are its other replicas. Partition 0 stores the ring itself and is only in the table.</p>}
           <Panel
             title="Partitions"
             aside={<Choice label="Filter" value={only ? "problems" : ""} options={[["", `All ${number(list.length)}`], ["problems", `Not ok ${number(problems.length)}`]]} set={(v) => setParameters({ only: v })} />}

@@ -1,0 +1,158 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+)
+
+// slack is how far apart in time nodes may observe the same change.
+const slack = 5 * time.Second
+
+// outage is a period in which a node was down or unreachable.
+type outage struct {
+	node string
+	// began is zero if no node saw the beginning, and ended while the outage lasts.
+	began, ended time.Time
+	// observers lost their links to the node.
+	observers []string
+	// graceful means that the node was shut down.
+	graceful bool
+	// restart ended the outage; nil: the same process returned.
+	restart *Observation
+}
+
+// sighting is an observation with the node that made it.
+type sighting struct {
+	Observation
+
+	observer string
+}
+
+// nodeEvents merges the observations of all nodes into one event for each stop, failure, return
+// and restart.
+func nodeEvents(reports []*Report) []api.TimelineEvent {
+	var all []sighting
+	for _, r := range reports {
+		for _, o := range r.Observations {
+			all = append(all, sighting{o, r.Node})
+		}
+	}
+	slices.SortFunc(all, func(a, b sighting) int {
+		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.observer, b.observer))
+	})
+	outages := outagesOf(all)
+	var events []api.TimelineEvent
+	for _, o := range outages {
+		if !slices.ContainsFunc(outages, o.mirrors) {
+			events = append(events, o.events()...)
+		}
+	}
+	return events
+}
+
+// outagesOf groups sightings that are sorted by time.
+func outagesOf(all []sighting) []*outage {
+	var outages []*outage
+	newest, boots := map[string]*outage{}, map[string]uint64{}
+	for i := range all {
+		s := &all[i]
+		if s.Change == Started {
+			if known := boots[s.Node]; s.Boot == known && known > 1 || s.Boot < known && s.observer != s.Node {
+				continue
+			}
+			boots[s.Node] = s.Boot
+		}
+		o := newest[s.Node]
+		if o == nil || !o.includes(s) {
+			if s.Change == LinkUp || s.Change == Started && s.Boot <= 1 {
+				continue
+			}
+			o = &outage{node: s.Node}
+			newest[s.Node], outages = o, append(outages, o)
+		}
+		o.add(s)
+	}
+	return outages
+}
+
+// includes reports whether a sighting belongs to this outage, and not to the next one.
+func (o *outage) includes(s *sighting) bool {
+	// Links to a restarted node work before the ring's table has its new boot.
+	return o.ended.IsZero() || s.Change == Started && o.restart == nil && s.observer != s.Node && s.Time.Sub(o.ended) < slack
+}
+
+func (o *outage) add(s *sighting) {
+	switch s.Change {
+	case Stopped:
+		o.began, o.graceful = cmp.Or(o.began, s.Time), true
+	case LinkDown:
+		o.began, o.observers = cmp.Or(o.began, s.Time), append(o.observers, s.observer)
+	case LinkUp:
+		o.ended = s.Time
+	case Started:
+		o.ended, o.restart = cmp.Or(o.ended, s.Time), &s.Observation
+	}
+}
+
+// mirrors reports whether this outage is only the other side of another one: to a node that
+// is isolated or paused, all others seem to fail.
+func (o *outage) mirrors(other *outage) bool {
+	if len(o.observers) >= len(other.observers) || o.graceful || o.restart != nil || !slices.Contains(o.observers, other.node) {
+		return false
+	}
+	end := other.ended
+	if other.restart == nil {
+		end = end.Add(slack) // a paused node notices its broken links when it continues
+	}
+	return o.began.After(other.began.Add(-slack)) && (other.ended.IsZero() || o.began.Before(end))
+}
+
+func (o *outage) events() (events []api.TimelineEvent) {
+	add := func(at time.Time, kind, level, text string) {
+		events = append(events, api.TimelineEvent{Time: at, Type: kind, Level: level, Node: o.node, Text: o.node + " " + text})
+	}
+	switch {
+	case o.graceful:
+		add(o.began, "node-stopped", api.LevelWarning, "was shut down")
+	case !o.began.IsZero():
+		add(o.began, "node-failed", api.LevelError, "failed or was cut off: "+enumerate(o.observers)+" cannot reach it")
+	}
+	after := ""
+	if !o.began.IsZero() {
+		after = " after " + length(o.ended.Sub(o.began))
+	}
+	switch {
+	case o.restart != nil:
+		add(o.ended, "node-restarted", api.LevelOK, fmt.Sprintf("restarted%s (version %s)", after, cmp.Or(o.restart.Version, "unknown")))
+	case !o.ended.IsZero():
+		add(o.ended, "node-returned", api.LevelOK, "is reachable again"+after)
+	}
+	return events
+}
+
+// namesMax limits the nodes that one event names.
+const namesMax = 4
+
+// enumerate lists nodes, or counts them if they are many.
+func enumerate(nodes []string) string {
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	switch last := len(nodes) - 1; {
+	case last == 0:
+		return nodes[0]
+	case last < namesMax:
+		return strings.Join(nodes[:last], ", ") + " and " + nodes[last]
+	}
+	return fmt.Sprintf("%d nodes", len(nodes))
+}
+
+func length(d time.Duration) string {
+	if d < time.Second {
+		return d.String()
+	}
+	return d.Round(time.Second).String()
+}

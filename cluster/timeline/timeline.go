@@ -1,0 +1,120 @@
+// Package timeline provides the part of a cluster's history that the ring's table lacks: stops,
+// failures, returns and restarts of nodes, changes of masters, and administrative actions.
+//
+// These events matter most when the cluster has no majority and can commit nothing. Each node
+// therefore records what it sees by itself, and a reader merges the records of all that answer.
+package timeline
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api"
+)
+
+// reportPath is where a node serves its Report to the others.
+const reportPath = api.TimelinePath + "/node"
+
+// askTimeout limits the wait for another node.
+const askTimeout = time.Second
+
+// Report has the records of one node.
+type Report struct {
+	Node         string         `json:"node"`
+	Started      time.Time      `json:"started"`
+	Observations []Observation  `json:"observations"`
+	Actions      []access.Entry `json:"actions"`
+}
+
+// Routes serves a node's records to the other members.
+func Routes(own func() *Report) map[string]http.Handler {
+	return map[string]http.Handler{
+		"GET " + reportPath: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { api.Respond(w, own(), nil) }),
+	}
+}
+
+// Reader merges the records of all members.
+type Reader struct {
+	// Own and Masterships return the records of this node.
+	Own         func() *Report
+	Masterships func() []api.MastershipChange
+	// Others returns the API addresses of the other members, by name.
+	Others func() map[string]string
+	// Get requests JSON from another member.
+	Get func(ctx context.Context, address, path string, into any) error
+}
+
+// Events returns the events in no particular order, and the members that did not answer.
+func (r *Reader) Events(ctx context.Context, q api.TimelineQuery) (events []api.TimelineEvent, missing []string) {
+	own, others := r.Own(), r.Others()
+	reports, missing := r.ask(ctx, others)
+	reports = append(reports, own)
+
+	// Nodes keep changes of masters in memory, so the one that runs longest knows most.
+	view := api.MastershipsView{}
+	oldest := slices.MinFunc(reports, func(a, b *Report) int { return a.Started.Compare(b.Started) })
+	if oldest == own || r.get(ctx, others[oldest.Node], api.MastershipsPath, &view) != nil {
+		view.Changes = r.Masterships()
+	}
+	events = nodeEvents(reports)
+	events = append(events, mastershipEvents(view.Changes, events, q)...)
+	if !q.Actions {
+		return events, missing
+	}
+	for _, report := range reports {
+		for i := range report.Actions {
+			e := actionEvent(&report.Actions[i])
+			if name, _, _ := strings.Cut(report.Actions[i].Target, " "); name == own.Node || others[name] != "" {
+				e.Node = name
+			}
+			events = append(events, e)
+		}
+	}
+	return events, missing
+}
+
+// ask requests the reports of the other members.
+func (r *Reader) ask(ctx context.Context, others map[string]string) (reports []*Report, missing []string) {
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for name, address := range others {
+		asking.Go(func() {
+			report := &Report{}
+			err := r.get(ctx, address, reportPath, report)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil || report.Node != name {
+				missing = append(missing, name)
+			} else {
+				reports = append(reports, report)
+			}
+		})
+	}
+	asking.Wait()
+	slices.Sort(missing)
+	return reports, missing
+}
+
+func (r *Reader) get(ctx context.Context, address, path string, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	return r.Get(ctx, address, path, into)
+}
+
+func actionEvent(a *access.Entry) api.TimelineEvent {
+	host, _, _ := net.SplitHostPort(a.Address) // without a port, the address is the host
+	who := cmp.Or(a.Identity, "a client at "+cmp.Or(host, a.Address))
+	e := api.TimelineEvent{Time: a.Time, Type: "admin", Level: api.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target)}
+	if a.Result != access.ResultOK {
+		e.Level = api.LevelWarning
+		e.Text += " (" + strings.TrimSuffix(a.Result+": "+a.Cause, ": ") + ")"
+	}
+	return e
+}
