@@ -37,6 +37,7 @@ var importRules = []importRule{
 	{"actors/replica", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
+	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
 	{"actors/bootstrap", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/node", []string{"messages", "actors", "actors/..."}},
 
@@ -72,6 +73,9 @@ var importRules = []importRule{
 	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
 	{"cluster/enroll", []string{"cluster/access", "cluster/api", "cluster/certs", "cluster/gossip", "internal/files"}},
+	// Runs subscriptions. Receivers of their events need only cluster/webhook.
+	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook"}},
+	{"cluster/webhook", nil},
 	// Changes gossip keys on all members, which it reaches through their API.
 	{"cluster/keyring", []string{"cluster/api", "cluster/gossip", "internal/files"}},
 	// Files for browsers. They use the API over the network.
@@ -83,7 +87,7 @@ var importRules = []importRule{
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
 	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/consistency"}},
-	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency"}},
+	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files"}},
 
 	// Uses the exported API of the last release, which must keep compiling.

@@ -15,7 +15,12 @@ const (
 	// SystemKind is the kind of the ring's own actor. A node with a user's behavior of this
 	// kind does not start.
 	SystemKind = "ring"
+	// SubscriptionKind is the kind of the actors that store subscriptions. It is reserved, too.
+	SubscriptionKind = "ringmaster-subscription"
 )
+
+// ReservedKind reports whether a kind belongs to the cluster itself.
+func ReservedKind(kind string) bool { return kind == SystemKind || kind == SubscriptionKind }
 
 // ActorID identifies one actor in the cluster.
 type ActorID struct {

@@ -205,7 +205,7 @@ func (t *turn) unknown(to method) error {
 	switch err := ValidateKind(to.kind); {
 	case err != nil:
 		return errors.New(textOf(err))
-	case to.kind == SystemKind:
+	case ReservedKind(to.kind):
 		return fmt.Errorf("the kind %s is reserved for the cluster; behaviors cannot send to it", to.kind)
 	case !validMethod(to.name):
 		return fmt.Errorf("%q is not a method's name", to.name)

@@ -57,6 +57,7 @@ func (n *Node) routes() map[string]http.Handler {
 	all := n.keyringRoutes()
 	maps.Copy(all, timeline.Routes(n.timelineReport))
 	maps.Copy(all, n.enrollRoutes())
+	maps.Copy(all, n.delivery.Routes())
 	maps.Copy(all, n.renewalRoutes())
 	return all
 }

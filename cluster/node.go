@@ -29,6 +29,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/storage"
@@ -59,6 +60,8 @@ type Node struct {
 	engine  *node.Node
 	server  *api.Server
 	client  *client.Client
+	// delivery posts the events of subscriptions.
+	delivery *delivery.Service
 	// tracer exports traces; nil: there are none.
 	tracer *tracing.Tracer
 	// injector injects faults; nil: it cannot.
@@ -316,6 +319,7 @@ func (n *Node) startEngine() error {
 	l, awake := loop.New(), make(chan struct{}, 1)
 	n.workers = newWorkers()
 	n.workers.off = n.cfg.loopOnly
+	n.delivery = delivery.New(view{n}, n.logger)
 	engine, err := node.Start(node.Config{
 		System: n.system, Loop: l, Self: n.self, Store: n.store, Identities: n.store, Behaviors: n.cfg.Behaviors, KindsOf: n.links.KindsOf,
 		Clock: n.clock(), Steady: steady(), ClusterTime: n.clusterTime.now, Seed: binary.BigEndian.Uint64(seed[:]),
@@ -346,6 +350,7 @@ func (n *Node) startEngine() error {
 func (n *Node) startServer(others *http.Transport) error {
 	registry := prometheus.NewRegistry()
 	if err := errors.Join(registry.Register(newCollector(n)), registry.Register(newRingCollector(n)), registry.Register(newCertificateCollector(&n.cfg)),
+		registry.Register(n.delivery),
 		registry.Register(collectors.NewGoCollector()), registry.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))); err != nil {
 		return err
 	}

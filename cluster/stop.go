@@ -159,6 +159,9 @@ func (n *Node) closeParts(dead bool) error {
 	n.journal.Close()
 	n.feed.Close()
 	n.share.close()
+	if n.delivery != nil {
+		n.delivery.Close()
+	}
 	if n.server != nil {
 		n.client.Close()
 		errs = append(errs, n.server.Close())

@@ -266,7 +266,7 @@ func decided(m *api.MemberStatus, table *messages.Table) {
 func (n *Node) handlers() []api.HandlerStatus {
 	var list []api.HandlerStatus
 	n.engine.HandlerTimes(func(kind, method string, turns int64, total time.Duration) {
-		if kind != ring.SystemKind {
+		if !actors.ReservedKind(kind) {
 			list = append(list, api.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
 		}
 	})

@@ -558,7 +558,9 @@ type RestoreProgress struct {
 	Rows     uint64 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
 	Checksum uint64 `protobuf:"fixed64,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// Number of restored events, which get positions in the new log.
-	Events        uint64 `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
+	Events uint64 `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
+	// Where the events were restored; only in partitions with subscriptions.
+	EventEntries  []*RestoredEvents `protobuf:"bytes,55,rep,name=event_entries,json=eventEntries,proto3" json:"event_entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -649,6 +651,66 @@ func (x *RestoreProgress) GetEvents() uint64 {
 	return 0
 }
 
+func (x *RestoreProgress) GetEventEntries() []*RestoredEvents {
+	if x != nil {
+		return x.EventEntries
+	}
+	return nil
+}
+
+// RestoredEvents is an entry with events of a backup.
+type RestoredEvents struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoredEvents) Reset() {
+	*x = RestoredEvents{}
+	mi := &file_log_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoredEvents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoredEvents) ProtoMessage() {}
+
+func (x *RestoredEvents) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoredEvents.ProtoReflect.Descriptor instead.
+func (*RestoredEvents) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RestoredEvents) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *RestoredEvents) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 // Turn holds the effects of one command on one actor.
 type Turn struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -695,7 +757,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_log_proto_msgTypes[6]
+	mi := &file_log_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +769,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[6]
+	mi := &file_log_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +782,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{6}
+	return file_log_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Turn) GetKind() string {
@@ -878,7 +940,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_log_proto_msgTypes[7]
+	mi := &file_log_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +952,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[7]
+	mi := &file_log_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +965,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{7}
+	return file_log_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Cause) GetCause() isCause_Cause {
@@ -995,7 +1057,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1069,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1082,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{8}
+	return file_log_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Delivery) GetSource() uint64 {
@@ -1105,7 +1167,7 @@ type Compensation struct {
 
 func (x *Compensation) Reset() {
 	*x = Compensation{}
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1179,7 @@ func (x *Compensation) String() string {
 func (*Compensation) ProtoMessage() {}
 
 func (x *Compensation) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1192,7 @@ func (x *Compensation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Compensation.ProtoReflect.Descriptor instead.
 func (*Compensation) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{9}
+	return file_log_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Compensation) GetMethod() string {
@@ -1162,7 +1224,7 @@ type Fired struct {
 
 func (x *Fired) Reset() {
 	*x = Fired{}
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1236,7 @@ func (x *Fired) String() string {
 func (*Fired) ProtoMessage() {}
 
 func (x *Fired) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1249,7 @@ func (x *Fired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fired.ProtoReflect.Descriptor instead.
 func (*Fired) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{10}
+	return file_log_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Fired) GetName() string {
@@ -1221,7 +1283,7 @@ type WorkDone struct {
 
 func (x *WorkDone) Reset() {
 	*x = WorkDone{}
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1295,7 @@ func (x *WorkDone) String() string {
 func (*WorkDone) ProtoMessage() {}
 
 func (x *WorkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1308,7 @@ func (x *WorkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkDone.ProtoReflect.Descriptor instead.
 func (*WorkDone) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{11}
+	return file_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WorkDone) GetId() uint64 {
@@ -1270,7 +1332,7 @@ type BucketWrite struct {
 
 func (x *BucketWrite) Reset() {
 	*x = BucketWrite{}
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1344,7 @@ func (x *BucketWrite) String() string {
 func (*BucketWrite) ProtoMessage() {}
 
 func (x *BucketWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1357,7 @@ func (x *BucketWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketWrite.ProtoReflect.Descriptor instead.
 func (*BucketWrite) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{12}
+	return file_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BucketWrite) GetBucket() string {
@@ -1354,7 +1416,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1428,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1441,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{13}
+	return file_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Send) GetPartition() uint64 {
@@ -1482,7 +1544,7 @@ type TimerChange struct {
 
 func (x *TimerChange) Reset() {
 	*x = TimerChange{}
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1556,7 @@ func (x *TimerChange) String() string {
 func (*TimerChange) ProtoMessage() {}
 
 func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1569,7 @@ func (x *TimerChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
 func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{14}
+	return file_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TimerChange) GetName() string {
@@ -1554,7 +1616,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1628,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1641,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{15}
+	return file_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Timer) GetDue() int64 {
@@ -1629,7 +1691,7 @@ type Emitted struct {
 
 func (x *Emitted) Reset() {
 	*x = Emitted{}
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1703,7 @@ func (x *Emitted) String() string {
 func (*Emitted) ProtoMessage() {}
 
 func (x *Emitted) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1716,7 @@ func (x *Emitted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emitted.ProtoReflect.Descriptor instead.
 func (*Emitted) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{16}
+	return file_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Emitted) GetType() string {
@@ -1694,7 +1756,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1768,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1781,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{17}
+	return file_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Work) GetId() uint64 {
@@ -1790,14 +1852,18 @@ type EventRow struct {
 	Time int64 `protobuf:"varint,5,opt,name=time,proto3" json:"time,omitempty"`
 	// AppliedRow.measured at the entry, from which the event's age counts. 0 in events of
 	// older programs and backups, which age by time.
-	Measured      int64 `protobuf:"varint,6,opt,name=measured,proto3" json:"measured,omitempty"`
+	Measured int64 `protobuf:"varint,6,opt,name=measured,proto3" json:"measured,omitempty"`
+	// The event's position in the log that it was emitted in, which is part of its ID. Set by
+	// backups of partitions with subscriptions.
+	OriginIndex   uint64 `protobuf:"varint,55,opt,name=origin_index,json=originIndex,proto3" json:"origin_index,omitempty"`
+	OriginNumber  uint32 `protobuf:"varint,56,opt,name=origin_number,json=originNumber,proto3" json:"origin_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventRow) Reset() {
 	*x = EventRow{}
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1875,7 @@ func (x *EventRow) String() string {
 func (*EventRow) ProtoMessage() {}
 
 func (x *EventRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1888,7 @@ func (x *EventRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRow.ProtoReflect.Descriptor instead.
 func (*EventRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{18}
+	return file_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EventRow) GetKind() string {
@@ -1867,6 +1933,20 @@ func (x *EventRow) GetMeasured() int64 {
 	return 0
 }
 
+func (x *EventRow) GetOriginIndex() uint64 {
+	if x != nil {
+		return x.OriginIndex
+	}
+	return 0
+}
+
+func (x *EventRow) GetOriginNumber() uint32 {
+	if x != nil {
+		return x.OriginNumber
+	}
+	return 0
+}
+
 // Delivered reports that every send from this partition to another, up to a number, took
 // effect there.
 type Delivered struct {
@@ -1881,7 +1961,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +1973,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +1986,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{19}
+	return file_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Delivered) GetPartition() uint64 {
@@ -1945,7 +2025,7 @@ type StateChange struct {
 
 func (x *StateChange) Reset() {
 	*x = StateChange{}
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2037,7 @@ func (x *StateChange) String() string {
 func (*StateChange) ProtoMessage() {}
 
 func (x *StateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2050,7 @@ func (x *StateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateChange.ProtoReflect.Descriptor instead.
 func (*StateChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{20}
+	return file_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StateChange) GetChange() isStateChange_Change {
@@ -2045,7 +2125,7 @@ type StateDelta struct {
 
 func (x *StateDelta) Reset() {
 	*x = StateDelta{}
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2137,7 @@ func (x *StateDelta) String() string {
 func (*StateDelta) ProtoMessage() {}
 
 func (x *StateDelta) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2150,7 @@ func (x *StateDelta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDelta.ProtoReflect.Descriptor instead.
 func (*StateDelta) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{21}
+	return file_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StateDelta) GetPrefix() uint64 {
@@ -2107,7 +2187,7 @@ type ActorRow struct {
 
 func (x *ActorRow) Reset() {
 	*x = ActorRow{}
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2199,7 @@ func (x *ActorRow) String() string {
 func (*ActorRow) ProtoMessage() {}
 
 func (x *ActorRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2212,7 @@ func (x *ActorRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorRow.ProtoReflect.Descriptor instead.
 func (*ActorRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{22}
+	return file_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ActorRow) GetState() []byte {
@@ -2170,7 +2250,7 @@ type SessionRow struct {
 
 func (x *SessionRow) Reset() {
 	*x = SessionRow{}
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2262,7 @@ func (x *SessionRow) String() string {
 func (*SessionRow) ProtoMessage() {}
 
 func (x *SessionRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2275,7 @@ func (x *SessionRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRow.ProtoReflect.Descriptor instead.
 func (*SessionRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{23}
+	return file_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SessionRow) GetTouched() int64 {
@@ -2240,7 +2320,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2332,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2345,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{24}
+	return file_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Answer) GetSequence() uint64 {
@@ -2370,7 +2450,7 @@ type AppliedRow struct {
 
 func (x *AppliedRow) Reset() {
 	*x = AppliedRow{}
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2462,7 @@ func (x *AppliedRow) String() string {
 func (*AppliedRow) ProtoMessage() {}
 
 func (x *AppliedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2475,7 @@ func (x *AppliedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRow.ProtoReflect.Descriptor instead.
 func (*AppliedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{25}
+	return file_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AppliedRow) GetIndex() uint64 {
@@ -2556,7 +2636,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2648,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2661,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{26}
+	return file_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -2611,7 +2691,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2623,7 +2703,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2636,7 +2716,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -2673,7 +2753,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2765,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2778,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -2728,7 +2808,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2820,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2833,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -2798,7 +2878,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +2890,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +2903,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -2893,7 +2973,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +2985,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +2998,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -2941,7 +3021,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2953,7 +3033,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2966,7 +3046,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -2994,7 +3074,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3086,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3099,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -3061,7 +3141,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3153,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3166,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -3156,7 +3236,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3248,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3261,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -3208,7 +3288,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3220,7 +3300,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3233,7 +3313,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -3286,7 +3366,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3378,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3391,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -3385,7 +3465,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3397,7 +3477,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3410,7 +3490,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Table) GetClusterId() string {
@@ -3540,7 +3620,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3632,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3645,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -3597,7 +3677,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3609,7 +3689,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +3702,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -3666,7 +3746,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3758,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3771,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -3735,7 +3815,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3747,7 +3827,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3760,7 +3840,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -3815,7 +3895,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +3907,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +3920,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Member) GetNodeId() string {
@@ -3954,7 +4034,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4046,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4059,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -4051,7 +4131,7 @@ const file_log_proto_rawDesc = "" +
 	"\x04last\x18\x05 \x01(\bR\x04last\x12\x14\n" +
 	"\x05later\x18\x06 \x01(\x03R\x05later\x12\x1c\n" +
 	"\tpartition\x18\a \x01(\x04R\tpartition\x12\x18\n" +
-	"\adiscard\x18\b \x01(\bR\adiscard\"\xcd\x01\n" +
+	"\adiscard\x18\b \x01(\bR\adiscard\"\x8e\x02\n" +
 	"\x0fRestoreProgress\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
@@ -4060,7 +4140,11 @@ const file_log_proto_rawDesc = "" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04rows\x18\x06 \x01(\x04R\x04rows\x12\x1a\n" +
 	"\bchecksum\x18\a \x01(\x06R\bchecksum\x12\x16\n" +
-	"\x06events\x18\b \x01(\x04R\x06events\"\xc7\x05\n" +
+	"\x06events\x18\b \x01(\x04R\x06events\x12?\n" +
+	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
+	"\x0eRestoredEvents\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xc7\x05\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -4153,14 +4237,16 @@ const file_log_proto_rawDesc = "" +
 	"\tif_failed\x18\x05 \x01(\v2\x18.ringmaster.CompensationR\bifFailed\x12\x12\n" +
 	"\x04kind\x18\x06 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\a \x01(\tR\x03key\x12.\n" +
-	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\x8e\x01\n" +
+	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\xd6\x01\n" +
 	"\bEventRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +
 	"\x04type\x18\x03 \x01(\tR\x04type\x12\x18\n" +
 	"\apayload\x18\x04 \x01(\fR\apayload\x12\x12\n" +
 	"\x04time\x18\x05 \x01(\x03R\x04time\x12\x1a\n" +
-	"\bmeasured\x18\x06 \x01(\x03R\bmeasured\"Y\n" +
+	"\bmeasured\x18\x06 \x01(\x03R\bmeasured\x12!\n" +
+	"\forigin_index\x187 \x01(\x04R\voriginIndex\x12#\n" +
+	"\rorigin_number\x188 \x01(\rR\foriginNumber\"Y\n" +
 	"\tDelivered\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
@@ -4368,7 +4454,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -4378,98 +4464,100 @@ var file_log_proto_goTypes = []any{
 	(*Entry)(nil),           // 5: ringmaster.Entry
 	(*RestoreStep)(nil),     // 6: ringmaster.RestoreStep
 	(*RestoreProgress)(nil), // 7: ringmaster.RestoreProgress
-	(*Turn)(nil),            // 8: ringmaster.Turn
-	(*Cause)(nil),           // 9: ringmaster.Cause
-	(*Delivery)(nil),        // 10: ringmaster.Delivery
-	(*Compensation)(nil),    // 11: ringmaster.Compensation
-	(*Fired)(nil),           // 12: ringmaster.Fired
-	(*WorkDone)(nil),        // 13: ringmaster.WorkDone
-	(*BucketWrite)(nil),     // 14: ringmaster.BucketWrite
-	(*Send)(nil),            // 15: ringmaster.Send
-	(*TimerChange)(nil),     // 16: ringmaster.TimerChange
-	(*Timer)(nil),           // 17: ringmaster.Timer
-	(*Emitted)(nil),         // 18: ringmaster.Emitted
-	(*Work)(nil),            // 19: ringmaster.Work
-	(*EventRow)(nil),        // 20: ringmaster.EventRow
-	(*Delivered)(nil),       // 21: ringmaster.Delivered
-	(*StateChange)(nil),     // 22: ringmaster.StateChange
-	(*StateDelta)(nil),      // 23: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 24: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 25: ringmaster.SessionRow
-	(*Answer)(nil),          // 26: ringmaster.Answer
-	(*AppliedRow)(nil),      // 27: ringmaster.AppliedRow
-	(*KindVersion)(nil),     // 28: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 29: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 30: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 31: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 32: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 33: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 34: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 35: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 36: ringmaster.Identity
-	(*Acquaintances)(nil),   // 37: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 38: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 39: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 40: ringmaster.Table
-	(*Upgrade)(nil),         // 41: ringmaster.Upgrade
-	(*Standing)(nil),        // 42: ringmaster.Standing
-	(*FormerMember)(nil),    // 43: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 44: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 45: ringmaster.Member
-	(*Assignment)(nil),      // 46: ringmaster.Assignment
+	(*RestoredEvents)(nil),  // 8: ringmaster.RestoredEvents
+	(*Turn)(nil),            // 9: ringmaster.Turn
+	(*Cause)(nil),           // 10: ringmaster.Cause
+	(*Delivery)(nil),        // 11: ringmaster.Delivery
+	(*Compensation)(nil),    // 12: ringmaster.Compensation
+	(*Fired)(nil),           // 13: ringmaster.Fired
+	(*WorkDone)(nil),        // 14: ringmaster.WorkDone
+	(*BucketWrite)(nil),     // 15: ringmaster.BucketWrite
+	(*Send)(nil),            // 16: ringmaster.Send
+	(*TimerChange)(nil),     // 17: ringmaster.TimerChange
+	(*Timer)(nil),           // 18: ringmaster.Timer
+	(*Emitted)(nil),         // 19: ringmaster.Emitted
+	(*Work)(nil),            // 20: ringmaster.Work
+	(*EventRow)(nil),        // 21: ringmaster.EventRow
+	(*Delivered)(nil),       // 22: ringmaster.Delivered
+	(*StateChange)(nil),     // 23: ringmaster.StateChange
+	(*StateDelta)(nil),      // 24: ringmaster.StateDelta
+	(*ActorRow)(nil),        // 25: ringmaster.ActorRow
+	(*SessionRow)(nil),      // 26: ringmaster.SessionRow
+	(*Answer)(nil),          // 27: ringmaster.Answer
+	(*AppliedRow)(nil),      // 28: ringmaster.AppliedRow
+	(*KindVersion)(nil),     // 29: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 30: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 31: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 32: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 33: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 34: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 35: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 36: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 37: ringmaster.Identity
+	(*Acquaintances)(nil),   // 38: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 39: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 40: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 41: ringmaster.Table
+	(*Upgrade)(nil),         // 42: ringmaster.Upgrade
+	(*Standing)(nil),        // 43: ringmaster.Standing
+	(*FormerMember)(nil),    // 44: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 45: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 46: ringmaster.Member
+	(*Assignment)(nil),      // 47: ringmaster.Assignment
 }
 var file_log_proto_depIdxs = []int32{
-	8,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	21, // 1: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
+	22, // 1: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 2: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
-	2,  // 3: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	22, // 4: ringmaster.Turn.state:type_name -> ringmaster.StateChange
-	4,  // 5: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	14, // 6: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	15, // 7: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	16, // 8: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	18, // 9: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	19, // 10: ringmaster.Turn.works:type_name -> ringmaster.Work
-	9,  // 11: ringmaster.Turn.cause:type_name -> ringmaster.Cause
-	10, // 12: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	12, // 13: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	13, // 14: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	11, // 15: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	11, // 16: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 17: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	17, // 18: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 19: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 20: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	11, // 21: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 22: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	23, // 23: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	26, // 24: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 25: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	21, // 26: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	28, // 27: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	35, // 28: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 29: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	30, // 30: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	35, // 31: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	35, // 32: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	39, // 33: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	38, // 34: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	40, // 35: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	45, // 36: ringmaster.Table.members:type_name -> ringmaster.Member
-	46, // 37: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	42, // 38: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	43, // 39: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	44, // 40: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	41, // 41: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 42: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	46, // 43: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	35, // 44: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	35, // 45: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	46, // [46:46] is the sub-list for method output_type
-	46, // [46:46] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	8,  // 3: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
+	2,  // 4: ringmaster.Turn.request:type_name -> ringmaster.RequestID
+	23, // 5: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	4,  // 6: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
+	15, // 7: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	16, // 8: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	17, // 9: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	19, // 10: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	20, // 11: ringmaster.Turn.works:type_name -> ringmaster.Work
+	10, // 12: ringmaster.Turn.cause:type_name -> ringmaster.Cause
+	11, // 13: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	13, // 14: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	14, // 15: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	12, // 16: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	12, // 17: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 18: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	18, // 19: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 20: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 21: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	12, // 22: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 23: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	24, // 24: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	27, // 25: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 26: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	22, // 27: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	29, // 28: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	36, // 29: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 30: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	31, // 31: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	36, // 32: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	36, // 33: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	40, // 34: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	39, // 35: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	41, // 36: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	46, // 37: ringmaster.Table.members:type_name -> ringmaster.Member
+	47, // 38: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	43, // 39: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	44, // 40: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	45, // 41: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	42, // 42: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	1,  // 43: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	47, // 44: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	36, // 45: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	36, // 46: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -4477,12 +4565,12 @@ func file_log_proto_init() {
 	if File_log_proto != nil {
 		return
 	}
-	file_log_proto_msgTypes[7].OneofWrappers = []any{
+	file_log_proto_msgTypes[8].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),
 		(*Cause_Work)(nil),
 	}
-	file_log_proto_msgTypes[20].OneofWrappers = []any{
+	file_log_proto_msgTypes[21].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),
 		(*StateChange_Delta)(nil),
@@ -4493,7 +4581,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

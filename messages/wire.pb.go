@@ -1096,7 +1096,10 @@ type WatchEvents struct {
 	// How long to wait if there is no event yet; at most 20 s.
 	WaitMs uint32 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// Start after the newest event; after is then empty.
-	FromNow       bool `protobuf:"varint,6,opt,name=from_now,json=fromNow,proto3" json:"from_now,omitempty"`
+	FromNow bool `protobuf:"varint,6,opt,name=from_now,json=fromNow,proto3" json:"from_now,omitempty"`
+	// Count the events of other kinds, and answer before so many have passed that the
+	// requested position could expire.
+	CountPassed   bool `protobuf:"varint,55,opt,name=count_passed,json=countPassed,proto3" json:"count_passed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1173,6 +1176,13 @@ func (x *WatchEvents) GetFromNow() bool {
 	return false
 }
 
+func (x *WatchEvents) GetCountPassed() bool {
+	if x != nil {
+		return x.CountPassed
+	}
+	return false
+}
+
 // EventPosition is the position of an event within its partition.
 type EventPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1233,7 +1243,9 @@ type EventList struct {
 	// The position to continue from.
 	Next *EventPosition `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
 	// Events after the requested position are no longer stored; these are the oldest ones.
-	Gap           bool `protobuf:"varint,3,opt,name=gap,proto3" json:"gap,omitempty"`
+	Gap bool `protobuf:"varint,3,opt,name=gap,proto3" json:"gap,omitempty"`
+	// With WatchEvents.count_passed: the number of other events before next.
+	Passed        uint64 `protobuf:"varint,55,opt,name=passed,proto3" json:"passed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1287,6 +1299,13 @@ func (x *EventList) GetGap() bool {
 		return x.Gap
 	}
 	return false
+}
+
+func (x *EventList) GetPassed() uint64 {
+	if x != nil {
+		return x.Passed
+	}
+	return 0
 }
 
 // Event is one event with its position.
@@ -4340,21 +4359,23 @@ const file_wire_proto_rawDesc = "" +
 	"BucketSize\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\x04R\aentries\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\xae\x01\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\xd1\x01\n" +
 	"\vWatchEvents\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12/\n" +
 	"\x05after\x18\x03 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x17\n" +
 	"\await_ms\x18\x05 \x01(\rR\x06waitMs\x12\x19\n" +
-	"\bfrom_now\x18\x06 \x01(\bR\afromNow\"=\n" +
+	"\bfrom_now\x18\x06 \x01(\bR\afromNow\x12!\n" +
+	"\fcount_passed\x187 \x01(\bR\vcountPassed\"=\n" +
 	"\rEventPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\"w\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\"\x8f\x01\n" +
 	"\tEventList\x12)\n" +
 	"\x06events\x18\x01 \x03(\v2\x11.ringmaster.EventR\x06events\x12-\n" +
 	"\x04next\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x04next\x12\x10\n" +
-	"\x03gap\x18\x03 \x01(\bR\x03gap\"j\n" +
+	"\x03gap\x18\x03 \x01(\bR\x03gap\x12\x16\n" +
+	"\x06passed\x187 \x01(\x04R\x06passed\"j\n" +
 	"\x05Event\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.ringmaster.EventPositionR\bposition\x12*\n" +
 	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"T\n" +

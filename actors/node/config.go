@@ -127,6 +127,8 @@ type Observer struct {
 	// Applied receives each committed entry that a replica of the node applies; see
 	// replica.Config.
 	Applied func(partition, index, term uint64, data []byte)
+	// Subscription receives the keys of cursors that need delivery; see replica.Config.
+	Subscription func(key string)
 	// Panicked receives the stacks of handlers that panicked.
 	Panicked    func(id actors.ActorID, stack []byte)
 	Coordinator func(coordinator.Event)

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -47,7 +48,7 @@ func Start(cfg Config) (*Node, error) {
 	cfg = cfg.withDefaults()
 	behaviors := map[string]*actors.Behavior{}
 	for _, b := range cfg.Behaviors {
-		if b.Kind() == ring.SystemKind {
+		if actors.ReservedKind(b.Kind()) {
 			return nil, fmt.Errorf("the kind %q is reserved; rename the behavior", b.Kind())
 		}
 		if behaviors[b.Kind()] != nil {
@@ -59,6 +60,7 @@ func Start(cfg Config) (*Node, error) {
 		}
 	}
 	behaviors[ring.SystemKind] = ringowner.Behavior()
+	behaviors[actors.SubscriptionKind] = subscription.Behavior()
 
 	n := &Node{cfg: cfg, root: cfg.System.Root}
 	n.route.Store(&messages.Route{NodeId: cfg.Self.GetNodeId()})

@@ -74,7 +74,8 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
 		PartitionOf: t.partitionOf, Submit: n.Submit, Work: cfg.Work, Workers: cfg.Workers, Table: n.Table,
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
-		Parent: actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
+		Subscription: cfg.Observer.Subscription,
+		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		Mark: t.mark, Heard: t.onFrame, Forgot: t.onLostEntries,
 	})
 	return t

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -253,6 +254,7 @@ func advanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partit
 	}
 	if p != nil {
 		next.Epoch = p.GetEpoch()
+		next.EventEntries = slices.Clone(p.GetEventEntries())
 	}
 	for _, row := range c.GetRows() {
 		parsed, err := rows.Parse(row)
@@ -261,6 +263,7 @@ func advanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partit
 		}
 		if parsed.Sort == "event" {
 			next.Events++
+			rows.NoteRestoredEvent(next, parsed)
 		}
 	}
 	if s.GetLast() && (next.GetRows() != c.GetTotalRows() || next.GetChecksum() != c.GetTotalChecksum() || c.GetApplied() == nil) {
@@ -368,7 +371,9 @@ func (c *changes) restoreApplied(a *messages.AppliedRow) {
 	for _, k := range a.GetKinds() {
 		c.kinds[k.GetKind()] = max(c.kinds[k.GetKind()], k.GetVersion())
 	}
-	if a.GetEventsCutIndex() > 0 {
+	// Subscriptions must learn of events that expired during the restore.
+	expired := c.next.GetEventsCutIndex() > 0 && len(c.next.GetRestore().GetEventEntries()) > 0
+	if a.GetEventsCutIndex() > 0 && !expired {
 		// A watch from the beginning gets a gap event.
 		c.next.EventsCutIndex, c.next.EventsCutNumber = 1, 0
 	}

@@ -33,6 +33,9 @@ type Config struct {
 	// Rand is used on the loop only.
 	Rand      *rand.Rand
 	Behaviors map[string]*actors.Behavior
+	// Subscription receives the key of an actor of actors.SubscriptionKind when this node
+	// becomes its master, and when an operator changes it. It must not block, and may be nil.
+	Subscription func(key string)
 	// Panicked receives the stack of each handler that panicked, on the loop; it may be nil.
 	Panicked func(id actors.ActorID, stack []byte)
 	// KindsOf returns the kinds of actors that another node serves; empty: unknown. Any

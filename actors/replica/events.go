@@ -81,7 +81,7 @@ func (w *eventLog) read(ask *messages.WatchEvents) (*messages.EventList, error) 
 	if ask.GetFromNow() {
 		return &messages.EventList{Next: w.lastPosition().message()}, nil
 	}
-	g := w.newAnswer(ask, positionOf(ask.GetAfter()))
+	g := w.newAnswer(ask, positionOf(rows.RestoredPosition(r.rows.restore, ask.GetAfter())))
 	cut := eventsCut(r.rows.base)
 	// A master has applied every entry that a position can come from. A later one belongs
 	// to another cluster's log, so the watch starts over.
@@ -162,7 +162,7 @@ func (g *eventAnswer) stored(p position, value []byte) error {
 	}
 	g.budget.spend(len(value))
 	if !g.wants(string(kind), string(key)) {
-		g.at = p
+		g.pass(p)
 		return nil
 	}
 	row := &messages.EventRow{}
@@ -189,16 +189,26 @@ func (g *eventAnswer) take(p position, e *messages.EventRow) error {
 	if !p.behind(g.at) {
 		return nil
 	}
-	if g.wants(e.GetKind(), e.GetKey()) {
-		size := len(e.GetPayload()) + len(e.GetKey()) + len(e.GetType())
-		if n := len(g.list.GetEvents()); n >= g.limit || n > 0 && size > g.bytes {
-			return rows.ErrStop
-		}
-		g.bytes -= size
-		g.list.Events = append(g.list.Events, &messages.Event{Position: p.message(), Event: e})
+	if !g.wants(e.GetKind(), e.GetKey()) {
+		g.pass(p)
+		return nil
 	}
+	size := len(e.GetPayload()) + len(e.GetKey()) + len(e.GetType())
+	if n := len(g.list.GetEvents()); n >= g.limit || n > 0 && size > g.bytes {
+		return rows.ErrStop
+	}
+	g.bytes -= size
+	g.list.Events = append(g.list.Events, &messages.Event{Position: p.message(), Event: e})
 	g.at = p
 	return nil
+}
+
+// pass moves past an event that the watch does not want.
+func (g *eventAnswer) pass(p position) {
+	g.at = p
+	if g.ask.GetCountPassed() {
+		g.list.Passed++
+	}
 }
 
 const (

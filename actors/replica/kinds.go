@@ -53,7 +53,7 @@ func (h *Host) replies() *actors.Error {
 func (h *Host) servesMore(node, kind string) bool {
 	kinds := h.kindsOf(node)
 	for own := range h.cfg.Behaviors {
-		if own != actors.SystemKind && !slices.Contains(kinds, own) {
+		if !actors.ReservedKind(own) && !slices.Contains(kinds, own) {
 			return false
 		}
 	}
@@ -121,7 +121,7 @@ func (m *master) transferForKind() {
 func (r *Replica) keepsFrom(id uint64) bool {
 	kinds := r.host.kindsOf(r.peers.node[id])
 	return len(kinds) > 0 && slices.ContainsFunc(r.rows.base.GetKinds(), func(k *messages.KindVersion) bool {
-		return k.GetKind() != actors.SystemKind && r.host.cfg.Behaviors[k.GetKind()] != nil && !slices.Contains(kinds, k.GetKind())
+		return !actors.ReservedKind(k.GetKind()) && r.host.cfg.Behaviors[k.GetKind()] != nil && !slices.Contains(kinds, k.GetKind())
 	})
 }
 

@@ -156,6 +156,7 @@ func (m *master) becomeReady() {
 	m.clock.start()
 	m.noteInherited()
 	m.tasks.start()
+	r.announceSubscriptions()
 	r.observe(EventMaster, r.applied, "", "")
 	r.announce()
 }

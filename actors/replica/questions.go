@@ -70,7 +70,7 @@ func (r *Replica) answerTo(req *call.Request, anywhere bool) *messages.Reply {
 		var list *messages.EventList
 		list, err = r.events.read(q.GetWatch())
 		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) && q.GetWatch().GetWaitMs() > 0 {
-			return r.events.wait(req, anywhere)
+			return r.events.wait(req, anywhere, list.GetPassed())
 		}
 		answer = list
 	}

@@ -31,6 +31,9 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
 	reply.Version = a.version
+	if a.ID.Kind == actors.SubscriptionKind {
+		m.r.subscriptionChanged(e)
+	}
 	if m.r.writesLevel2() {
 		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
 	}

@@ -25,6 +25,8 @@ type watch struct {
 	until int64
 	// anywhere: it need not be answered by the master.
 	anywhere bool
+	// passed counts the unwanted events so far; see messages.WatchEvents.count_passed.
+	passed uint64
 }
 
 // waitMax bounds how long a watch waits, in milliseconds.
@@ -32,7 +34,7 @@ const waitMax = 20000
 
 // wait keeps a question for which there are no events yet. Over the limit it returns the
 // answer.
-func (w *eventLog) wait(req *call.Request, anywhere bool) *messages.Reply {
+func (w *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
 	limit := w.r.host.cfg.Limits.Watches
 	if len(w.list) >= limit {
 		return &messages.Reply{
@@ -41,7 +43,7 @@ func (w *eventLog) wait(req *call.Request, anywhere bool) *messages.Reply {
 		}
 	}
 	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)
-	w.list = append(w.list, &watch{req: req, until: w.r.host.cfg.Steady() + int64(wait)*1e6, anywhere: anywhere})
+	w.list = append(w.list, &watch{req: req, until: w.r.host.cfg.Steady() + int64(wait)*1e6, anywhere: anywhere, passed: passed})
 	if len(w.list) == 1 {
 		w.looked = w.r.applied // without watches it is not updated
 	}
@@ -81,7 +83,8 @@ func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool 
 			break
 		}
 	}
-	if len(g.list.GetEvents()) == 0 {
+	h.passed += g.list.GetPassed()
+	if len(g.list.GetEvents()) == 0 && h.passed <= uint64(w.r.host.cfg.Limits.EventsKept/4) {
 		return false
 	}
 	if !full {
@@ -93,7 +96,7 @@ func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool 
 
 // end answers a watch with the events found so far.
 func (w *eventLog) end(h *watch, g *eventAnswer) {
-	g.list.Next = g.at.message()
+	g.list.Next, g.list.Passed = g.at.message(), h.passed
 	w.send(h, w.r.answered(g.list))
 }
 

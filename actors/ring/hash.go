@@ -29,6 +29,9 @@ func Partition(kind, key string, count uint32) uint64 {
 	if kind == SystemKind || count == 0 {
 		return SystemPartition
 	}
+	if kind == subscriptionKind {
+		return min(CursorPartition(key), uint64(count))
+	}
 	slice, _ := bits.Mul64(Position(key), uint64(count))
 	return slice + 1
 }

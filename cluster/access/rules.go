@@ -125,6 +125,16 @@ var rules = []Rule{
 	{"POST /v1/join-tokens", Admin, "create join token"},
 	{"POST /v1/join-tokens/revoke", Admin, "revoke join token"},
 
+	{"GET /v1/subscriptions", Admin, ""},
+	{"GET /v1/subscriptions/show", Admin, ""},
+	{"POST /v1/subscriptions/create", Admin, "create subscription"},
+	{"POST /v1/subscriptions/update", Admin, "update subscription"},
+	{"POST /v1/subscriptions/pause", Admin, "pause subscription"},
+	{"POST /v1/subscriptions/resume", Admin, "resume subscription"},
+	{"POST /v1/subscriptions/delete", Admin, "delete subscription"},
+	{"POST /v1/subscriptions/skip", Admin, "skip events"},
+	{"POST /v1/subscriptions/resend", Admin, "resend events"},
+
 	{"GET /v1/keyring", View, ""},
 	{"POST /v1/keyring/add", Admin, "add gossip key"},
 	{"POST /v1/keyring/use", Admin, "use gossip key"},

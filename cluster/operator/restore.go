@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
@@ -151,6 +152,10 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 		for _, k := range m.GetKinds() {
 			switch version, known := versions[k.GetKind()]; {
 			case k.GetKind() == ring.SystemKind:
+			case k.GetKind() == actors.SubscriptionKind:
+				if err := r.checkSubscriptions(ctx, address); err != nil {
+					return err
+				}
 			case !known:
 				return fmt.Errorf("the backup has actors of kind %q, which the node at %s does not support; start the nodes with a program that does", k.GetKind(), address)
 			case version < k.GetVersion():

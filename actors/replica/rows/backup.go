@@ -46,7 +46,7 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	piece, _, next, err := ReadPiece(v.snapshot, v.from, end, v.size)
 	for _, row := range piece {
 		if err == nil {
-			err = v.unleap(row)
+			err = errors.Join(v.unleap(row), v.convertCursor(row))
 		}
 	}
 	if err != nil {
@@ -72,6 +72,7 @@ func (v *View) unleap(row *messages.Row) error {
 			return Corrupt("event", row.GetKey(), err)
 		}
 		e.Measured = 0
+		v.keepOrigin(e, row.GetKey())
 		value, err := proto.MarshalOptions{Deterministic: true}.Marshal(e)
 		row.Value = value
 		return err

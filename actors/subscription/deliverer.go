@@ -1,0 +1,179 @@
+package subscription
+
+import (
+	"log/slog"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Environment is the node on which a [Deliverer] runs. Its methods do not block. Each runs its
+// callback later, once, and never concurrently with another callback or a method of the Deliverer.
+type Environment interface {
+	// Route identifies the node and its cluster.
+	Route() *messages.Route
+	// Submit runs a call on the master of its partition.
+	Submit(c *messages.Call, done func(*messages.Reply))
+	// Post makes one attempt to deliver an event, within a time limit.
+	Post(s *messages.Subscription, e *messages.OutboundEvent, done func(error))
+	After(d time.Duration, f func())
+	// Steady returns a monotonic time.
+	Steady() time.Duration
+}
+
+const (
+	callTimeout = 10 * time.Second
+	// callRetry is the delay after a failed call to the cluster.
+	callRetry = time.Second
+)
+
+// Deliverer delivers the events of the partitions that its node masters. It is not safe for
+// concurrent use.
+type Deliverer struct {
+	env     Environment
+	logger  *slog.Logger
+	faults  fault.Points
+	workers map[string]*worker
+}
+
+// NewDeliverer returns a Deliverer that is idle until Wake. faults is nil in production.
+func NewDeliverer(env Environment, logger *slog.Logger, faults fault.Points) *Deliverer {
+	return &Deliverer{env: env, logger: logger, faults: faults, workers: map[string]*worker{}}
+}
+
+// Wake reports that a cursor has changed, or that this node has become its master.
+func (d *Deliverer) Wake(key string) {
+	if key == CatalogKey {
+		return
+	}
+	w := d.workers[key]
+	if w == nil {
+		w = &worker{Deliverer: d, key: key, partition: ring.CursorPartition(key)}
+		d.workers[key] = w
+	}
+	if w.round != nil {
+		w.round.interrupted = true
+		return
+	}
+	w.load()
+}
+
+// Cursors visits the cursors that this node delivers for, in no particular order.
+func (d *Deliverer) Cursors(visit func(*messages.SubscriptionCursor)) {
+	for _, w := range d.workers {
+		if w.cursor != nil {
+			visit(w.cursor)
+		}
+	}
+}
+
+// worker runs the rounds of one cursor, until it is deleted or has another master.
+type worker struct {
+	*Deliverer
+	key       string
+	partition uint64
+	cursor    *messages.SubscriptionCursor
+	// round is set from the first post until the commit.
+	round *round
+	// loads counts the calls of load. Each cancels what the worker was waiting for.
+	loads uint64
+	// overloaded makes the next read return immediately: the partition may have no free watch.
+	overloaded bool
+}
+
+func (w *worker) load() {
+	w.loads++
+	w.round = nil
+	due := &messages.DueEvents{}
+	w.call(&messages.Call{Kind: kind, Key: w.key, Method: loadDue.Name(), Query: true}, due, func() {
+		w.cursor = due.GetCursor()
+		switch {
+		case w.cursor == nil:
+			delete(w.workers, w.key)
+		case w.cursor.GetSubscription().GetClusterId() != w.env.Route().GetClusterId():
+			w.after(idleWait, w.load) // paused
+		case !Full(w.cursor):
+			w.read(due)
+		case len(due.GetEvents()) > 0:
+			w.startRound(due, &messages.EventList{Next: w.cursor.GetAfter()})
+		default:
+			w.after(time.Duration(due.GetWait())+time.Millisecond, w.load)
+		}
+	})
+}
+
+// read waits for new events until a queue is due.
+func (w *worker) read(due *messages.DueEvents) {
+	watch := &messages.WatchEvents{
+		Kind: w.cursor.GetSubscription().GetKind(), After: w.cursor.GetAfter(), CountPassed: true,
+		WaitMs: uint32((time.Duration(due.GetWait()) + time.Millisecond - 1).Milliseconds()),
+	}
+	if w.overloaded {
+		watch.WaitMs, w.overloaded = 0, false
+	}
+	list := &messages.EventList{}
+	w.call(&messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}}, list, func() {
+		// The cursor moves past events of other kinds, too: their expiry would look like a gap.
+		if len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
+			w.load()
+			return
+		}
+		w.startRound(due, list)
+	})
+}
+
+// commit stores the result of a round, and starts the next one.
+func (w *worker) commit(result *messages.DeliveryRound) {
+	giveUp := func(err error) {
+		w.logger.Error("cannot store the progress of a subscription; its events will be delivered again", "cursor", w.key, "error", err)
+		w.after(idleWait, w.load)
+	}
+	payload, err := proto.Marshal(result)
+	if err != nil {
+		giveUp(err)
+		return
+	}
+	c := &messages.Call{Kind: kind, Key: w.key, Method: commitRound.Name(), Payload: payload, TimeoutMs: uint32(callTimeout.Milliseconds())}
+	w.env.Submit(c, func(r *messages.Reply) {
+		switch r.GetCode() {
+		case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
+			w.load()
+		case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID:
+			giveUp(actors.FromReply(r))
+		default:
+			w.after(callRetry, func() { w.commit(result) })
+		}
+	})
+}
+
+// call reads from the partition, and continues with next if this node is still its master.
+func (w *worker) call(c *messages.Call, answer proto.Message, next func()) {
+	loads := w.loads
+	c.TimeoutMs = uint32(callTimeout.Milliseconds()) + c.GetQuestion().GetWatch().GetWaitMs()
+	w.env.Submit(c, func(r *messages.Reply) {
+		switch {
+		case w.loads != loads:
+		case r.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(r.GetPayload(), answer) != nil:
+			w.overloaded = r.GetCode() == messages.Code_CODE_OVERLOADED
+			w.after(callRetry, w.load)
+		case r.GetMasterNode() != w.env.Route().GetNodeId():
+			delete(w.workers, w.key)
+		default:
+			next()
+		}
+	})
+}
+
+func (w *worker) after(d time.Duration, next func()) {
+	loads := w.loads
+	w.env.After(d, func() {
+		if w.loads == loads {
+			next()
+		}
+	})
+}

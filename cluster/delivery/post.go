@@ -1,0 +1,82 @@
+package delivery
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	postTimeout = 15 * time.Second
+	// responseBytesMax limits a response's headers, and how much of its body is read to reuse
+	// the connection.
+	responseBytesMax = 64 << 10
+)
+
+func newTransport() *http.Transport {
+	return &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: postTimeout}).DialContext, TLSHandshakeTimeout: postTimeout,
+		ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: responseBytesMax,
+	}
+}
+
+// post makes one attempt. It uses no http.Client, which would follow redirects and put the URL
+// into errors. Errors are stored and shown, so they have nothing of the response's body.
+func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscription, e *messages.OutboundEvent) error {
+	ctx, cancel := context.WithTimeout(ctx, postTimeout)
+	defer cancel()
+	body, err := api.JSONText(cloudEvent(e))
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to.GetUrl(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", webhook.ContentType)
+	request.Header.Set("User-Agent", "ringmaster")
+	webhook.Secret(to.GetSecret()).Sign(request.Header, e.GetId(), time.Now(), body)
+	response, err := transport.RoundTrip(request)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("no response within %v", postTimeout)
+	} else if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	_, _ = io.CopyN(io.Discard, response.Body, responseBytesMax) // only the status counts
+	switch status := response.StatusCode; status / 100 {
+	case 2:
+		return nil
+	case 3:
+		return fmt.Errorf("HTTP %d: redirects are not followed; use the final URL", status)
+	default:
+		return errors.New(strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))))
+	}
+}
+
+func cloudEvent(e *messages.OutboundEvent) *webhook.Event {
+	row := e.GetEvent()
+	out := &webhook.Event{
+		SpecVersion: "1.0", ID: e.GetId(), Source: "/actors/" + row.GetKind(), Subject: row.GetKey(), Type: row.GetType(),
+		Time: timeOf(row.GetTime()), DataContentType: "application/json",
+	}
+	if row.GetType() == subscription.GapType {
+		out.Data = fmt.Appendf(nil, `{"partition":%d}`, subscription.PartitionOf(e.GetId()))
+	} else if out.Data = api.EventJSON(row); out.Data == nil {
+		out.DataContentType, out.Binary = "application/protobuf", row.GetPayload()
+	}
+	return out
+}
+
+func timeOf(nanos int64) time.Time { return time.Unix(0, nanos).UTC() }

@@ -1,0 +1,86 @@
+// Package delivery runs subscriptions on a node. It connects the logic of package subscription
+// to HTTP and the clock, and has the API routes and metrics.
+package delivery
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Engine is the node; see api.Engine.
+type Engine interface {
+	Submit(c *messages.Call, done func(*messages.Reply))
+	Route() *messages.Route
+	Table() *messages.Table
+	Kinds() []*actors.Behavior
+}
+
+// Service delivers the events of the partitions that its node masters. Without subscriptions,
+// it does nothing. Its methods are safe for concurrent use.
+type Service struct {
+	engine    Engine
+	transport *http.Transport
+	metrics   metrics
+	started   time.Time
+	life      context.Context //nolint:containedctx // ends the posts when the node stops
+	end       context.CancelFunc
+	posts     sync.WaitGroup
+
+	mu        sync.Mutex
+	deliverer *subscription.Deliverer
+}
+
+// New returns a Service. It does not use the engine before the first Wake or request.
+func New(engine Engine, logger *slog.Logger) *Service {
+	s := &Service{engine: engine, transport: newTransport(), metrics: newMetrics(), started: time.Now()}
+	s.life, s.end = context.WithCancel(context.Background())
+	s.deliverer = subscription.NewDeliverer(environment{s}, logger, nil)
+	return s
+}
+
+// Wake is for node.Observer.Subscription. It does not block.
+func (s *Service) Wake(key string) { go s.run(func() { s.deliverer.Wake(key) }) }
+
+// Close cancels the posts in flight. The next masters repeat them.
+func (s *Service) Close() {
+	s.run(s.end)
+	s.posts.Wait()
+	s.transport.CloseIdleConnections()
+}
+
+// run gives f exclusive access to the deliverer, unless the service is closed.
+func (s *Service) run(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.life.Err() == nil {
+		f()
+	}
+}
+
+// environment implements subscription.Environment.
+type environment struct{ *Service }
+
+func (e environment) Route() *messages.Route { return e.engine.Route() }
+
+func (e environment) Steady() time.Duration { return time.Since(e.started) }
+
+func (e environment) After(d time.Duration, f func()) { time.AfterFunc(d, func() { e.run(f) }) }
+
+func (e environment) Submit(c *messages.Call, done func(*messages.Reply)) {
+	e.engine.Submit(c, func(r *messages.Reply) { go e.run(func() { done(r) }) })
+}
+
+func (e environment) Post(to *messages.Subscription, event *messages.OutboundEvent, done func(error)) {
+	e.posts.Go(func() {
+		err := post(e.life, e.transport, to, event)
+		e.metrics.attempted(to, event, err)
+		e.run(func() { done(err) })
+	})
+}

@@ -1,0 +1,146 @@
+package delivery
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const shownEventsMax = 1000
+
+func (s *Service) definition(m *messages.Subscription) Definition {
+	address, _, hasQuery := strings.Cut(m.GetUrl(), "?")
+	if hasQuery {
+		address += "?..."
+	}
+	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: m.GetClusterId() != s.engine.Route().GetClusterId()}
+}
+
+func (s *Service) catalog(ctx context.Context) (*messages.SubscriptionCatalog, error) {
+	if table := s.engine.Table(); table != nil && ring.Finalized(table) < ring.Level2 {
+		return &messages.SubscriptionCatalog{}, nil // its master may run a program without subscriptions
+	}
+	return subscription.List.Call(ctx, caller{s.engine}, subscription.CatalogKey, &emptypb.Empty{})
+}
+
+func (s *Service) find(ctx context.Context, name string) (*messages.Subscription, error) {
+	c, err := s.catalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return subscription.Find(c, name)
+}
+
+func (s *Service) serveList(w http.ResponseWriter, r *http.Request) {
+	ctx := r.Context()
+	c, err := s.catalog(ctx)
+	all := c.GetSubscriptions()
+	list, _ := gather(len(all), func(i int) (*Status, error) { return s.status(ctx, all[i], false), nil })
+	slices.SortFunc(list, func(a, b *Status) int { return cmp.Compare(a.Name, b.Name) })
+	api.Respond(w, List{list}, err)
+}
+
+func (s *Service) show(ctx context.Context, r *request) (any, error) {
+	m, err := s.find(ctx, r.name)
+	if err != nil {
+		return nil, err
+	}
+	return s.status(ctx, m, true), nil
+}
+
+// progress is the status of a subscription in one partition.
+type progress struct {
+	cursor      *messages.SubscriptionCursor
+	undelivered *messages.UndeliveredEvents
+}
+
+func (s *Service) progress(ctx context.Context, m *messages.Subscription, partition uint64, withEvents bool) (p progress, err error) {
+	calls, key := caller{s.engine}, ring.CursorKey(partition, m.GetName())
+	c, err := subscription.Progress.Call(ctx, calls, key, &emptypb.Empty{})
+	if err != nil || c.GetSubscription().GetId() != m.GetId() {
+		return p, err // a new subscription may not have arrived yet
+	}
+	if subscription.Full(c) || s.definition(m).Paused {
+		// A cursor that reads no events does not notice their expiry.
+		next, err := calls.events(ctx, partition, &messages.WatchEvents{Kind: m.GetKind(), After: c.GetAfter(), Limit: 1})
+		if err != nil {
+			return p, err
+		}
+		if next.GetGap() {
+			c.Gaps++
+		}
+	}
+	p.cursor = c
+	if withEvents {
+		p.undelivered, err = subscription.Undelivered.Call(ctx, calls, key, &emptypb.Empty{})
+	}
+	return p, err
+}
+
+func (s *Service) status(ctx context.Context, m *messages.Subscription, withEvents bool) *Status {
+	parts, errs := eachPartition(s.engine, func(p uint64) (progress, error) { return s.progress(ctx, m, p, withEvents) })
+	v := &Status{Definition: s.definition(m), State: StateActive}
+	var events []*messages.UndeliveredEvent
+	for i, p := range parts {
+		if errs[i] != nil {
+			v.Unavailable = append(v.Unavailable, uint64(i+1))
+			continue
+		}
+		v.add(p.cursor)
+		events = append(events, p.undelivered.GetEvents()...)
+	}
+	v.Events = undelivered(events)
+	switch {
+	case v.Paused:
+		v.State = StatePaused
+	case slices.ContainsFunc(parts, func(p progress) bool { return subscription.Full(p.cursor) }):
+		v.State = StateStalled
+	case v.Failing > 0:
+		v.State = StateFailing
+	case len(v.Unavailable) > 0:
+		v.State = StateUnknown
+	}
+	return v
+}
+
+func (v *Status) add(c *messages.SubscriptionCursor) {
+	queued, failing := subscription.Count(c)
+	v.Queued += queued
+	v.Failing += failing
+	v.Delivered += c.GetDelivered()
+	v.Skipped += c.GetSkipped()
+	v.Gaps += c.GetGaps()
+	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(v.LastGap) {
+		v.LastGap = at
+	}
+}
+
+func undelivered(events []*messages.UndeliveredEvent) []Undelivered {
+	slices.SortStableFunc(events, func(a, b *messages.UndeliveredEvent) int {
+		return cmp.Compare(a.GetEvent().GetEvent().GetTime(), b.GetEvent().GetEvent().GetTime())
+	})
+	var failing, skipped []Undelivered
+	for _, u := range events {
+		row, q := u.GetEvent().GetEvent(), u.GetQueue()
+		v := Undelivered{
+			ID: u.GetEvent().GetId(), Key: row.GetKey(), Type: row.GetType(), Time: timeOf(row.GetTime()),
+			Skipped: u.GetSkipped(), Attempts: q.GetAttempts(), Error: q.GetError(),
+		}
+		if v.Skipped {
+			skipped = append(skipped, v)
+			continue
+		}
+		v.NextAttempt, v.Blocked = timeOf(q.GetDue()), q.GetLength()-1
+		failing = append(failing, v)
+	}
+	return slices.Concat(failing, skipped)[:min(len(events), shownEventsMax)]
+}

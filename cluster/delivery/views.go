@@ -1,0 +1,87 @@
+package delivery
+
+import "time"
+
+// Path lists the subscriptions. The routes below it take the parameter name.
+const Path = "/v1/subscriptions"
+
+// CreateRequest is the body of POST /v1/subscriptions/create.
+type CreateRequest struct {
+	Kind string `json:"kind"`
+	URL  string `json:"url"`
+	// From is "now", the default, or "start" for the oldest events that are kept.
+	From string `json:"from,omitempty"`
+	// Secret is generated if it is empty.
+	Secret string `json:"secret,omitempty"`
+}
+
+// UpdateRequest is the body of POST /v1/subscriptions/update. Empty fields change nothing.
+type UpdateRequest struct {
+	URL       string `json:"url,omitempty"`
+	Secret    string `json:"secret,omitempty"`
+	NewSecret bool   `json:"new_secret,omitempty"`
+}
+
+// Definition is the response of the routes that change a subscription.
+type Definition struct {
+	Name string `json:"name"`
+	Kind string `json:"kind"`
+	// URL has "..." in place of its query, which may contain a token.
+	URL    string `json:"url"`
+	Paused bool   `json:"paused"`
+	// Secret is set only in the response to the request that generated it.
+	Secret string `json:"secret,omitempty"`
+}
+
+// Values of Status.State. The first one that applies is shown.
+const (
+	StatePaused = "paused"
+	// StateStalled: a partition reads no new events, because its queues are full.
+	StateStalled = "stalled"
+	StateFailing = "failing"
+	// StateUnknown: a partition did not answer.
+	StateUnknown = "unknown"
+	StateActive  = "active"
+)
+
+// Status is the response of GET /v1/subscriptions/show.
+type Status struct {
+	Definition
+	State     string `json:"state"`
+	Delivered uint64 `json:"delivered"`
+	// Queued counts the undelivered events that cannot expire, including the failing ones.
+	Queued  uint64 `json:"queued"`
+	Failing uint64 `json:"failing"`
+	Skipped uint64 `json:"skipped"`
+	// Gaps counts how often events expired before their delivery.
+	Gaps    uint64    `json:"gaps"`
+	LastGap time.Time `json:"last_gap,omitzero"`
+	// Unavailable are the partitions that did not answer, and are missing from the counts.
+	Unavailable []uint64 `json:"unavailable,omitempty"`
+	// Events are the failing and then the skipped events, oldest first, and 1000 at most.
+	Events []Undelivered `json:"events,omitempty"`
+}
+
+// Undelivered is a failing or skipped event.
+type Undelivered struct {
+	ID       string    `json:"id"`
+	Key      string    `json:"key"`
+	Type     string    `json:"type"`
+	Time     time.Time `json:"time"`
+	Skipped  bool      `json:"skipped"`
+	Attempts uint32    `json:"attempts"`
+	Error    string    `json:"error"`
+	// NextAttempt and Blocked, the number of queued events behind it, are for failing events.
+	NextAttempt time.Time `json:"next_attempt,omitzero"`
+	Blocked     uint64    `json:"blocked"`
+}
+
+// List is the response of GET /v1/subscriptions. It has no events.
+type List struct {
+	Subscriptions []*Status `json:"subscriptions"`
+}
+
+// Selected is the response of POST /v1/subscriptions/skip and /resend.
+type Selected struct {
+	Events uint64 `json:"events"`
+}
