@@ -24,6 +24,8 @@ const (
 	NeedsTimers  Need = "timers"
 	NeedsBuckets Need = "buckets"
 	NeedsEvents  Need = "events"
+	// NeedsSubscriptions: a subscription; see World.Subscribe.
+	NeedsSubscriptions Need = "subscriptions"
 	// NeedsLags: queries that accept stale reads.
 	NeedsLags Need = "older reads"
 	// NeedsOutcomes: clients that ask for the outcome of their requests.
@@ -52,6 +54,9 @@ var defects = []Defect{
 	{"compensation-lost", "a rejected send is compensated", NeedsSends},
 	{"conf-not-in-batch", "the configuration changes atomically with the applied index", NeedsMoves},
 	{"dead-at-once", "a briefly silent member is not declared dead", NeedsMoves},
+	{"delivery-gap-hidden", "an endpoint gets a gap event for expired events", NeedsSubscriptions},
+	{"delivery-overtakes", "an actor's events reach an endpoint in order", NeedsSubscriptions},
+	{"delivery-unsent-dropped", "an event is kept until its endpoint has it", NeedsSubscriptions},
 	{"dirty-read", "a query is answered after the state that it read is committed", NeedsCommands},
 	{"dup-ungated", "a retry is answered when the first attempt is committed", NeedsCommands},
 	{"early-exec", "a new master runs no turn before it has applied all committed entries", NeedsCommands},

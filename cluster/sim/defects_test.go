@@ -18,6 +18,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 	}[d.Needs]
 	switch {
+	case d.Needs == NeedsSubscriptions:
+		return subscribed(seed)
 	case d.Needs == NeedsMoves:
 		return moving(seed), nil
 	case suite == "":
@@ -36,6 +38,7 @@ const plantSeeds = 200
 // seeds detect it.
 var caughtBy = map[string]uint64{
 	"ack-before-fsync": 1, "applied-before-rows": 1, "buckets-left": 1, "commit-not-raised": 1, "compensation-lost": 1, "conf-not-in-batch": 2,
+	"delivery-gap-hidden": 2, "delivery-overtakes": 1, "delivery-unsent-dropped": 1,
 	"dead-at-once": 1, "dirty-read": 4, "dup-ungated": 1, "early-exec": 1, "events-by-flush": 5, "fence-forgotten": 1, "fsync-retried": 5,
 	"gap-untold": 3, "keep-speculation": 1, "no-dedup": 1, "outbox-dropped": 1, "outbox-replayed": 1, "refused-though-sent": 2, "rejoin-unchecked": 1, "reply-lost": 1,
 	"retry-renumbered": 2, "send-before-persist": 4, "send-ungated": 1, "sends-overtake": 1, "settle-early": 2, "slave-unconfirmed": 2,

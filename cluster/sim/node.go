@@ -119,6 +119,7 @@ func (h *host) observer(l *life) node.Observer {
 				h.w.committed.Applied(h.index, partition, index, term, data)
 			}
 		},
+		Subscription: h.deliver(l),
 		Supervisor: func(e supervisor.Event) {
 			switch {
 			case !alive():

@@ -62,6 +62,8 @@ type World struct {
 	outcomes []reportedOutcome
 	stale    []*staleRead
 	watchers []*Watcher
+	// endpoints are those of the subscriptions, by name.
+	endpoints map[string]*endpoint
 	// clockMax is the latest time that a node's clock showed.
 	clockMax int64
 	// ahead is the largest lead of a partition's time over the true time, frozen is when

@@ -1,0 +1,41 @@
+package sim
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// subscribed is a run with two subscriptions: one to speakers, and one to a kind without events,
+// whose cursors must move past those of the speakers. Even seeds keep few events.
+func subscribed(seed uint64) (Config, func(w *World)) {
+	tr := trial{behaviors: func() []*actors.Behavior { return []*actors.Behavior{job(), speaker()} }, clients: []func(c *Client){working}}
+	cfg := tr.config(seed)
+	cfg.Duration, cfg.Limits.EventsKept = 40*time.Second, 0
+	if seed%2 == 0 {
+		cfg.Limits.EventsKept = 20
+	}
+	return cfg, func(w *World) {
+		w.Subscribe("speech", "speaker")
+		w.Subscribe("silence", "job")
+		tr.body(w)
+	}
+}
+
+func TestSubscriptions(t *testing.T) {
+	probes, list := map[string]int{}, seeds(t, 4)
+	for _, seed := range list {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			cfg, body := subscribed(seed)
+			addUp(probes, Test(t, cfg, body).Probes)
+		})
+	}
+	for _, state := range []string{probeDuplicate, probeDeliveryGap, probeResent} {
+		t.Logf("%s: %d times", state, probes[state])
+		if probes[state] == 0 && len(list) >= 20 {
+			t.Errorf("no seed reached the state %q", state)
+		}
+	}
+}
