@@ -60,6 +60,9 @@ func (c Config) withDefaults() (Config, error) {
 		c.Report = func(Event) {}
 	}
 	possible := possibleWorkloads(c.Behaviors)
+	if c.allowsSubscriptions() {
+		possible = append(possible, subscriptionsWorkload)
+	}
 	if len(c.Workloads) == 0 {
 		c.Workloads = possible
 	}

@@ -53,6 +53,9 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		for _, c := range r.clients {
 			c.Close()
 		}
+		for _, cleanup := range r.bench.cleanups {
+			cleanup()
+		}
 	}()
 	if err := r.prepare(); err != nil {
 		return nil, err

@@ -25,6 +25,8 @@ type workload interface {
 // Workloads returns the names and descriptions of the workloads.
 func Workloads() map[string]string {
 	return map[string]string{
+		subscriptionsWorkload: "posts in examples/room: each reaches an HTTP endpoint, in order and with one ID",
+
 		"register": "reads, writes and compare-and-swaps of examples/register, linearizable",
 		"counter":  "additions of examples/counter, linearizable",
 		"set":      "unique elements in a set of examples/checks: none is lost",
@@ -45,6 +47,8 @@ type bench struct {
 	run string
 	// pause waits.
 	pause func(time.Duration)
+	// cleanups run at the end, also of a run that failed.
+	cleanups []func()
 }
 
 // specialKinds are the workloads with checks of their own, and their kinds.
@@ -75,6 +79,9 @@ func (b *bench) workload(name string) (workload, error) {
 	if !special {
 		kind = name
 	}
+	if name == subscriptionsWorkload {
+		kind = "room"
+	}
 	i := slices.IndexFunc(b.cfg.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == kind })
 	methods := methodsOf{behavior: b.cfg.Behaviors[i]}
 	switch name {
@@ -82,6 +89,8 @@ func (b *bench) workload(name string) (workload, error) {
 		return newBank(b, &methods)
 	case "lock":
 		return newLock(b, &methods)
+	case subscriptionsWorkload:
+		return newSubscriber(b, &methods)
 	case "sends":
 		return newRelays(b, &methods)
 	case "timers":

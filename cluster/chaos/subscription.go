@@ -1,0 +1,191 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+)
+
+const subscriptionsWorkload = "subscriptions"
+
+// allowsSubscriptions reports whether the nodes have rooms, and reach an endpoint on this
+// process's loopback.
+func (c Config) allowsSubscriptions() bool {
+	p, ok := c.Target.(*Processes)
+	return ok && p.cfg.Namespaces == nil && slices.ContainsFunc(c.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == "room" })
+}
+
+// subscriber posts in rooms, and receives the posts through a subscription. A room numbers its
+// posts, so the endpoint notices any that is missing or early.
+type subscriber struct {
+	bench      *bench
+	join, post *actors.Method
+	rooms      []*subject
+	secret     webhook.Secret
+	server     *http.Server
+
+	mu sync.Mutex
+	// received is the number of each room's newest post, ids are the IDs of the newest ones.
+	received             map[string]uint64
+	ids                  map[roomPost]string
+	requests, duplicates int
+}
+
+type roomPost struct {
+	room   string
+	number uint64
+}
+
+const (
+	// idsKept limits the remembered IDs of a room.
+	idsKept = 5000
+	// The endpoint fails one in failEvery requests.
+	failEvery = 1000
+)
+
+func newSubscriber(b *bench, m *methodsOf) (*subscriber, error) {
+	s := &subscriber{
+		bench: b, join: m.find("Join"), post: m.find("Post"), secret: webhook.NewSecret(),
+		received: map[string]uint64{}, ids: map[roomPost]string{},
+	}
+	s.server = &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
+	m.try(s.join, `{"member":"x"}`)
+	m.try(s.post, `{"author":"x","text":"x"}`)
+	for i := range b.cfg.Actors {
+		s.rooms = append(s.rooms, &subject{id: actors.ActorID{Kind: "room", Key: fmt.Sprintf("%s-%d", b.run, i)}})
+	}
+	return s, m.err
+}
+
+// begin starts the endpoint and creates the subscription.
+func (s *subscriber) begin(c *caller, deadline time.Time) error {
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	defer cancel()
+	port, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	go func() { _ = s.server.Serve(port) }() // until the cleanup
+	s.bench.cleanups = append(s.bench.cleanups, func() { _ = s.server.Close() })
+	m := delivery.CreateRequest{Kind: "room", URL: "http://" + port.Addr().String(), Secret: s.secret.Text()}
+	for {
+		// An attempt that failed may have created it.
+		err := ask(ctx, http.MethodPost, s.route("create"), m, nil)
+		if err == nil || ask(ctx, http.MethodGet, s.route("show"), nil, nil) == nil {
+			break
+		}
+		if s.bench.pause(100 * time.Millisecond); ctx.Err() != nil {
+			return err
+		}
+	}
+	for _, room := range s.rooms {
+		if s.insist(c, room, s.join, `{"member":"x"}`, deadline) == nil {
+			return fmt.Errorf("cannot join %s", room.id)
+		}
+	}
+	return nil
+}
+
+func (s *subscriber) route(action string) string {
+	return "http://" + s.bench.cfg.Target.Addresses()[0] + delivery.Path + "/" + action + "?name=" + s.bench.run
+}
+
+// insist repeats a command until it succeeds; nil: it did not before the deadline.
+func (s *subscriber) insist(c *caller, room *subject, m *actors.Method, body string, deadline time.Time) *consistency.Op {
+	for {
+		if op := c.call(room, m, request(m, "%s", body), false); op.Outcome == consistency.Acked && op.Rejection == nil && !op.Failed {
+			return op
+		}
+		if time.Now().After(deadline) {
+			return nil
+		}
+		s.bench.pause(50 * time.Millisecond)
+	}
+}
+
+func (s *subscriber) step(c *caller, rng *rand.Rand) {
+	c.call(s.rooms[rng.IntN(len(s.rooms))], s.post, request(s.post, `{"author":"x","text":"x"}`), false)
+}
+
+// numbered is a post, or the reply to one.
+type numbered struct {
+	Number uint64 `json:"number,string"`
+}
+
+// ServeHTTP is the endpoint.
+func (s *subscriber) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var post numbered
+	e, err := webhook.Receive(r, s.secret)
+	if err == nil {
+		err = json.Unmarshal(e.Data, &post)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// A killed node leaves incomplete requests. An event that is never valid is missing at the end.
+	if s.requests++; err != nil || s.requests%failEvery == 0 {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	s.receive(e.ID, roomPost{e.Subject, post.Number})
+}
+
+func (s *subscriber) receive(id string, p roomPost) {
+	newest := s.received[p.room]
+	if p.number <= newest {
+		s.duplicates++
+		if first, known := s.ids[p]; known && first != id {
+			s.bench.verifier.violate("post %d of room/%s was delivered as %s and as %s", p.number, p.room, first, id)
+		}
+		return
+	}
+	if p.number != newest+1 {
+		s.bench.verifier.violate("post %d of room/%s was delivered after post %d", p.number, p.room, newest)
+	}
+	s.received[p.room], s.ids[p] = p.number, id
+	delete(s.ids, roomPost{p.room, p.number - idsKept})
+}
+
+// finish posts once more in each room, and waits until that post has arrived.
+func (s *subscriber) finish(c *caller, deadline time.Time) {
+	for _, room := range s.rooms {
+		op := s.insist(c, room, s.post, `{"author":"x","text":"last"}`, deadline)
+		if op == nil {
+			s.bench.verifier.violate("%s accepts no post after recovery", room.id)
+			continue
+		}
+		last, err := answer[numbered](op)
+		for s.newest(room) < last.Number && time.Now().Before(deadline) {
+			s.bench.pause(50 * time.Millisecond)
+		}
+		if got := s.newest(room); err != nil || got < last.Number {
+			s.bench.verifier.violate("%s has %d posts, but only %d were delivered", room.id, last.Number, got)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	v := s.bench.verifier
+	v.mu.Lock()
+	for _, posts := range s.received {
+		v.actors++
+		v.operations += int(posts)
+	}
+	v.mu.Unlock()
+	v.tell("note", fmt.Sprintf("the subscription's endpoint got %d requests, %d of them duplicates", s.requests, s.duplicates))
+}
+
+func (s *subscriber) newest(room *subject) uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.received[room.id.Key]
+}

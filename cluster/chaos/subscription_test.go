@@ -1,0 +1,57 @@
+package chaos
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/room"
+)
+
+func TestSubscriptionSurvivesKills(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the program and kills its processes")
+	}
+	dir := t.TempDir()
+	program := filepath.Join(dir, "ringmaster")
+	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
+	p, err := StartProcesses(t.Context(), ProcessConfig{Program: program, Dir: dir, Nodes: 3, Partitions: 4})
+	t.Cleanup(func() { _ = p.Close() })
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(t.Context(), Config{
+		Target: p, Behaviors: []*actors.Behavior{room.Behavior()}, Workloads: []string{subscriptionsWorkload}, Faults: []string{"kill"},
+		Seed: 3, Duration: 8 * time.Second, Clients: 4, Thinking: 20 * time.Millisecond, Patience: 3 * time.Minute,
+		Report: func(e Event) { t.Log(e) },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(r.Violations) > 0 || r.JudgedOps == 0 {
+		t.Errorf("%d events were delivered, with the violations %q", r.JudgedOps, r.Violations)
+	}
+}
+
+func TestSubscriberFindsWrongDeliveries(t *testing.T) {
+	// A delivery is the number of a post and a letter, which together are its ID.
+	for name, test := range map[string]struct {
+		deliveries []string
+		violations int
+	}{
+		"duplicates": {[]string{"1a", "2a", "1a", "2a", "3a"}, 0},
+		"lost":       {[]string{"1a", "3a"}, 1},
+		"reordered":  {[]string{"2a", "1a"}, 1},
+		"another ID": {[]string{"1a", "1b"}, 1},
+	} {
+		v := newVerifier(nil, func(string, string) {})
+		s := &subscriber{bench: &bench{verifier: v}, received: map[string]uint64{}, ids: map[roomPost]string{}}
+		for _, id := range test.deliveries {
+			s.receive(id, roomPost{"hall", uint64(id[0] - '0')})
+		}
+		if v.end(); len(v.violations) != test.violations {
+			t.Errorf("%s: violations %q, want %d", name, v.violations, test.violations)
+		}
+	}
+}
