@@ -52,6 +52,10 @@ image: ## build the image ringmaster:latest with podman or docker
 deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes from it
 	cd deploy/check && $(GO) vet . && $(GO) test -count=1 . -update
 
+.PHONY: nats
+nats: ## test the adapter in examples/nats; needs nats-server
+	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
+
 package: ## build Debian and RPM packages of VERSION from bin/ringmaster
 	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t $(TMP)/ || exit 1; done
 

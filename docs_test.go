@@ -107,12 +107,12 @@ func goBlocks(text string) map[int]string {
 }
 
 // 'node' followed by a word is a subcommand, which exits by itself.
-var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.) (dev|node)( [^a-z]|$)`)
+var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.) (dev|node|subscription listen)( [^a-z]|$)`)
 
 func (c command) server() bool { return server.MatchString(c.text) }
 
 // Some queries are repeated too: an actor's messages may still be in transit.
-var looking = regexp.MustCompile(`^ringmaster (status|members|ring|partitions|tree|events|rebalance status|rebalance plan|call \S+ (Balance|Holder|Level|Status)$)\b`)
+var looking = regexp.MustCompile(`^ringmaster (status|members|ring|partitions|tree|events|rebalance status|rebalance plan|subscription list|subscription show|call \S+ (Balance|Holder|Level|Status)$)\b`)
 
 func (c command) looks() bool { return looking.MatchString(c.text) }
 

@@ -67,6 +67,7 @@ func (a *app) restore(ctx context.Context, r *remote, cfg operator.RestoreConfig
 	default:
 		p.linef("restored backup %s: %d rows, %s in %.1f s", m.GetId(), done.Rows, size(done.Bytes), done.Took.Seconds())
 	}
+	restoredSubscriptionsText(p, m)
 	_, err = a.streams.Out.Write(p.buf.Bytes())
 	return err
 }

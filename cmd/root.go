@@ -89,7 +89,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, a.callCommand(), a.outcomeCommand(), a.benchCommand())
 	add(groupOperate, a.configCommand(), a.rebalanceCommand(), a.backupCommand(), a.restoreCommand(), a.recoverCommand(), a.upgradeCommand(), a.certsCommand())
-	add(groupOperate, a.keyringCommand(), a.accessCommand(), a.joinTokenCommand())
+	add(groupOperate, a.keyringCommand(), a.accessCommand(), a.joinTokenCommand(), a.subscriptionCommand())
 	add(groupVerify, a.simCommand(), a.chaosCommand(), a.auditCommand())
 	add(groupDevelop, a.newCommand(), a.generateCommand(), a.labCommand())
 	root.AddCommand(a.versionCommand(), a.explainCommand())

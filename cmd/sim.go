@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
@@ -187,7 +186,7 @@ func (a *app) simFits(h *simConfig) error {
 		runs := slices.ContainsFunc(a.behaviors, func(b *actors.Behavior) bool {
 			return b.Kind() == k.GetKind() && b.Version() >= k.GetVersion() && (len(h.Kinds) == 0 || slices.Contains(h.Kinds, b.Kind()))
 		})
-		if !runs && k.GetKind() != ring.SystemKind {
+		if !runs && !actors.ReservedKind(k.GetKind()) {
 			return exitf(ExitUsage, "the backup has actors of kind %[2]q version %[1]d, which this program does not run", k.GetVersion(), k.GetKind())
 		}
 	}

@@ -1,0 +1,73 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+)
+
+func (a *app) subscriptionListenCommand() *cobra.Command {
+	address, secretFile := "127.0.0.1:7450", ""
+	c := &cobra.Command{
+		Use:     "listen --secret-file FILE",
+		Short:   "Run a test endpoint that verifies and prints events",
+		Example: "  ringmaster subscription listen --secret-file chat.secret",
+		Args:    between(0, 0, "no arguments"),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if secretFile == "" {
+				return exitf(ExitUsage, "--secret-file is missing; give a file with the secret that 'ringmaster subscription create' printed")
+			}
+			secret, err := readWebhookSecret(secretFile)
+			if err != nil {
+				return err
+			}
+			return a.printDeliveries(c.Context(), address, secret)
+		},
+	}
+	c.Flags().Var(listenAddress{&address}, "listen", "address of the endpoint")
+	onlyGiven(c.Flags(), "listen") // the variable has the address of a node
+	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the subscription's secret")
+	return c
+}
+
+func (a *app) printDeliveries(ctx context.Context, address string, secret webhook.Secret) error {
+	port, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	if err != nil {
+		return exitf(ExitUsage, "%w; choose another address with --listen", err)
+	}
+	var printing sync.Mutex
+	server := &http.Server{ReadTimeout: subscriptionTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			return // a health check
+		}
+		e, err := webhook.Receive(r, secret)
+		printing.Lock()
+		defer printing.Unlock()
+		if err != nil {
+			a.say("rejected a request: %v", err)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		line, err := api.JSONText(e)
+		if err == nil {
+			_, err = fmt.Fprintf(a.streams.Out, "%s\n", line)
+		}
+		if err != nil {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	a.say("Listening at http://%s. Ctrl-C stops it.", port.Addr())
+	if err := server.Serve(port); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
