@@ -112,7 +112,7 @@ var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.
 func (c command) server() bool { return server.MatchString(c.text) }
 
 // Some queries are repeated too: an actor's messages may still be in transit.
-var looking = regexp.MustCompile(`^ringmaster (status|members|ring|partitions|tree|events|rebalance status|rebalance plan|subscription list|subscription show|call \S+ (Balance|Holder|Level|Status)$)\b`)
+var looking = regexp.MustCompile(`^ringmaster (status|members|ring|partitions|tree|events|indexes|actors \S+ --where|rebalance status|rebalance plan|subscription list|subscription show|call \S+ (Balance|Holder|Level|Status)$)\b`)
 
 func (c command) looks() bool { return looking.MatchString(c.text) }
 

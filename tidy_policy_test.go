@@ -20,8 +20,10 @@ var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb"}},
-	{"actors/actorstest", []string{"messages", "actors"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/index"}},
+	// Index entries and filters, as pure functions.
+	{"actors/index", []string{"messages"}},
+	{"actors/actorstest", []string{"messages", "actors", "actors/index"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages"}},
@@ -30,11 +32,11 @@ var importRules = []importRule{
 	{"actors/internal/call", []string{"messages", "actors"}},
 	{"actors/supervisor", []string{"messages", "actors", "actors/fault", "actors/internal/call"}},
 	// Reads and writes rows without raft or actors at work, for tools as for replicas.
-	{"actors/replica/rows", []string{"messages", "actors"}},
+	{"actors/replica/rows", []string{"messages", "actors", "actors/index"}},
 	{"actors/replica/turns", []string{"messages", "actors", "actors/loop"}},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
-	{"actors/replica", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
+	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
@@ -62,7 +64,7 @@ var importRules = []importRule{
 	// packages of their own because cluster/api uses them, too.
 	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport"}},
 	{"cluster/client/wire", []string{"messages"}},
-	{"cluster/client/directory", []string{"messages", "actors", "actors/ring"}},
+	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring"}},
 	// Everything that imports OpenTelemetry. The Go client's part is a package of its own.
 	{"cluster/tracing", []string{"messages", "actors", "cluster/client", "cluster/tracing/clienttrace"}},
 	{"cluster/tracing/clienttrace", []string{"messages", "actors", "cluster/client"}},
@@ -124,6 +126,8 @@ var importRules = []importRule{
 	{"examples/room/roompb", nil},
 	{"examples/shop", []string{"actors", "examples/shop/shoppb"}},
 	{"examples/shop/shoppb", []string{"messages/actorpb", "actors"}},
+	{"examples/users", []string{"actors", "examples/users/userspb"}},
+	{"examples/users/userspb", nil},
 	{"examples/workflow", []string{"actors", "examples/workflow/workflowpb"}},
 	{"examples/workflow/workflowpb", nil},
 	{"examples/masterslave", []string{"actors", "actors/ring", "cluster", "cluster/api", "cluster/client", "examples/register/..."}},

@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors/index"
 )
 
 const (
@@ -35,6 +37,9 @@ type Behavior struct {
 	tasks map[string]*WorkMethod
 	// internal are the names given to Internal.
 	internal []string
+	// indexed are the fields given to each Index; Define resolves them to indexes.
+	indexed [][]string
+	indexes []*index.Index
 	// upgrades are by the version they lead to.
 	upgrades              map[uint64]func(state proto.Message) error
 	activated, passivated func(a *Activation)
@@ -134,6 +139,7 @@ func Define(kind string, options ...Option) *Behavior {
 	}
 	b.bindService()
 	b.markInternal()
+	b.defineIndexes()
 	b.checkOptions()
 	return b
 }

@@ -144,10 +144,15 @@ type ListQuery struct {
 	Kind string
 	// Prefix selects keys by their start; empty: all.
 	Prefix string
-	// After selects the keys after this one.
+	// After selects the keys after this one. With Where, it is the Next of the previous page.
 	After string
 	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
 	Limit int
+	// Where selects actors by indexed fields, in the order of the index; see [Find] and [Where].
+	// It excludes Prefix.
+	Where string
+	// MaxLag allows stale reads; see [MaxLag].
+	MaxLag time.Duration
 }
 
 // ListPage is one page of a list.
@@ -155,14 +160,21 @@ type ListPage struct {
 	Actors []*messages.ListedActor
 	// Next is the After of the next page; empty on the last one.
 	Next string
+	// MaxAge is how old the page can be, because partitions answer at different moments: it
+	// reflects every command that was acknowledged this long before it was returned.
+	MaxAge time.Duration
 }
 
 // List iterates over the actors of a kind whose keys start with prefix, in the order of their
 // keys. An actor that is created or deleted at the same time may be missing or included. An
 // error is the last element.
 func List(ctx context.Context, d Directory, kind, prefix string) iter.Seq2[*messages.ListedActor, error] {
+	return listPages(ctx, d, ListQuery{Kind: kind, Prefix: prefix})
+}
+
+func listPages(ctx context.Context, d Directory, first ListQuery) iter.Seq2[*messages.ListedActor, error] {
 	return func(yield func(*messages.ListedActor, error) bool) {
-		for q := (ListQuery{Kind: kind, Prefix: prefix}); ; {
+		for q := first; ; {
 			page, err := d.ListActors(ctx, q)
 			if err != nil {
 				yield(nil, err)

@@ -33,21 +33,31 @@ func (a *app) actorsCommand() *cobra.Command {
 	var v view
 	var maxLag time.Duration
 	var prefix, after string
+	var where []string
 	var limit int
 	var count bool
 	c := &cobra.Command{
 		Use:   "actors [KIND]",
 		Short: "List actors of a kind, or count actors per kind",
 		Long: `Lists the actors of a kind by key, one page at a time. Without a kind, counts
-the actors of every kind. This activates no actor.`,
-		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000",
+the actors of every kind. This activates no actor.
+
+--where selects actors by indexed fields (see 'ringmaster indexes'). It compares
+with =, <, <=, >, >= or "starts with", and joins conditions with "and".`,
+		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'",
 		Args:    between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if limit < 1 || limit > directory.ListLimitMax {
 				return exitf(ExitUsage, "--limit %d: use 1 to %d", limit, directory.ListLimitMax)
 			}
+			if len(where) > 0 && len(args) == 0 {
+				return exitf(ExitUsage, "--where needs a kind: ringmaster actors KIND --where FILTER")
+			}
 			return v.run(c.Context(), a, func(ctx context.Context, c *apiClient) (*shown, error) {
 				query := url.Values{"prefix": {prefix}}
+				if len(where) > 0 {
+					query.Set("where", strings.Join(where, " and "))
+				}
 				switch {
 				case len(args) == 0:
 					return countKinds(ctx, c, query, v.headers(maxLag))
@@ -58,7 +68,7 @@ the actors of every kind. This activates no actor.`,
 				query.Set("limit", strconv.Itoa(limit))
 				list, err := ask[api.ListView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.headers(maxLag))
 				if err != nil {
-					return nil, withKindHint(err, args[0])
+					return nil, withListHint(err, args[0], query)
 				}
 				return &shown{value: list, text: func(p *page) { listText(p, &list) }, names: func() []string { return listNames(&list) }}, nil
 			})
@@ -67,11 +77,20 @@ the actors of every kind. This activates no actor.`,
 	}
 	v.flags(c)
 	c.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
-	c.Flags().StringVar(&after, "after", "", "only keys after this one, to get the next page")
+	c.Flags().StringArrayVar(&where, "where", nil, "only actors whose indexed fields match this `filter`")
+	c.Flags().StringVar(&after, "after", "", "continue after this key or cursor, to get the next page")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of actors to list")
 	c.Flags().BoolVar(&count, "count", false, "print only the number of actors")
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
 	return c
+}
+
+// withListHint adds a hint to the error of a list. Errors of filters have their own advice.
+func withListHint(err error, kind string, query url.Values) error {
+	if query.Has("where") {
+		return err
+	}
+	return withKindHint(err, kind)
 }
 
 func listNames(list *api.ListView) []string {
@@ -89,9 +108,21 @@ func listText(p *page, list *api.ListView) {
 	}
 	var rows [][]string
 	for _, l := range list.Actors {
-		rows = append(rows, []string{l.Key, strconv.FormatUint(l.Version, 10), sizeText(l.StateBytes), strconv.FormatUint(l.BehaviorVersion, 10)})
+		row := []string{l.Key, strconv.FormatUint(l.Version, 10), sizeText(l.StateBytes), strconv.FormatUint(l.BehaviorVersion, 10)}
+		if l.IndexedValues != nil {
+			for _, value := range l.Values {
+				row = append(row, valueCell(value))
+			}
+		}
+		rows = append(rows, row)
 	}
-	p.table([]string{"KEY", "VERSION", "STATE", "BEHAVIOR"}, rows)
+	header := []string{"KEY", "VERSION", "STATE", "BEHAVIOR"}
+	if list.Index == "" {
+		p.table(header, rows)
+	} else {
+		p.table(append(header, strings.Split(strings.ToUpper(list.Index), ",")...), rows)
+		p.linef("at most %d ms old", list.MaxAgeMillis)
+	}
 	if list.Next != "" {
 		p.linef("more actors: --after %s", quoted(list.Next))
 	}
@@ -117,7 +148,7 @@ func askCount(ctx context.Context, c *apiClient, kind string, query url.Values, 
 func countActors(ctx context.Context, c *apiClient, kind string, query url.Values, headers map[string]string) (*shown, error) {
 	n, err := askCount(ctx, c, kind, query, headers)
 	if err != nil {
-		return nil, withKindHint(err, kind)
+		return nil, withListHint(err, kind, query)
 	}
 	text := strconv.FormatUint(n.Count, 10)
 	return &shown{value: n, text: func(p *page) { p.linef("%s", text) }, names: func() []string { return []string{text} }}, nil

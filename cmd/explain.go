@@ -140,6 +140,9 @@ var exitErrorIDs = map[int]string{
 // errorIDOf returns the ID of an error; exit is its exit code.
 func errorIDOf(err error, exit int) string {
 	if p, ok := errors.AsType[*problemError](err); ok {
+		if p.Explain == api.ErrorIDIndexNotReady {
+			return p.Explain
+		}
 		return api.ErrorID(p.Code, len(p.Missing) > 0)
 	}
 	if e, ok := errors.AsType[*actors.Error](err); ok {

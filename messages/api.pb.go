@@ -732,6 +732,177 @@ func (x *ListResponse) GetLagMs() uint32 {
 	return 0
 }
 
+// FindRequest selects actors by indexed fields. It is separate from ListRequest, where an
+// older node would ignore the filter.
+type FindRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The filter, such as: country = "NZ" and age >= 18
+	Where string `protobuf:"bytes,2,opt,name=where,proto3" json:"where,omitempty"`
+	// next of the previous page.
+	After string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	// Maximum number of actors; 0 means 100, and 1000 is the limit.
+	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Only count all matching actors.
+	Count         bool   `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	MaxLagMs      uint32 `protobuf:"varint,6,opt,name=max_lag_ms,json=maxLagMs,proto3" json:"max_lag_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindRequest) Reset() {
+	*x = FindRequest{}
+	mi := &file_api_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindRequest) ProtoMessage() {}
+
+func (x *FindRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
+func (*FindRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FindRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *FindRequest) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
+func (x *FindRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *FindRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *FindRequest) GetCount() bool {
+	if x != nil {
+		return x.Count
+	}
+	return false
+}
+
+func (x *FindRequest) GetMaxLagMs() uint32 {
+	if x != nil {
+		return x.MaxLagMs
+	}
+	return 0
+}
+
+// FindResponse is one page.
+type FindResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Actors []*ListedActor         `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
+	// The value of after for the next page; empty: this was the last.
+	Next string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	// With count.
+	Count uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// The fields of the index that answered, separated by commas.
+	Index string `protobuf:"bytes,4,opt,name=index,proto3" json:"index,omitempty"`
+	// The page reflects every command that was acknowledged this long before it was complete.
+	MaxAgeMs      uint32 `protobuf:"varint,5,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindResponse) Reset() {
+	*x = FindResponse{}
+	mi := &file_api_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindResponse) ProtoMessage() {}
+
+func (x *FindResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
+func (*FindResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FindResponse) GetActors() []*ListedActor {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *FindResponse) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+func (x *FindResponse) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *FindResponse) GetIndex() string {
+	if x != nil {
+		return x.Index
+	}
+	return ""
+}
+
+func (x *FindResponse) GetMaxAgeMs() uint32 {
+	if x != nil {
+		return x.MaxAgeMs
+	}
+	return 0
+}
+
 // OutcomeRequest identifies a command by its actor and its request ID or key.
 type OutcomeRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -749,7 +920,7 @@ type OutcomeRequest struct {
 
 func (x *OutcomeRequest) Reset() {
 	*x = OutcomeRequest{}
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -761,7 +932,7 @@ func (x *OutcomeRequest) String() string {
 func (*OutcomeRequest) ProtoMessage() {}
 
 func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[8]
+	mi := &file_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -774,7 +945,7 @@ func (x *OutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRequest.ProtoReflect.Descriptor instead.
 func (*OutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{8}
+	return file_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OutcomeRequest) GetKind() string {
@@ -836,7 +1007,7 @@ type OutcomeResponse struct {
 
 func (x *OutcomeResponse) Reset() {
 	*x = OutcomeResponse{}
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +1019,7 @@ func (x *OutcomeResponse) String() string {
 func (*OutcomeResponse) ProtoMessage() {}
 
 func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[9]
+	mi := &file_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +1032,7 @@ func (x *OutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResponse.ProtoReflect.Descriptor instead.
 func (*OutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{9}
+	return file_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OutcomeResponse) GetState() OutcomeState {
@@ -920,7 +1091,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +1103,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[10]
+	mi := &file_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +1116,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{10}
+	return file_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchRequest) GetKind() string {
@@ -984,7 +1155,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1167,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[11]
+	mi := &file_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1180,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{11}
+	return file_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WatchResponse) GetPosition() string {
@@ -1101,7 +1272,22 @@ const file_api_proto_rawDesc = "" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x15\n" +
-	"\x06lag_ms\x18\x04 \x01(\rR\x05lagMs\"\xac\x01\n" +
+	"\x06lag_ms\x18\x04 \x01(\rR\x05lagMs\"\x97\x01\n" +
+	"\vFindRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05where\x18\x02 \x01(\tR\x05where\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
+	"\x05count\x18\x05 \x01(\bR\x05count\x12\x1c\n" +
+	"\n" +
+	"max_lag_ms\x18\x06 \x01(\rR\bmaxLagMs\"\x9d\x01\n" +
+	"\fFindResponse\x12/\n" +
+	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\tR\x05index\x12\x1c\n" +
+	"\n" +
+	"max_age_ms\x18\x05 \x01(\rR\bmaxAgeMs\"\xac\x01\n" +
 	"\x0eOutcomeRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12'\n" +
@@ -1123,12 +1309,13 @@ const file_api_proto_rawDesc = "" +
 	"\rWatchResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\tR\bposition\x12*\n" +
 	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\x12\x10\n" +
-	"\x03gap\x18\x03 \x01(\bR\x03gap2\x8a\x03\n" +
+	"\x03gap\x18\x03 \x01(\bR\x03gap2\xc5\x03\n" +
 	"\fActorService\x12?\n" +
 	"\x06Invoke\x12\x19.ringmaster.InvokeRequest\x1a\x1a.ringmaster.InvokeResponse\x12?\n" +
 	"\x06Delete\x12\x19.ringmaster.DeleteRequest\x1a\x1a.ringmaster.DeleteResponse\x129\n" +
 	"\x04Read\x12\x17.ringmaster.ReadRequest\x1a\x18.ringmaster.ReadResponse\x129\n" +
-	"\x04List\x12\x17.ringmaster.ListRequest\x1a\x18.ringmaster.ListResponse\x12B\n" +
+	"\x04List\x12\x17.ringmaster.ListRequest\x1a\x18.ringmaster.ListResponse\x129\n" +
+	"\x04Find\x12\x17.ringmaster.FindRequest\x1a\x18.ringmaster.FindResponse\x12B\n" +
 	"\aOutcome\x12\x1a.ringmaster.OutcomeRequest\x1a\x1b.ringmaster.OutcomeResponse\x12>\n" +
 	"\x05Watch\x12\x18.ringmaster.WatchRequest\x1a\x19.ringmaster.WatchResponse0\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
@@ -1144,7 +1331,7 @@ func file_api_proto_rawDescGZIP() []byte {
 	return file_api_proto_rawDescData
 }
 
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_api_proto_goTypes = []any{
 	(*InvokeRequest)(nil),   // 0: ringmaster.InvokeRequest
 	(*InvokeResponse)(nil),  // 1: ringmaster.InvokeResponse
@@ -1154,39 +1341,44 @@ var file_api_proto_goTypes = []any{
 	(*ReadResponse)(nil),    // 5: ringmaster.ReadResponse
 	(*ListRequest)(nil),     // 6: ringmaster.ListRequest
 	(*ListResponse)(nil),    // 7: ringmaster.ListResponse
-	(*OutcomeRequest)(nil),  // 8: ringmaster.OutcomeRequest
-	(*OutcomeResponse)(nil), // 9: ringmaster.OutcomeResponse
-	(*WatchRequest)(nil),    // 10: ringmaster.WatchRequest
-	(*WatchResponse)(nil),   // 11: ringmaster.WatchResponse
-	(*ActorState)(nil),      // 12: ringmaster.ActorState
-	(*ListedActor)(nil),     // 13: ringmaster.ListedActor
-	(OutcomeState)(0),       // 14: ringmaster.OutcomeState
-	(*Rejection)(nil),       // 15: ringmaster.Rejection
-	(*EventRow)(nil),        // 16: ringmaster.EventRow
+	(*FindRequest)(nil),     // 8: ringmaster.FindRequest
+	(*FindResponse)(nil),    // 9: ringmaster.FindResponse
+	(*OutcomeRequest)(nil),  // 10: ringmaster.OutcomeRequest
+	(*OutcomeResponse)(nil), // 11: ringmaster.OutcomeResponse
+	(*WatchRequest)(nil),    // 12: ringmaster.WatchRequest
+	(*WatchResponse)(nil),   // 13: ringmaster.WatchResponse
+	(*ActorState)(nil),      // 14: ringmaster.ActorState
+	(*ListedActor)(nil),     // 15: ringmaster.ListedActor
+	(OutcomeState)(0),       // 16: ringmaster.OutcomeState
+	(*Rejection)(nil),       // 17: ringmaster.Rejection
+	(*EventRow)(nil),        // 18: ringmaster.EventRow
 }
 var file_api_proto_depIdxs = []int32{
-	12, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
-	13, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
-	14, // 2: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
-	15, // 3: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
-	16, // 4: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
-	0,  // 5: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
-	2,  // 6: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
-	4,  // 7: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
-	6,  // 8: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
-	8,  // 9: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
-	10, // 10: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
-	1,  // 11: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
-	3,  // 12: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
-	5,  // 13: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
-	7,  // 14: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
-	9,  // 15: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
-	11, // 16: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
-	11, // [11:17] is the sub-list for method output_type
-	5,  // [5:11] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	14, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
+	15, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
+	15, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
+	16, // 3: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
+	17, // 4: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
+	18, // 5: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
+	0,  // 6: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
+	2,  // 7: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
+	4,  // 8: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
+	6,  // 9: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
+	8,  // 10: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
+	10, // 11: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
+	12, // 12: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
+	1,  // 13: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
+	3,  // 14: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
+	5,  // 15: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
+	7,  // 16: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
+	9,  // 17: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
+	11, // 18: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
+	13, // 19: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
+	13, // [13:20] is the sub-list for method output_type
+	6,  // [6:13] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -1202,7 +1394,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -350,6 +350,9 @@ type Entry struct {
 	// decreases within a partition's log.
 	Time  int64   `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
 	Turns []*Turn `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`
+	// What the turns, or a step of a build, change in indexes, in order. Written from level 2
+	// on.
+	Indexes []*IndexChange `protobuf:"bytes,60,rep,name=indexes,proto3" json:"indexes,omitempty"`
 	// Delivered sends of this partition, which can be deleted.
 	Delivered []*Delivered `protobuf:"bytes,4,rep,name=delivered,proto3" json:"delivered,omitempty"`
 	// Rows of a backup that become rows of the partition. Such an entry has no turns.
@@ -408,6 +411,13 @@ func (x *Entry) GetTime() int64 {
 func (x *Entry) GetTurns() []*Turn {
 	if x != nil {
 		return x.Turns
+	}
+	return nil
+}
+
+func (x *Entry) GetIndexes() []*IndexChange {
+	if x != nil {
+		return x.Indexes
 	}
 	return nil
 }
@@ -4102,7 +4112,7 @@ var File_log_proto protoreflect.FileDescriptor
 const file_log_proto_rawDesc = "" +
 	"\n" +
 	"\tlog.proto\x12\n" +
-	"ringmaster\"\\\n" +
+	"ringmaster\x1a\x16ringmaster_index.proto\"\\\n" +
 	"\tRequestID\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\fR\x06client\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1b\n" +
@@ -4115,11 +4125,12 @@ const file_log_proto_rawDesc = "" +
 	"\x04hops\x18\x05 \x01(\rR\x04hops\"9\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\xd3\x01\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"\x86\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
-	"\x05turns\x18\x03 \x03(\v2\x10.ringmaster.TurnR\x05turns\x123\n" +
+	"\x05turns\x18\x03 \x03(\v2\x10.ringmaster.TurnR\x05turns\x121\n" +
+	"\aindexes\x18< \x03(\v2\x17.ringmaster.IndexChangeR\aindexes\x123\n" +
 	"\tdelivered\x18\x04 \x03(\v2\x15.ringmaster.DeliveredR\tdelivered\x121\n" +
 	"\arestore\x18\x05 \x01(\v2\x17.ringmaster.RestoreStepR\arestore\x12\x12\n" +
 	"\x04leap\x18\x06 \x01(\x03R\x04leap\"\xcb\x01\n" +
@@ -4504,60 +4515,62 @@ var file_log_proto_goTypes = []any{
 	(*ApprovedPlan)(nil),    // 45: ringmaster.ApprovedPlan
 	(*Member)(nil),          // 46: ringmaster.Member
 	(*Assignment)(nil),      // 47: ringmaster.Assignment
+	(*IndexChange)(nil),     // 48: ringmaster.IndexChange
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	22, // 1: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
-	6,  // 2: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
-	8,  // 3: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
-	2,  // 4: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	23, // 5: ringmaster.Turn.state:type_name -> ringmaster.StateChange
-	4,  // 6: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	15, // 7: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	16, // 8: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	17, // 9: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	19, // 10: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	20, // 11: ringmaster.Turn.works:type_name -> ringmaster.Work
-	10, // 12: ringmaster.Turn.cause:type_name -> ringmaster.Cause
-	11, // 13: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	13, // 14: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	14, // 15: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	12, // 16: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	12, // 17: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 18: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	18, // 19: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 20: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 21: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	12, // 22: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 23: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	24, // 24: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	27, // 25: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 26: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	22, // 27: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	29, // 28: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	36, // 29: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 30: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	31, // 31: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	36, // 32: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	36, // 33: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	40, // 34: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	39, // 35: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	41, // 36: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	46, // 37: ringmaster.Table.members:type_name -> ringmaster.Member
-	47, // 38: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	43, // 39: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	44, // 40: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	45, // 41: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	42, // 42: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 43: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	47, // 44: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	36, // 45: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	36, // 46: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	48, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	22, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
+	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
+	2,  // 5: ringmaster.Turn.request:type_name -> ringmaster.RequestID
+	23, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	4,  // 7: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
+	15, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	16, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	17, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	19, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	20, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
+	10, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
+	11, // 14: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	13, // 15: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	14, // 16: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	12, // 17: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	12, // 18: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 19: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	18, // 20: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 21: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 22: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	12, // 23: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 24: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	24, // 25: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	27, // 26: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 27: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	22, // 28: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	29, // 29: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	36, // 30: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 31: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	31, // 32: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	36, // 33: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	36, // 34: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	40, // 35: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	39, // 36: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	41, // 37: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	46, // 38: ringmaster.Table.members:type_name -> ringmaster.Member
+	47, // 39: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	43, // 40: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	44, // 41: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	45, // 42: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	42, // 43: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	1,  // 44: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	47, // 45: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	36, // 46: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	36, // 47: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -4565,6 +4578,7 @@ func file_log_proto_init() {
 	if File_log_proto != nil {
 		return
 	}
+	file_ringmaster_index_proto_init()
 	file_log_proto_msgTypes[8].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),

@@ -406,6 +406,8 @@ type Question struct {
 	// Types that are valid to be assigned to Question:
 	//
 	//	*Question_List
+	//	*Question_Find
+	//	*Question_Indexes
 	//	*Question_Read
 	//	*Question_Watch
 	//	*Question_Outcome
@@ -460,6 +462,24 @@ func (x *Question) GetList() *ListActors {
 	return nil
 }
 
+func (x *Question) GetFind() *FindActors {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Find); ok {
+			return x.Find
+		}
+	}
+	return nil
+}
+
+func (x *Question) GetIndexes() *ListIndexes {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Indexes); ok {
+			return x.Indexes
+		}
+	}
+	return nil
+}
+
 func (x *Question) GetRead() *ReadActor {
 	if x != nil {
 		if x, ok := x.Question.(*Question_Read); ok {
@@ -496,6 +516,16 @@ type Question_List struct {
 	List *ListActors `protobuf:"bytes,1,opt,name=list,proto3,oneof"`
 }
 
+type Question_Find struct {
+	// Answered by FoundActors.
+	Find *FindActors `protobuf:"bytes,60,opt,name=find,proto3,oneof"`
+}
+
+type Question_Indexes struct {
+	// Answered by IndexList.
+	Indexes *ListIndexes `protobuf:"bytes,61,opt,name=indexes,proto3,oneof"`
+}
+
 type Question_Read struct {
 	// Answered by ActorState; CODE_NOT_FOUND if the actor does not exist.
 	Read *ReadActor `protobuf:"bytes,2,opt,name=read,proto3,oneof"`
@@ -512,6 +542,10 @@ type Question_Outcome struct {
 }
 
 func (*Question_List) isQuestion_Question() {}
+
+func (*Question_Find) isQuestion_Question() {}
+
+func (*Question_Indexes) isQuestion_Question() {}
 
 func (*Question_Read) isQuestion_Question() {}
 
@@ -679,8 +713,10 @@ type ListedActor struct {
 	Version         uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	StateBytes      uint64                 `protobuf:"varint,3,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
 	BehaviorVersion uint64                 `protobuf:"varint,4,opt,name=behavior_version,json=behaviorVersion,proto3" json:"behavior_version,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// With a filter: the values of the index's fields, as text.
+	Values        []string `protobuf:"bytes,60,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListedActor) Reset() {
@@ -741,6 +777,137 @@ func (x *ListedActor) GetBehaviorVersion() uint64 {
 	return 0
 }
 
+func (x *ListedActor) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+// FoundActors answers FindActors.
+type FoundActors struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index that fits the filter. Unless it is ready, the other fields are empty.
+	Index  *IndexStatus  `protobuf:"bytes,1,opt,name=index,proto3" json:"index,omitempty"`
+	Actors []*FoundActor `protobuf:"bytes,2,rep,name=actors,proto3" json:"actors,omitempty"`
+	Count  uint64        `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// The position to continue after; empty: there are no more actors.
+	Next          []byte `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundActors) Reset() {
+	*x = FoundActors{}
+	mi := &file_wire_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundActors) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundActors) ProtoMessage() {}
+
+func (x *FoundActors) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
+func (*FoundActors) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FoundActors) GetIndex() *IndexStatus {
+	if x != nil {
+		return x.Index
+	}
+	return nil
+}
+
+func (x *FoundActors) GetActors() []*FoundActor {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *FoundActors) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *FoundActors) GetNext() []byte {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+// FoundActor is an actor with its position in an index.
+type FoundActor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      []byte                 `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	Actor         *ListedActor           `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundActor) Reset() {
+	*x = FoundActor{}
+	mi := &file_wire_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundActor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundActor) ProtoMessage() {}
+
+func (x *FoundActor) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
+func (*FoundActor) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FoundActor) GetPosition() []byte {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *FoundActor) GetActor() *ListedActor {
+	if x != nil {
+		return x.Actor
+	}
+	return nil
+}
+
 // ReadActor requests the committed state of an actor.
 type ReadActor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -752,7 +919,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -764,7 +931,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -777,7 +944,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -811,7 +978,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +990,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +1003,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -893,7 +1060,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +1072,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +1085,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -953,7 +1120,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1132,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1145,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1035,7 +1202,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1214,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1227,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1106,7 +1273,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1285,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1298,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1194,7 +1361,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1373,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1386,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -1252,7 +1419,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1431,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1444,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -1319,7 +1486,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1331,7 +1498,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1344,7 +1511,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -1376,7 +1543,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1555,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1568,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -1433,7 +1600,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1612,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1625,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -1526,7 +1693,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1705,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1718,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -1662,7 +1829,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1841,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1854,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -1709,7 +1876,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1888,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1901,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -1768,7 +1935,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1947,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1960,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Route) GetClusterId() string {
@@ -1857,7 +2024,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1869,7 +2036,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1882,7 +2049,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -1948,7 +2115,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2127,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2140,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -2086,7 +2253,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2265,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2278,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2148,7 +2315,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2327,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2340,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -2241,7 +2408,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2420,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2433,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -2354,7 +2521,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2533,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2546,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -2568,7 +2735,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2747,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2760,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -2658,7 +2825,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2837,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2850,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -2734,7 +2901,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2913,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2926,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -2798,7 +2965,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +2977,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +2990,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -2869,7 +3036,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +3048,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +3061,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -2969,7 +3136,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3148,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3161,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3049,7 +3216,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3061,7 +3228,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,7 +3241,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -3184,7 +3351,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3363,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3376,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -3266,7 +3433,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3278,7 +3445,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3291,7 +3458,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -3358,7 +3525,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3537,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3550,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -3453,7 +3620,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3632,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3645,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -3550,7 +3717,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3729,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3742,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -3654,7 +3821,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3666,7 +3833,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3846,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -3748,7 +3915,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3927,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3940,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -3793,7 +3960,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3805,7 +3972,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3818,7 +3985,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -3839,7 +4006,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3851,7 +4018,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +4031,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -3891,7 +4058,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3903,7 +4070,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3916,7 +4083,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -3945,7 +4112,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3957,7 +4124,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3970,7 +4137,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4028,7 +4195,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4040,7 +4207,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4053,7 +4220,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4089,7 +4256,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4101,7 +4268,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4114,7 +4281,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -4134,7 +4301,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4313,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4326,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -4183,7 +4350,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4362,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4375,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -4236,7 +4403,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4415,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4428,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -4284,7 +4451,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xcb\x04\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x16ringmaster_index.proto\"\xcb\x04\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -4307,9 +4474,11 @@ const file_wire_proto_rawDesc = "" +
 	"\telsewhere\x18\x11 \x01(\bR\telsewhere\x12\x14\n" +
 	"\x05relay\x18\x12 \x01(\bR\x05relay\x12.\n" +
 	"\x05trace\x18\x1e \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x16\n" +
-	"\x06caller\x18\x13 \x01(\tR\x06callerJ\x04\b\b\x10\t\"\xd6\x01\n" +
+	"\x06caller\x18\x13 \x01(\tR\x06callerJ\x04\b\b\x10\t\"\xb9\x02\n" +
 	"\bQuestion\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12+\n" +
+	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
+	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
+	"\aindexes\x18= \x01(\v2\x17.ringmaster.ListIndexesH\x00R\aindexes\x12+\n" +
 	"\x04read\x18\x02 \x01(\v2\x15.ringmaster.ReadActorH\x00R\x04read\x12/\n" +
 	"\x05watch\x18\x03 \x01(\v2\x17.ringmaster.WatchEventsH\x00R\x05watch\x122\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcomeB\n" +
@@ -4327,13 +4496,23 @@ const file_wire_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04more\x18\x03 \x01(\bR\x04more\x12\x1d\n" +
 	"\n" +
-	"next_after\x18\x04 \x01(\tR\tnextAfter\"\x85\x01\n" +
+	"next_after\x18\x04 \x01(\tR\tnextAfter\"\x9d\x01\n" +
 	"\vListedActor\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1f\n" +
 	"\vstate_bytes\x18\x03 \x01(\x04R\n" +
 	"stateBytes\x12)\n" +
-	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\"1\n" +
+	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
+	"\x06values\x18< \x03(\tR\x06values\"\x96\x01\n" +
+	"\vFoundActors\x12-\n" +
+	"\x05index\x18\x01 \x01(\v2\x17.ringmaster.IndexStatusR\x05index\x12.\n" +
+	"\x06actors\x18\x02 \x03(\v2\x16.ringmaster.FoundActorR\x06actors\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x12\n" +
+	"\x04next\x18\x04 \x01(\fR\x04next\"W\n" +
+	"\n" +
+	"FoundActor\x12\x1a\n" +
+	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
+	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"1\n" +
 	"\tReadActor\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"\xfa\x01\n" +
@@ -4667,7 +4846,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -4676,117 +4855,127 @@ var file_wire_proto_goTypes = []any{
 	(*ListActors)(nil),         // 4: ringmaster.ListActors
 	(*ActorList)(nil),          // 5: ringmaster.ActorList
 	(*ListedActor)(nil),        // 6: ringmaster.ListedActor
-	(*ReadActor)(nil),          // 7: ringmaster.ReadActor
-	(*ActorState)(nil),         // 8: ringmaster.ActorState
-	(*PendingSends)(nil),       // 9: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 10: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 11: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 12: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 13: ringmaster.EventPosition
-	(*EventList)(nil),          // 14: ringmaster.EventList
-	(*Event)(nil),              // 15: ringmaster.Event
-	(*AskOutcome)(nil),         // 16: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 17: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 18: ringmaster.Reply
-	(*CallBatch)(nil),          // 19: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 20: ringmaster.ReplyBatch
-	(*Route)(nil),              // 21: ringmaster.Route
-	(*RaftBatch)(nil),          // 22: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 23: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 24: ringmaster.Row
-	(*SnapshotAck)(nil),        // 25: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 26: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 27: ringmaster.ReplicaReport
-	(*CopyProgress)(nil),       // 28: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 29: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 30: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 31: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 32: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 33: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 34: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 35: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 36: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 37: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 38: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 39: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 40: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 41: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 42: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 43: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 44: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 45: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 46: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 47: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 48: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 49: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 50: ringmaster.Mastership
-	(*RequestID)(nil),          // 51: ringmaster.RequestID
-	(*Cause)(nil),              // 52: ringmaster.Cause
-	(*TraceContext)(nil),       // 53: ringmaster.TraceContext
-	(*TimerChange)(nil),        // 54: ringmaster.TimerChange
-	(*EventRow)(nil),           // 55: ringmaster.EventRow
-	(*Rejection)(nil),          // 56: ringmaster.Rejection
-	(*Member)(nil),             // 57: ringmaster.Member
-	(*AppliedRow)(nil),         // 58: ringmaster.AppliedRow
-	(*Assignment)(nil),         // 59: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 60: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 61: ringmaster.StandingState
-	(*Table)(nil),              // 62: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 63: ringmaster.BootstrapPlan
+	(*FoundActors)(nil),        // 7: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 8: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 9: ringmaster.ReadActor
+	(*ActorState)(nil),         // 10: ringmaster.ActorState
+	(*PendingSends)(nil),       // 11: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 12: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 13: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 14: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 15: ringmaster.EventPosition
+	(*EventList)(nil),          // 16: ringmaster.EventList
+	(*Event)(nil),              // 17: ringmaster.Event
+	(*AskOutcome)(nil),         // 18: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 19: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 20: ringmaster.Reply
+	(*CallBatch)(nil),          // 21: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 22: ringmaster.ReplyBatch
+	(*Route)(nil),              // 23: ringmaster.Route
+	(*RaftBatch)(nil),          // 24: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 25: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 26: ringmaster.Row
+	(*SnapshotAck)(nil),        // 27: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 28: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 29: ringmaster.ReplicaReport
+	(*CopyProgress)(nil),       // 30: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 31: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 32: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 33: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 34: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 35: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 36: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 37: ringmaster.ClusterHealth
+	(*PartitionHealth)(nil),    // 38: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 39: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 40: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 41: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 42: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 43: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 44: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 45: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 46: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 47: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 48: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 49: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 50: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 51: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 52: ringmaster.Mastership
+	(*RequestID)(nil),          // 53: ringmaster.RequestID
+	(*Cause)(nil),              // 54: ringmaster.Cause
+	(*TraceContext)(nil),       // 55: ringmaster.TraceContext
+	(*FindActors)(nil),         // 56: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 57: ringmaster.ListIndexes
+	(*IndexStatus)(nil),        // 58: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 59: ringmaster.TimerChange
+	(*EventRow)(nil),           // 60: ringmaster.EventRow
+	(*Rejection)(nil),          // 61: ringmaster.Rejection
+	(*Member)(nil),             // 62: ringmaster.Member
+	(*AppliedRow)(nil),         // 63: ringmaster.AppliedRow
+	(*Assignment)(nil),         // 64: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 65: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 66: ringmaster.StandingState
+	(*Table)(nil),              // 67: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 68: ringmaster.BootstrapPlan
 }
 var file_wire_proto_depIdxs = []int32{
-	51, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	52, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	53, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	54, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	3,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	53, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	55, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	7,  // 5: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	12, // 6: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	16, // 7: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	6,  // 8: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	54, // 9: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	11, // 10: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	9,  // 11: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	10, // 12: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	13, // 13: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	15, // 14: ringmaster.EventList.events:type_name -> ringmaster.Event
-	13, // 15: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	13, // 16: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	55, // 17: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	51, // 18: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 19: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	56, // 20: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 21: ringmaster.Reply.code:type_name -> ringmaster.Code
-	56, // 22: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 23: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	18, // 24: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	21, // 25: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	57, // 26: ringmaster.Route.members:type_name -> ringmaster.Member
-	24, // 27: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	58, // 28: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	57, // 29: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	27, // 30: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	40, // 31: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	28, // 32: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	38, // 33: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	39, // 34: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	59, // 35: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	35, // 36: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	36, // 37: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	37, // 38: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	60, // 39: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	60, // 40: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	28, // 41: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	61, // 42: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	62, // 43: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	63, // 44: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	63, // 45: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	50, // 46: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	56, // 5: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	57, // 6: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	9,  // 7: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	14, // 8: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	18, // 9: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	6,  // 10: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	58, // 11: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	8,  // 12: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	6,  // 13: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	59, // 14: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	13, // 15: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	11, // 16: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	12, // 17: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	15, // 18: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	17, // 19: ringmaster.EventList.events:type_name -> ringmaster.Event
+	15, // 20: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	15, // 21: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	60, // 22: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	53, // 23: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 24: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	61, // 25: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 26: ringmaster.Reply.code:type_name -> ringmaster.Code
+	61, // 27: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 28: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	20, // 29: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	23, // 30: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	62, // 31: ringmaster.Route.members:type_name -> ringmaster.Member
+	26, // 32: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	63, // 33: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	62, // 34: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	29, // 35: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	42, // 36: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	30, // 37: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	40, // 38: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	41, // 39: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	64, // 40: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	37, // 41: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	38, // 42: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	39, // 43: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	65, // 44: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	65, // 45: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	30, // 46: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	66, // 47: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	67, // 48: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	68, // 49: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	68, // 50: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	52, // 51: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -4795,8 +4984,11 @@ func file_wire_proto_init() {
 		return
 	}
 	file_log_proto_init()
+	file_ringmaster_index_proto_init()
 	file_wire_proto_msgTypes[1].OneofWrappers = []any{
 		(*Question_List)(nil),
+		(*Question_Find)(nil),
+		(*Question_Indexes)(nil),
 		(*Question_Read)(nil),
 		(*Question_Watch)(nil),
 		(*Question_Outcome)(nil),
@@ -4807,7 +4999,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

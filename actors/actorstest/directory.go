@@ -19,6 +19,9 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	if err := w.knows(q.Kind); err != nil {
 		return nil, err
 	}
+	if q.Where != "" {
+		return w.find(q)
+	}
 	if q.Limit <= 0 || q.Limit > pageMax {
 		q.Limit = pageMax
 	}
@@ -31,11 +34,13 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 			page.Next = page.Actors[q.Limit-1].GetKey()
 			break
 		}
-		page.Actors = append(page.Actors, &messages.ListedActor{
-			Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version,
-		})
+		page.Actors = append(page.Actors, s.listed())
 	}
 	return page, nil
+}
+
+func (s *subject) listed() *messages.ListedActor {
+	return &messages.ListedActor{Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version}
 }
 
 // CountActors counts the actors of a kind whose keys start with prefix.

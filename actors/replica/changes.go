@@ -69,6 +69,7 @@ func (c *changes) add(e *messages.Entry, index uint64) {
 			events = c.events(t, e.GetTime(), index, events)
 		}
 	}
+	c.indexes(e.GetIndexes())
 	for _, d := range e.GetDelivered() {
 		c.delivered(d)
 	}

@@ -163,6 +163,9 @@ type Limits struct {
 	// ScanRows and ScanBytes limit what one question reads, because it runs on the loop: a
 	// few milliseconds at most. Defaults 10,000 and 8 MiB.
 	ScanRows, ScanBytes int
+	// UnusedIndexTicks is how long a master maintains an index that its program does not
+	// declare, before it drops it. The default is ten minutes.
+	UnusedIndexTicks uint64
 	// AnswerBytes limits the events in one answer. Default 1 MiB, well below what a link
 	// carries as one message.
 	AnswerBytes int
@@ -271,6 +274,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.Watches, 1024)
 	set(&l.ScanRows, 10_000)
 	set(&l.ScanBytes, 8<<20)
+	set(&l.UnusedIndexTicks, 12_000)
 	set(&l.AnswerBytes, 1<<20)
 	set(&l.Readers, 256)
 	set(&l.SnapshotChunkBytes, 256<<10)

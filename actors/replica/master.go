@@ -66,6 +66,7 @@ type master struct {
 	outbox   outbox
 	timers   timers
 	tasks    tasks
+	indexes  indexes
 	retries  []retry
 	clock    clock
 	moves    groupMoves
@@ -127,6 +128,7 @@ func newMaster(r *Replica) *master {
 func (m *master) forget() {
 	m.overlays, m.unwritten = map[actors.ActorID]*rows.Overlay{}, map[actors.ActorID]bool{}
 	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), nil
+	m.indexes = indexes{m: m}
 }
 
 // becomeReady lets turns run. What is committed but not in the rows is taken from the
@@ -166,7 +168,7 @@ func (m *master) becomeReady() {
 func (m *master) recallAll() error {
 	r := m.r
 	m.clock.load()
-	for _, load := range []func() error{m.outbox.load, m.timers.load, m.tasks.load} {
+	for _, load := range []func() error{m.outbox.load, m.timers.load, m.tasks.load, m.indexes.load} {
 		if err := load(); err != nil {
 			return err
 		}
@@ -537,6 +539,7 @@ func (m *master) ticked() {
 		return
 	}
 	m.outbox.ticked()
+	m.indexes.ticked()
 	if err := m.timers.ticked(); err != nil {
 		panic(fmt.Errorf("partition %d: read the timers: %w", m.r.partition, err))
 	}

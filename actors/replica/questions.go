@@ -59,6 +59,10 @@ func (r *Replica) answerTo(req *call.Request, anywhere bool) *messages.Reply {
 	switch {
 	case q.GetList() != nil:
 		answer, err = r.state.listActors(q.GetList())
+	case q.GetFind() != nil:
+		answer, err = r.state.findActors(q.GetFind())
+	case q.GetIndexes() != nil:
+		answer, err = r.state.listIndexes(q.GetIndexes().GetKind())
 	case q.GetRead() != nil:
 		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
 		var state *messages.ActorState
@@ -112,6 +116,10 @@ func questionName(q *messages.Question) string {
 	switch q.GetQuestion().(type) {
 	case *messages.Question_List:
 		return "list"
+	case *messages.Question_Find:
+		return "find"
+	case *messages.Question_Indexes:
+		return "indexes"
 	case *messages.Question_Read:
 		return "read"
 	case *messages.Question_Watch:
@@ -133,6 +141,10 @@ func checkQuestion(q *messages.Question) error {
 		if strings.Contains(l.GetPrefix(), "\x00") || strings.Contains(l.GetAfter(), "\x00") {
 			return invalid("a prefix or key contains a zero byte, which actor keys cannot have")
 		}
+	case *messages.Question_Find:
+		return actors.ValidateKind(q.Find.GetKind())
+	case *messages.Question_Indexes:
+		return actors.ValidateKind(q.Indexes.GetKind())
 	case *messages.Question_Read:
 		return checkActor(q.Read.GetKind(), q.Read.GetKey())
 	case *messages.Question_Watch:

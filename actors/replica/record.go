@@ -18,6 +18,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
 		Reply: done.Reply, Rejection: done.Rejection,
 	}
+	m.indexes.record(a, done)
 	size := m.recordState(a, done, e)
 	if !done.Deleted {
 		size += m.recordBuckets(a, done, e)
@@ -47,8 +48,7 @@ func (m *master) recordState(a *activation, done *actors.Effects, e *messages.Tu
 		e.State = &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}
 		a.version, a.state = 0, nil
 		m.unwrittenBuckets(a.ID).Clear(&b.index)
-	case done.Changed || a.version == 0 && len(done.Buckets)+len(done.Timers) > 0:
-		// An actor with buckets or timers has a row too, so that lists show it.
+	case writesState(a, done):
 		a.version++
 		e.Version = a.version
 		e.State = rows.StateChange(a.state, done.State)
@@ -70,6 +70,12 @@ func (m *master) recordState(a *activation, done *actors.Effects, e *messages.Tu
 		return len(d.GetMiddle())
 	}
 	return len(done.State)
+}
+
+// writesState reports whether a turn writes its actor's row. An actor with buckets or timers
+// has a row too, so that lists show it.
+func writesState(a *activation, done *actors.Effects) bool {
+	return done.Changed || a.version == 0 && len(done.Buckets)+len(done.Timers) > 0
 }
 
 // warnLargeState warns once of a large state.

@@ -57,6 +57,7 @@ var rules = []Rule{
 	{"GET /v1/members", View, ""},
 	{"GET /v1/members/{name}/{decision}", View, ""},
 	{"GET /v1/ring", View, ""},
+	{"GET /v1/indexes", View, ""},
 	{"GET /v1/events", View, ""},
 	{"GET /v1/events/watch", View, ""},
 	{"GET /v1/history", View, ""},
@@ -73,6 +74,7 @@ var rules = []Rule{
 	{"GET /v1/chaos/nodes/{name}/{fault}", View, ""},
 
 	{"GET /v1/actors/{kind}", View, ""},
+	{"GET /v1/actors/{kind}?where", ReadState, ""},
 	{"GET /v1/actors/{kind}/{key}", ReadState, ""},
 	{"GET /v1/actors/{kind}/watch", ReadState, ""},
 	{"GET /v1/actors/{kind}/{key}/watch", ReadState, ""},
@@ -85,6 +87,7 @@ var rules = []Rule{
 	{"POST /ringmaster.ActorService/Delete", Call, ""},
 	{"POST /ringmaster.ActorService/Outcome", Call, ""},
 	{"POST /ringmaster.ActorService/List", View, ""},
+	{"POST /ringmaster.ActorService/Find", ReadState, ""},
 	{"POST /ringmaster.ActorService/Read", ReadState, ""},
 	{"POST /ringmaster.ActorService/Watch", ReadState, ""},
 

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strconv"
 	"strings"
@@ -75,6 +76,15 @@ type ListView struct {
 	Actors []ListedView `json:"actors"`
 	// Next is the parameter after of the next page; empty on the last page.
 	Next string `json:"next"`
+	LookupView
+}
+
+// LookupView describes the answer to a filter. It is empty without the parameter where.
+type LookupView struct {
+	// Index is the fields of the index that answered, separated by commas.
+	Index string `json:"index,omitempty"`
+	// MaxAgeMillis is how old the answer can be; see actors.ListPage.
+	MaxAgeMillis int64 `json:"max_age_ms,omitempty"`
 }
 
 // ListedView is one actor in a list.
@@ -83,6 +93,13 @@ type ListedView struct {
 	Version         uint64 `json:"version"`
 	StateBytes      uint64 `json:"state_bytes"`
 	BehaviorVersion uint64 `json:"behavior_version"`
+	// IndexedValues is nil without a filter. As a pointer, it keeps ListedView comparable.
+	*IndexedValues
+}
+
+// IndexedValues are an actor's values of the fields in LookupView.Index, as text.
+type IndexedValues struct {
+	Values []string `json:"values,omitempty"`
 }
 
 // CountView is the response of GET /v1/actors/{kind}?count=true.
@@ -90,6 +107,7 @@ type CountView struct {
 	Kind   string `json:"kind"`
 	Prefix string `json:"prefix"`
 	Count  uint64 `json:"count"`
+	LookupView
 }
 
 // DeleteView is the response of DELETE /v1/actors/{kind}/{key}.
@@ -152,7 +170,11 @@ func (s *Server) writeError(w http.ResponseWriter, err error) {
 	if e.Partition > 0 {
 		partition = &e.Partition
 	}
-	s.problemOf(e, partition).write(w)
+	p := s.problemOf(e, partition)
+	if errors.Is(err, directory.ErrIndexNotReady) {
+		p.errorID = ErrorIDIndexNotReady
+	}
+	p.write(w)
 }
 
 // view converts the stored state of an actor.
@@ -198,9 +220,17 @@ func (k *kind) timerView(t *messages.TimerChange) TimerView {
 // listDefault is the default size of a page.
 const listDefault = 100
 
+// listRoute returns the route of a list. A filter reveals states, so it has a rule of its own.
+func listRoute(r *http.Request) string {
+	if r.URL.Query().Has("where") {
+		return routeFind
+	}
+	return routeList
+}
+
 // serveList answers GET /v1/actors/{kind}.
 func (s *Server) serveList(w http.ResponseWriter, r *http.Request, path *actorPath) {
-	read, timeout, values, p := s.parseReadRequest(r, "prefix", "after", "limit", "count")
+	read, timeout, values, p := s.parseReadRequest(r, "prefix", "after", "limit", "count", "where")
 	if p != nil {
 		p.write(w)
 		return
@@ -225,24 +255,44 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request, path *actorPa
 			return
 		}
 	}
-	ask := &messages.ListActors{Kind: path.names[0], Prefix: given("prefix"), After: given("after"), Limit: uint32(limit), Count: count}
-	list, err := s.directory.List(r.Context(), ask, read, timeout)
+	q := actors.ListQuery{
+		Kind: path.names[0], Prefix: given("prefix"), Where: given("where"), After: given("after"), Limit: limit,
+		MaxLag: time.Duration(read.MaxLagMillis) * time.Millisecond,
+	}
+	var list *directory.Listing
+	if len(values["where"]) > 0 {
+		list, err = s.directory.Find(r.Context(), q, count, timeout)
+	} else {
+		ask := &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit), Count: count}
+		list, err = s.directory.List(r.Context(), ask, read, timeout)
+	}
 	if err != nil {
 		s.writeError(w, err)
 		return
 	}
-	if read.MaxLagMillis > 0 {
+	writeList(w, q, count, list)
+}
+
+func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *directory.Listing) {
+	if q.MaxLag > 0 {
 		w.Header().Set(HeaderLag, lagText(list.LagMillis))
 	}
+	var lookup LookupView
+	if q.Where != "" {
+		lookup = LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
+	}
 	if count {
-		writeJSON(w, http.StatusOK, CountView{Kind: ask.GetKind(), Prefix: ask.GetPrefix(), Count: list.Count})
+		writeJSON(w, http.StatusOK, CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, LookupView: lookup})
 		return
 	}
-	view := ListView{Kind: ask.GetKind(), Actors: []ListedView{}, Next: list.Next}
+	view := ListView{Kind: q.Kind, Actors: []ListedView{}, Next: list.Next, LookupView: lookup}
 	for _, a := range list.Actors {
 		view.Actors = append(view.Actors, ListedView{
 			Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion(),
 		})
+		if q.Where != "" {
+			view.Actors[len(view.Actors)-1].IndexedValues = &IndexedValues{a.GetValues()}
+		}
 	}
 	writeJSON(w, http.StatusOK, view)
 }

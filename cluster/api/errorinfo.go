@@ -48,6 +48,7 @@ const (
 	ErrorIDOutcomeUnknown    = "RM-0203"
 	ErrorIDNoMajority        = "RM-0204"
 	ErrorIDNotReady          = "RM-0205"
+	ErrorIDIndexNotReady     = "RM-0275"
 	ErrorIDInvalid           = "RM-0301"
 	ErrorIDNotFound          = "RM-0302"
 	ErrorIDHTTPMethod        = "RM-0303"
@@ -194,6 +195,11 @@ var catalog = []ErrorInfo{
 		ErrorIDNotReady, "node not ready",
 		"The node is starting, catching up, waiting for other nodes to form a cluster, or transferring its masterships before it stops.",
 		[]string{"use another node", "wait until GET /readyz returns 200; until then it returns the reasons", "a new cluster forms when --expect nodes have found each other through --join"},
+	},
+	{
+		ErrorIDIndexNotReady, "index not ready",
+		"The index that fits the filter does not cover all actors yet, so the answer would be incomplete. Calls to actors are not affected.",
+		[]string{"see its state and progress: ringmaster indexes", "during a rolling upgrade, upgrade the remaining nodes"},
 	},
 
 	{

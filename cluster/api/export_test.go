@@ -12,7 +12,7 @@ func Routes(s *Server) []string {
 	routes := []string{
 		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug, routeService,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
-		routeList, routeRead, routeDelete, routeWatchKind, routeWatch, routeHistory, routeCall, routeStake, routeFault, routeFaultStake, "POST " + outcomePath + "{kind}/{key}",
+		routeList, routeFind, routeRead, routeDelete, routeWatchKind, routeWatch, routeHistory, routeCall, routeStake, routeFault, routeFaultStake, "POST " + outcomePath + "{kind}/{key}",
 	}
 	for _, d := range decisions {
 		routes = append(routes, "POST "+membersPath+"{name}/"+d.name)

@@ -73,6 +73,10 @@ func (l *link) permitQuestion(c *messages.Call) *messages.Reply {
 	switch q := c.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_List:
 		return l.permit(access.RouteLinkList, q.List.GetKind(), "")
+	case *messages.Question_Find:
+		return l.permit(access.RouteLinkRead, q.Find.GetKind(), "")
+	case *messages.Question_Indexes:
+		return l.permit(access.RouteLinkList, q.Indexes.GetKind(), "")
 	case *messages.Question_Read:
 		return l.permit(access.RouteLinkRead, q.Read.GetKind(), "")
 	case *messages.Question_Watch:
@@ -95,6 +99,10 @@ func (s *Server) checkQuestion(c *messages.Call) *messages.Reply {
 	switch q := c.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_List:
 		kind = q.List.GetKind()
+	case *messages.Question_Find:
+		kind = q.Find.GetKind()
+	case *messages.Question_Indexes:
+		kind = q.Indexes.GetKind()
 	case *messages.Question_Read:
 		kind, key = q.Read.GetKind(), q.Read.GetKey()
 	case *messages.Question_Watch:

@@ -89,6 +89,10 @@ func (m *metrics) stale(c *messages.Call) {
 	switch q := c.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_List:
 		kind = q.List.GetKind()
+	case *messages.Question_Find:
+		kind = q.Find.GetKind()
+	case *messages.Question_Indexes:
+		kind = q.Indexes.GetKind()
 	case *messages.Question_Read:
 		kind = q.Read.GetKind()
 	case *messages.Question_Watch:

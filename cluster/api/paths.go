@@ -77,6 +77,7 @@ func (s *Server) serveActors(w http.ResponseWriter, r *http.Request, rest string
 // The routes below /v1/actors/, as in the table of package access.
 const (
 	routeList      = "GET /v1/actors/{kind}"
+	routeFind      = "GET /v1/actors/{kind}?where"
 	routeRead      = "GET /v1/actors/{kind}/{key}"
 	routeDelete    = "DELETE /v1/actors/{kind}/{key}"
 	routeWatchKind = "GET /v1/actors/{kind}/watch"
@@ -95,7 +96,7 @@ func (s *Server) actorRoute(r *http.Request, path *actorPath) (route string, ser
 	case path.kind == nil || path.parts > 3:
 		return routeCall, s.serveCall
 	case path.parts == 1 || path.parts == 2 && path.raw[1] == "":
-		return s.orNotAllowed(r, path, http.MethodGet, reads, routeList, s.serveList)
+		return s.orNotAllowed(r, path, http.MethodGet, reads, listRoute(r), s.serveList)
 	case path.parts == 2 && path.raw[1] == watchName && r.Method != http.MethodDelete:
 		return s.orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routeWatchKind, s.serveWatch)
 	case path.parts == 2 && r.Method == http.MethodDelete:

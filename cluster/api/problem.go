@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"math"
 	"net/http"
 	"strconv"
@@ -36,6 +37,8 @@ type Problem struct {
 
 	status int
 	allow  string
+	// errorID replaces the error ID that follows from the code.
+	errorID string
 }
 
 // RejectionProblem is the rejection of a command by its behavior.
@@ -109,7 +112,7 @@ func (s *Server) problemOf(e *actors.Error, partition *uint64) *Problem {
 
 // write sends the problem as the response. It has no effect after the response has begun.
 func (p *Problem) write(w http.ResponseWriter) {
-	p.Explain = ErrorID(p.Code, len(p.Missing) > 0)
+	p.Explain = cmp.Or(p.errorID, ErrorID(p.Code, len(p.Missing) > 0))
 	h := w.Header()
 	if p.allow != "" {
 		h.Set("Allow", p.allow)

@@ -81,6 +81,8 @@ func TestRolesOverHTTP(t *testing.T) {
 		{"GET", "/v1/status", "", "viewer operator admin"},
 		{"HEAD", "/metrics", "", "viewer operator admin"},
 		{"GET", "/v1/actors/counter", "", "viewer operator admin"},
+		{"GET", "/v1/actors/counter?%77here=", "", "admin"},
+		{"GET", "/v1/indexes?kind=none", "", "viewer operator admin"},
 		{"GET", "/v1/actors/counter/a", "", "admin"},
 		{"GET", "/v1/actors/counter/a/watch?from=nonsense", "", "admin"},
 		{"POST", "/v1/actors/counter/a/Add", `{"delta":1}`, "web caller admin"},

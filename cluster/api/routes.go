@@ -51,6 +51,7 @@ func (s *Server) route() {
 		"/v1/status":  get(s.serveStatus),
 		"/v1/members": get(s.serveMembers),
 		"/v1/ring":    get(s.serveRing),
+		IndexesPath:   get(s.serveIndexes),
 		"/v1/kinds":   get(s.serveKinds),
 
 		rebalancePath:             get(s.serveRebalance),

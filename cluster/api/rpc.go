@@ -52,6 +52,7 @@ func (s *Server) actorService(options []connect.HandlerOption) map[string]http.H
 		path + "Delete":  connect.NewUnaryHandler(path+"Delete", s.rpcDelete, options...),
 		path + "Read":    connect.NewUnaryHandler(path+"Read", s.rpcRead, options...),
 		path + "List":    connect.NewUnaryHandler(path+"List", s.rpcList, options...),
+		path + "Find":    connect.NewUnaryHandler(path+"Find", s.rpcFind, options...),
 		path + "Outcome": connect.NewUnaryHandler(path+"Outcome", s.rpcOutcome, options...),
 		path + "Watch":   s.streaming(connect.NewServerStreamHandler(path+"Watch", s.rpcWatch, options...)),
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,18 +85,24 @@ func (s *Server) rpcList(ctx context.Context, req *connect.Request[messages.List
 	if _, err := s.rpcKind(ctx, access.View, in.GetKind(), ""); err != nil {
 		return nil, err
 	}
-	ask := &messages.ListActors{Kind: in.GetKind(), Prefix: in.GetPrefix(), After: in.GetAfter(), Limit: in.GetLimit(), Count: in.GetCount()}
-	switch {
-	case ask.GetLimit() > ListLimitMax:
-		return nil, rpcError(invalidReply(fmt.Sprintf("limit %d: at most %d actors make a page", ask.GetLimit(), directory.ListLimitMax)))
-	case ask.GetLimit() == 0:
-		ask.Limit = listDefault
+	limit, err := rpcPageSize(in.GetLimit())
+	if err != nil {
+		return nil, err
 	}
+	ask := &messages.ListActors{Kind: in.GetKind(), Prefix: in.GetPrefix(), After: in.GetAfter(), Limit: limit, Count: in.GetCount()}
 	list, err := s.directory.List(ctx, ask, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.rpcTimeout(ctx))
 	if err != nil {
 		return nil, rpcError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.ListResponse{Actors: list.Actors, Next: list.Next, Count: list.Count, LagMs: list.LagMillis}), nil
+}
+
+// rpcPageSize checks the limit of a request and applies the default.
+func rpcPageSize(limit uint32) (uint32, error) {
+	if limit > directory.ListLimitMax {
+		return 0, rpcError(invalidReply(fmt.Sprintf("limit %d: at most %d actors make a page", limit, directory.ListLimitMax)))
+	}
+	return cmp.Or(limit, listDefault), nil
 }
 
 // rpcOutcome serves ringmaster.ActorService.Outcome.

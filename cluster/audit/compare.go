@@ -25,6 +25,7 @@ func (g *group) compareWithLog(r *rowReader) error {
 	for _, one := range g.turns.later {
 		versions[one.actor()] = 0
 	}
+	var indexes rows.IndexCheck
 	for one := r.next(); one != nil; one = r.next() {
 		g.report.Rows++
 		parsed, err := rows.Parse(&messages.Row{Key: one.key, Value: one.value})
@@ -32,6 +33,7 @@ func (g *group) compareWithLog(r *rowReader) error {
 			g.report.violate("partition %d: %s: %v", g.partition, r.of.node, err)
 			continue
 		}
+		indexes.Add(one.key, parsed)
 		switch v := parsed.Value.(type) {
 		case *messages.ActorRow:
 			id := actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}
@@ -48,6 +50,9 @@ func (g *group) compareWithLog(r *rowReader) error {
 	}
 	if r.err != nil {
 		return r.err
+	}
+	if err := indexes.Err(); err != nil {
+		g.report.violate("partition %d: %s: %v", g.partition, r.of.node, err)
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(left), func(a, b actors.ActorID) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))

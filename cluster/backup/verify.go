@@ -81,6 +81,7 @@ func (v *verification) partition(s Source, p uint64) error {
 	timers, due := map[string]int64{}, map[string]int64{}
 	lastWork := uint64(0)
 	var applied *messages.AppliedRow
+	var indexes rows.IndexCheck
 	err := s.Chunks(p, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
 			parsed, err := rows.Parse(row)
@@ -89,6 +90,7 @@ func (v *verification) partition(s Source, p uint64) error {
 				continue
 			}
 			v.row(p, parsed)
+			indexes.Add(row.GetKey(), parsed)
 			name := parsed.Kind + "\x00" + parsed.Key + "\x00" + parsed.Name
 			switch parsed.Sort {
 			case "timer":
@@ -104,6 +106,9 @@ func (v *verification) partition(s Source, p uint64) error {
 	})
 	if err != nil {
 		return err
+	}
+	if err := indexes.Err(); err != nil {
+		v.report.problem("partition %d: %v", p, err)
 	}
 	if !maps.Equal(timers, due) {
 		v.report.problem("partition %d: the %d timers do not match the %d entries of the timer queue", p, len(timers), len(due))

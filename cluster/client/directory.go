@@ -25,11 +25,26 @@ func (c *Client) ListActors(ctx context.Context, q actors.ListQuery) (*actors.Li
 	if limit <= 0 || limit > directory.ListLimitMax {
 		limit = directory.ListLimitMax
 	}
-	list, err := reader.List(ctx, &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit)}, directory.Freshness{}, left)
+	var list *directory.Listing
+	if q.Where != "" {
+		list, err = reader.Find(ctx, q, false, left)
+	} else {
+		list, err = reader.List(ctx, &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit)}, directory.FreshnessOf(q), left)
+	}
 	if err != nil {
 		return nil, withCause(ctx, err)
 	}
 	return &list.ListPage, nil
+}
+
+// Indexes returns the indexes of a kind, with the progress of their builds.
+func (c *Client) Indexes(ctx context.Context, kind string) ([]directory.Index, error) {
+	reader, left, err := c.reader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	indexes, err := reader.Indexes(ctx, kind, left)
+	return indexes, withCause(ctx, err)
 }
 
 // CountActors implements [actors.Directory].

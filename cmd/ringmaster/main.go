@@ -12,11 +12,12 @@ import (
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/shop"
+	"github.com/ringmaster/ringmaster/examples/users"
 	"github.com/ringmaster/ringmaster/examples/workflow"
 )
 
 func main() {
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
-		limiter.Behavior(), shop.Cart(), shop.Product(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock())
+		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock())
 	cmd.Main(kinds...)
 }

@@ -45,6 +45,10 @@ func DecodeEffects(data []byte) (*messages.Entry, error) {
 			}
 			e.Turns = append(e.Turns, &s.turn)
 			return decodeTurn(value, last, &s.turn, &s.request, &s.state, &s.whole)
+		case 60<<3 | length:
+			change := &messages.IndexChange{}
+			e.Indexes = append(e.Indexes, change)
+			return decodeKnown(value, change)
 		case 4<<3 | length:
 			d := &messages.Delivered{}
 			e.Delivered = append(e.Delivered, d)

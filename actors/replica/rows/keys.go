@@ -24,6 +24,8 @@ import (
 // none.
 //
 //	0x04 space 's' kind 0 key                   messages.ActorRow
+//	0x04 space 'i' kind 0 id                    messages.IndexRow
+//	0x04 space 'x' kind 0 id values 0 key       empty: an entry of an index
 //	0x04 space 'd' client                       messages.SessionRow
 //	0x04 space 'b' kind 0 key 0 bucket 0 entry  one entry of a bucket: its value
 //	0x04 space 'm' kind 0 key 0 name            messages.TimerChange: a timer
@@ -44,6 +46,9 @@ const (
 	prefixMeta = 0x02
 	prefixLog  = 0x03
 	prefixRows = 0x04
+
+	rowIndex      = 'i'
+	rowIndexEntry = 'x'
 
 	rowActor   = 's'
 	rowSession = 'd'

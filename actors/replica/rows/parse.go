@@ -14,7 +14,9 @@ import (
 
 // Parsed is a decoded row of a partition.
 type Parsed struct {
-	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work" or "event".
+	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event",
+	// "index" or "index entry". The last two have the index's ID as Number; an index has
+	// its kind as Name.
 	Sort string
 	// Kind and Key name the actor, where the row is about one; Name is that of a
 	// bucket or a timer.
@@ -29,7 +31,7 @@ type Parsed struct {
 	At  *messages.EventPosition
 	Due int64
 	// Value is the row's message: messages.ActorRow, SessionRow, TimerChange, Send,
-	// Work or EventRow; nil for a bucket's entry and for a due row.
+	// Work, EventRow or IndexRow; nil for entries of buckets and indexes, and for a due row.
 	Value proto.Message
 }
 
@@ -58,6 +60,8 @@ func parseKey(sort byte, key []byte) (*Parsed, error) {
 	case rowActor:
 		p.Sort, p.Value = "actor", &messages.ActorRow{}
 		return p, p.names(string(key), nil)
+	case rowIndex, rowIndexEntry:
+		return parseIndexKey(sort, key)
 	case rowBucket:
 		p.Sort = "bucket"
 		parts := strings.SplitN(string(key), "\x00", 4)
@@ -149,6 +153,8 @@ func (p *Parsed) check() error {
 			return fmt.Errorf("it holds send %d to partition %d", v.GetSequence(), v.GetPartition())
 		}
 		p.Kind, p.Key = v.GetKind(), v.GetKey()
+	case *messages.IndexRow:
+		return p.checkIndex(v)
 	case *messages.Work:
 		if v.GetId() != p.Number {
 			return fmt.Errorf("it holds work %d", v.GetId())

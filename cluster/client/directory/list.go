@@ -19,18 +19,25 @@ const (
 	parallelMax = 64
 )
 
-// Listing is the result of List.
+// Listing is the result of List or Find.
 type Listing struct {
 	actors.ListPage
 	// Count is set if the request was for the number of actors only.
 	Count uint64
 	// LagMillis is the largest lag among the partitions.
 	LagMillis uint32
+	// Index names the index that answered a filter.
+	Index string
+}
+
+// stamp sets the age of a complete listing, rounded up to a millisecond.
+func (l *Listing) stamp(began time.Time) {
+	l.MaxAge = time.Since(began).Truncate(time.Millisecond) + (time.Duration(l.LagMillis)+1)*time.Millisecond
 }
 
 // List collects one page of the actors of a kind, or their number, from all partitions.
 func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Freshness, timeout time.Duration) (*Listing, error) {
-	count := uint64(r.Partitions())
+	began, count := time.Now(), uint64(r.Partitions())
 	if count == 0 {
 		return nil, NoCluster()
 	}
@@ -47,7 +54,9 @@ func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Fresh
 	if err != nil {
 		return nil, err
 	}
-	return merge(parts, limit), nil
+	list := merge(parts, limit)
+	list.stamp(began)
+	return list, nil
 }
 
 // eachPartition calls ask for many partitions in parallel and returns the first error.

@@ -1,0 +1,137 @@
+package actors
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// IndexesMax limits the indexes of a behavior.
+const IndexesMax = 16
+
+// Index declares an index on up to four fields of the state, for [Find]. A field is a scalar,
+// an enum or a google.protobuf.Timestamp, and may be inside other messages.
+//
+//	actors.Index("email"),
+//	actors.Index("address.country", "age"),
+//
+// A running cluster builds a new index for the actors that it already has.
+func Index(field string, more ...string) Option {
+	return option(func(b *Behavior) { b.indexed = append(b.indexed, append([]string{field}, more...)) })
+}
+
+// defineIndexes resolves the fields of the indexes, once the state's type is known.
+func (b *Behavior) defineIndexes() {
+	if len(b.indexed) > IndexesMax {
+		programmerError(b.kind, "it has %d indexes, and the limit is %d", len(b.indexed), IndexesMax)
+	}
+	for _, fields := range b.indexed {
+		x, err := index.New(b.state.Descriptor(), fields...)
+		if err != nil {
+			programmerError(b.kind, "the index on %s: %v", strings.Join(fields, ","), err)
+		}
+		if slices.ContainsFunc(b.indexes, func(other *index.Index) bool { return other.ID == x.ID }) {
+			programmerError(b.kind, "the index on %s is declared twice", x.Name)
+		}
+		b.indexes = append(b.indexes, x)
+	}
+}
+
+// Indexes returns the indexes in the order of their declaration.
+func (b *Behavior) Indexes() []*index.Index { return slices.Clone(b.indexes) }
+
+// Plan returns the index entries that answer a lookup. Its errors are [*Error]s.
+func (b *Behavior) Plan(ask *messages.FindActors) (*index.Range, error) {
+	r, err := index.Plan(b.state.Descriptor(), b.indexes, ask.GetWhere(), ask.GetAfter())
+	switch {
+	case errors.Is(err, index.ErrNoIndex):
+		return nil, &Error{Code: CodeNotFound, Message: fmt.Sprintf("%s: %v. A new index works once every node runs the program that declares it", b.kind, err)}
+	case err != nil:
+		return nil, invalidf("%v", err)
+	}
+	return r, nil
+}
+
+// Lookup checks a query with a filter and converts it to the question for partitions. It is for
+// implementations of [Directory]. Its errors are [*Error]s.
+func (q ListQuery) Lookup() (*messages.FindActors, error) {
+	if q.Prefix != "" {
+		return nil, invalidf(`a filter cannot be combined with a key prefix; for the prefix of a field, write FIELD starts with "text"`)
+	}
+	after, err := index.ParseCursor(q.After)
+	if err == nil {
+		err = index.CheckFilter(q.Where)
+	}
+	if err != nil {
+		return nil, invalidf("%v", err)
+	}
+	const pageMax = 1000
+	if q.Limit <= 0 || q.Limit > pageMax {
+		q.Limit = pageMax
+	}
+	return &messages.FindActors{Kind: q.Kind, Where: q.Where, After: after, Limit: uint32(q.Limit)}, nil
+}
+
+// Find iterates over the actors of a kind that match a filter, in the order of the [Index]
+// that answers it. It activates no actor. A filter compares fields with =, <, <=, >, >= or
+// "starts with", and joins conditions with "and". Each ? stands for one of the values; see
+// [Where].
+//
+//	actors.Find(ctx, client, "user", "country = ? and age >= ?", country, 18)
+//
+// An actor whose indexed values change during the iteration may be missing or appear twice. An
+// error is the last element; it has [CodeUnavailable] while the index is being built.
+func Find(ctx context.Context, d Directory, kind, filter string, values ...any) iter.Seq2[*messages.ListedActor, error] {
+	where, err := Where(filter, values...)
+	if err != nil {
+		return func(yield func(*messages.ListedActor, error) bool) { yield(nil, err) }
+	}
+	return listPages(ctx, d, ListQuery{Kind: kind, Where: where})
+}
+
+// Where returns a filter for [ListQuery]. If there are values, it replaces each ? with the next
+// one, quoted so that user input cannot change the filter. A value is a string, []byte, bool,
+// number, enum or time.Time.
+func Where(filter string, values ...any) (string, error) {
+	if len(values) > 0 {
+		parts := strings.Split(filter, "?")
+		if len(parts)-1 != len(values) {
+			return "", invalidf("the filter %.80q has %d placeholders for %d values", filter, len(parts)-1, len(values))
+		}
+		for i, v := range values {
+			text, ok := filterText(v)
+			if !ok {
+				return "", invalidf("value %d of the filter is a %T; use a string, []byte, bool, number, enum or time.Time", i+1, v)
+			}
+			parts[i] += strconv.Quote(text)
+		}
+		filter = strings.Join(parts, "")
+	}
+	if err := index.CheckFilter(filter); err != nil {
+		return "", invalidf("%v", err)
+	}
+	return filter, nil
+}
+
+func filterText(value any) (text string, ok bool) {
+	switch v := value.(type) {
+	case []byte:
+		return base64.StdEncoding.EncodeToString(v), true
+	case time.Time:
+		return v.Format(time.RFC3339Nano), true
+	case string, bool, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64, float32, float64, protoreflect.Enum:
+		return fmt.Sprint(v), true
+	}
+	return "", false
+}

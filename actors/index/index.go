@@ -1,0 +1,134 @@
+// Package index computes the entries of indexes from encoded states, and the range of entries
+// that a filter selects. Behaviors declare indexes with actors.Index.
+//
+// An entry is a byte string: the ID of its index, the values of the fields in an encoding that
+// preserves their order, a zero byte, and the actor's key. Entries are stored, so this format
+// never changes.
+package index
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// FieldsMax limits the fields of an index.
+	FieldsMax = 4
+	// IDBytes is the length of the ID that starts each entry.
+	IDBytes = 8
+)
+
+// Index is an index as a behavior declares it. It is constant.
+type Index struct {
+	// Name is the names of the fields, separated by commas.
+	Name   string
+	ID     uint64
+	Fields []*messages.IndexField
+
+	names       []string
+	descriptors []protoreflect.FieldDescriptor
+}
+
+// New defines an index on fields of a state, such as "email" or "address.city".
+func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) {
+	if len(paths) == 0 || len(paths) > FieldsMax {
+		return nil, fmt.Errorf("an index has 1 to %d fields, not %d", FieldsMax, len(paths))
+	}
+	x := &Index{}
+	for _, path := range paths {
+		name, numbers, fd, err := resolve(state, path)
+		switch {
+		case err != nil:
+			return nil, err
+		case fd.Message() != nil && (fd.Kind() != protoreflect.MessageKind || fd.Message().FullName() != "google.protobuf.Timestamp"):
+			return nil, fmt.Errorf("%s is a message; name one of its fields, as in %s.FIELD", name, name)
+		case slices.Contains(x.names, name):
+			return nil, fmt.Errorf("%s is given twice", name)
+		}
+		x.names, x.descriptors = append(x.names, name), append(x.descriptors, fd)
+		x.Fields = append(x.Fields, &messages.IndexField{Path: numbers, Type: int32(fd.Kind()), HasPresence: fd.HasPresence()})
+	}
+	x.Name, x.ID = strings.Join(x.names, ","), ID(x.Fields)
+	return x, nil
+}
+
+// resolve finds a field by a path of proto or JSON names. The returned name has proto names.
+func resolve(message protoreflect.MessageDescriptor, path string) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
+	var names []string
+	for part := range strings.SplitSeq(path, ".") {
+		if fd != nil && fd.Kind() != protoreflect.MessageKind {
+			return "", nil, nil, fmt.Errorf("%s is not a message, so it has no field %.80q", fd.Name(), part)
+		}
+		if fd = message.Fields().ByName(protoreflect.Name(part)); fd == nil {
+			fd = message.Fields().ByJSONName(part)
+		}
+		if fd == nil {
+			return "", nil, nil, fmt.Errorf("%s has no field %.80q", message.FullName(), part)
+		}
+		if fd.Cardinality() == protoreflect.Repeated {
+			return "", nil, nil, fmt.Errorf("%s is a list or a map, which cannot be indexed", fd.Name())
+		}
+		names, numbers, message = append(names, string(fd.Name())), append(numbers, int32(fd.Number())), fd.Message()
+	}
+	return strings.Join(names, "."), numbers, fd, nil
+}
+
+// ID identifies an index within its kind. Renaming a field does not change it.
+func ID(fields []*messages.IndexField) uint64 {
+	h := fnv.New64a()
+	for _, f := range fields {
+		_, _ = fmt.Fprintf(h, "%d %d %t;", f.GetPath(), f.GetType(), f.GetHasPresence()) // a hash accepts every write
+	}
+	return h.Sum64()
+}
+
+// Prefix starts all entries of an index.
+func Prefix(id uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 0, 64), id) }
+
+// Entry returns the entry of an actor; nil if the first field has no value.
+func Entry(id uint64, fields []*messages.IndexField, key string, state []byte) []byte {
+	entry := Prefix(id)
+	for _, f := range fields {
+		entry = appendField(entry, f, state)
+	}
+	if entry[IDBytes] == absent {
+		return nil
+	}
+	return append(append(entry, 0), key...)
+}
+
+// Unchanged reports whether two states certainly have the same entry. It does not allocate.
+func Unchanged(fields []*messages.IndexField, before, after []byte) bool {
+	for _, f := range fields {
+		a, hasA := locate(f, before)
+		b, hasB := locate(f, after)
+		if hasA != hasB || !bytes.Equal(a, b) {
+			return false
+		}
+	}
+	return true
+}
+
+// Key returns the actor's key in an entry. Keys have no zero bytes.
+func Key(entry []byte) string { return string(entry[bytes.LastIndexByte(entry, 0)+1:]) }
+
+// Cursor returns the text with which a client continues after an entry.
+func Cursor(entry []byte) string { return base64.RawURLEncoding.EncodeToString(entry) }
+
+// ParseCursor reverses Cursor. The empty text is the start.
+func ParseCursor(text string) ([]byte, error) {
+	entry, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || text != "" && len(entry) <= IDBytes {
+		return nil, fmt.Errorf("%.40q is not a cursor; with a filter, continue after the value of next in the previous page", text)
+	}
+	return entry, nil
+}

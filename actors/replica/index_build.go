@@ -1,0 +1,96 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A build visits the actors of a kind in the order of their keys. Each step is a log entry
+// with index entries and the new position, so the next master continues there. Turns maintain
+// the entries up to that position.
+
+const (
+	// buildTicks is the interval between the steps of a partition.
+	buildTicks = 4
+	// countAhead is how much faster than the build the count of actors advances.
+	countAhead = 8
+)
+
+// stepBudget limits a step. All partitions of a node share the budget of one question.
+func (ix *indexes) stepBudget(factor int) *budget {
+	whole, shares := ix.m.r.budget(), max(len(ix.m.r.host.present), countAhead)
+	return &budget{rows: factor * max(whole.rows/shares, 1), bytes: factor * max(whole.bytes/shares, 1)}
+}
+
+// build takes the next step.
+func (ix *indexes) build(x *liveIndex) {
+	row, b := x.row, ix.queueBatch()
+	states, complete := ix.statesAfter(row.GetKind(), row.GetBuiltTo(), ix.stepBudget(1))
+	for _, key := range slices.Sorted(maps.Keys(states)) {
+		if b.bytes > ix.m.r.host.cfg.Limits.EntryBytes {
+			complete = false
+			break
+		}
+		row.BuiltTo = key
+		if actor := states[key]; actor.GetVersion() > 0 {
+			x.changeEntry(b, indexPut, key, actor.GetState())
+			row.Built++
+		}
+	}
+	switch {
+	case complete:
+		row.Ready, row.Total, row.BuiltTo, row.CountedTo = true, row.GetBuilt(), "", ""
+	case !row.GetCounted():
+		row.Counted = ix.scan(row.GetKind(), row.GetCountedTo(), ix.stepBudget(countAhead), func(key string, _ []byte) error {
+			row.CountedTo = key
+			row.Total++
+			return nil
+		})
+	}
+	put := rows.PutMessage(rows.IndexKey(row.GetKind(), x.id), row)
+	b.changeIndex(indexPut, put.Key, put.Value)
+}
+
+// statesAfter returns the next actors after a key as of the newest recorded turn, and whether
+// they are the last ones. Deleted actors have version 0.
+func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[string]*messages.ActorRow, complete bool) {
+	states = map[string]*messages.ActorRow{}
+	last := after
+	complete = ix.scan(kind, after, left, func(key string, value []byte) error {
+		last, states[key] = key, &messages.ActorRow{}
+		return proto.Unmarshal(value, states[key])
+	})
+	if fault.Planted(ix.m.r.host.cfg.Faults, "index-built-from-rows") {
+		return states, complete
+	}
+	for id, live := range ix.m.rows {
+		if id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
+			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
+		}
+	}
+	return states, complete
+}
+
+// scan visits the stored actors after a key, and reports whether the budget covered all.
+func (ix *indexes) scan(kind, after string, left *budget, visit func(key string, value []byte) error) (complete bool) {
+	r := ix.m.r
+	err := r.state.scanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
+		if left.spent() {
+			return rows.ErrStop
+		}
+		left.spend(len(value))
+		return visit(key, value)
+	})
+	if err != nil && !errors.Is(err, rows.ErrStop) {
+		panic(fmt.Errorf("partition %d: build an index of %s: %w", r.partition, kind, err))
+	}
+	return err == nil
+}
