@@ -105,6 +105,7 @@ func (w *World) compareReplicas() {
 			other := first[p]
 			if other == nil {
 				first[p], where[p] = c, h.index
+				w.checkIndexRows(p, c.rows)
 				if d := w.committed.CompareRows(p, c.applied.GetIndex(), c.rows); d != "" {
 					w.violate("rows match the log", "partition %d, node %d: %s", p, h.index, d)
 				}

@@ -26,6 +26,10 @@ const (
 	NeedsEvents  Need = "events"
 	// NeedsSubscriptions: a subscription; see World.Subscribe.
 	NeedsSubscriptions Need = "subscriptions"
+	// NeedsIndexes: a behavior with an index. NeedsIndexChanges: nodes that restart with other
+	// indexes, as in the tests of this package.
+	NeedsIndexes      Need = "indexes"
+	NeedsIndexChanges Need = "index changes"
 	// NeedsLags: queries that accept stale reads.
 	NeedsLags Need = "older reads"
 	// NeedsOutcomes: clients that ask for the outcome of their requests.
@@ -65,6 +69,9 @@ var defects = []Defect{
 	{"fsync-retried", "a failed write or fsync stops the node", NeedsCommands},
 	{"gap-untold", "a watcher gets a gap event for missed events", NeedsEvents},
 	{"gone-by-old-table", "only a master with the newest table removes a replica", NeedsSteps},
+	{"index-built-from-rows", "the build of an index sees changes that are only in the log", NeedsIndexChanges},
+	{"index-entry-left", "a changed or deleted actor leaves no old index entry", NeedsIndexes},
+	{"index-unmaintained", "a master maintains indexes that its program does not declare", NeedsIndexChanges},
 	{"keep-speculation", "effects that depend on a refused proposal are discarded", NeedsCommands},
 	{"learner-ahead", "a new replica takes part after it knows its configuration", NeedsSteps},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},

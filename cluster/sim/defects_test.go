@@ -16,6 +16,7 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 	}
 	suite := map[Need]string{
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
+		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes",
 	}[d.Needs]
 	switch {
 	case d.Needs == NeedsSubscriptions:
@@ -41,6 +42,7 @@ var caughtBy = map[string]uint64{
 	"delivery-gap-hidden": 2, "delivery-overtakes": 1, "delivery-unsent-dropped": 1,
 	"dead-at-once": 1, "dirty-read": 4, "dup-ungated": 1, "early-exec": 1, "events-by-flush": 5, "fence-forgotten": 1, "fsync-retried": 5,
 	"gap-untold": 3, "keep-speculation": 1, "no-dedup": 1, "outbox-dropped": 1, "outbox-replayed": 1, "refused-though-sent": 2, "rejoin-unchecked": 1, "reply-lost": 1,
+	"index-built-from-rows": 1, "index-entry-left": 1, "index-unmaintained": 1,
 	"retry-renumbered": 2, "send-before-persist": 4, "send-ungated": 1, "sends-overtake": 1, "settle-early": 2, "slave-unconfirmed": 2,
 	"snapshot-mixed": 3, "snapshot-without-sessions": 1, "stale-read": 1, "timer-early": 1, "timer-twice": 1, "turns-reordered": 1, "turns-repeated": 1, "ungated-reply": 1,
 	"verdict-by-table": 2, "vote-after-wipe": 2, "vote-unsynced": 20,

@@ -112,6 +112,7 @@ func run(cfg Config, body func(w *World), launch launcher) *Result {
 			w.startChurn()
 		}
 		w.restore()
+		w.startLookups()
 		body(w)
 		w.conclude()
 	})

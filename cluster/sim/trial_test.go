@@ -46,6 +46,7 @@ func trials() []trial {
 			clients: []func(c *Client){shelving},
 			states:  []string{probeStale, "outcome: OUTCOME_STATE_COMMITTED", "outcome: OUTCOME_STATE_FENCED"},
 		},
+		indexTrial(),
 		{
 			name: "works", behaviors: func() []*actors.Behavior { return []*actors.Behavior{job(), speaker()} },
 			clients: []func(c *Client){working}, finally: finals{"jobs end": jobsEnded}, watch: true,

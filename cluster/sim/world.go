@@ -8,6 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
 )
@@ -31,6 +32,8 @@ type World struct {
 	clients []*Client
 	procs   []*process
 	faults  *injection
+	// program, if set, replaces Config.Behaviors on nodes that start from now on.
+	program []*actors.Behavior
 	// director runs the test's body, and then the second phase.
 	director *process
 	verdicts []consistency.Verdict

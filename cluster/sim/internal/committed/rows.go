@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -149,17 +150,6 @@ func sameRow(key string, a, b []byte) bool {
 
 // StateRows returns the state rows of a kind in one partition, by key.
 func (l *Log) StateRows(partition uint64, kind string) map[string]*messages.ActorRow {
-	rows := map[string]*messages.ActorRow{}
-	for _, id := range sortedActors(l.turns) {
-		turns := l.turns[id]
-		if id.Kind != kind || turns[0].Partition != partition {
-			continue
-		}
-		actorRows(id, turns, func(_ []byte, m proto.Message) {
-			if row, ok := m.(*messages.ActorRow); ok {
-				rows[id.Key] = row
-			}
-		}, map[string][]byte{})
-	}
+	rows, _ := l.StatesAt(partition, kind, math.MaxUint64)
 	return rows
 }

@@ -1,0 +1,67 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/users/userspb"
+)
+
+var setProfile = actors.NewCommand[*userspb.User, *userspb.Empty]("profile", "Set")
+
+// profiles is a program with the indexes that the bits of a mask select.
+func profiles(mask int) []*actors.Behavior {
+	options := []actors.Option{actors.On(setProfile, func(tx *actors.Tx[*userspb.User], m *userspb.User) (*userspb.Empty, error) {
+		tx.State = m
+		return nil, nil
+	})}
+	for i, x := range []actors.Option{actors.Index("email"), actors.Index("country", "age")} {
+		if mask>>i&1 == 1 {
+			options = append(options, x)
+		}
+	}
+	return []*actors.Behavior{actors.Define("profile", options...)}
+}
+
+// indexTrial changes profiles while nodes restart with programs that add and remove indexes.
+func indexTrial() trial {
+	return trial{
+		name: "indexes", behaviors: func() []*actors.Behavior { return profiles(3) },
+		clients: []func(c *Client){redeploying, editing, editing, editing, editing, editing},
+		states:  []string{probeFound, probeBuilding},
+	}
+}
+
+func redeploying(c *Client) {
+	w := c.w
+	w.cfg.Limits.ScanRows, w.cfg.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
+	w.program = profiles(0)
+	for c.Sleep(5 * time.Second); w.now < int64(w.cfg.Duration); c.Sleep(between(c.rng, time.Second, 6*time.Second)) {
+		w.program = profiles(min(c.rng.IntN(6), 3))
+		if node := c.rng.IntN(len(w.hosts)); w.Running(node) {
+			w.Crash(node)
+			w.Start(node)
+		}
+	}
+}
+
+func editing(c *Client) {
+	for ; c.Running(); c.Think() {
+		// The history records the outcomes.
+		id := actors.ActorID{Kind: "profile", Key: fmt.Sprintf("p%d", c.rng.IntN(150))}
+		if c.rng.IntN(8) == 0 {
+			_ = c.Delete(id)
+			continue
+		}
+		state := &userspb.User{Country: word(c.rng), Age: c.rng.Int32N(3) - 1, Visits: c.rng.Uint32N(3)}
+		if c.rng.IntN(3) > 0 {
+			state.Email = new(word(c.rng))
+		}
+		if len(id.Key) == 2 {
+			state.Email, state.PendingEmail = nil, strings.Repeat("x", 2000) // replicated as deltas
+		}
+		_, _ = setProfile.Call(c.Context(), c, id.Key, state)
+	}
+}
