@@ -32,6 +32,7 @@ func Workloads() map[string]string {
 		"set":      "unique elements in a set of examples/checks: none is lost",
 		"list":     "unique elements in a list of examples/checks: none is lost, repeated or reordered",
 		"bank":     "transfers between accounts of examples/bank: no money is created or lost",
+		"indexes":  "users of examples/users: each lookup finds exactly the acknowledged values",
 		"lock":     "locks of examples/lock: each token has one owner, and tokens only grow",
 		"sends":    "relays of examples/checks: each note once and in order",
 		"timers":   "alarms of examples/checks: each rings once",
@@ -64,6 +65,9 @@ func possibleWorkloads(behaviors []*actors.Behavior) []string {
 			names = append(names, name)
 		}
 	}
+	if slices.ContainsFunc(behaviors, isUsersExample) {
+		names, taken["email"] = append(names, "indexes"), true
+	}
 	for _, b := range behaviors {
 		if !taken[b.Kind()] && consistency.NotCheckable(b, 1) == "" {
 			names = append(names, b.Kind())
@@ -75,6 +79,9 @@ func possibleWorkloads(behaviors []*actors.Behavior) []string {
 
 // workload creates a workload by its name.
 func (b *bench) workload(name string) (workload, error) {
+	if name == "indexes" && slices.ContainsFunc(b.cfg.Behaviors, isUsersExample) {
+		return newLookups(b)
+	}
 	kind, special := specialKinds[name]
 	if !special {
 		kind = name

@@ -16,14 +16,17 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/lock"
 	"github.com/ringmaster/ringmaster/examples/register"
+	"github.com/ringmaster/ringmaster/examples/users"
 )
 
 func behaviors() []*actors.Behavior {
-	return append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior())
+	return append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), users.User(), users.Email())
 }
 
 // liar is a cluster that sometimes violates its guarantees.
 type liar struct {
+	actors.Directory // nil: workloads use only Invoke and ListActors
+
 	mu    sync.Mutex
 	world *actorstest.World
 	// decoy runs the commands that the liar only claims to have run.
