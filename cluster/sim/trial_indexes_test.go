@@ -2,11 +2,13 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 var setProfile = actors.NewCommand[*userspb.User, *userspb.Empty]("profile", "Set")
@@ -30,6 +32,7 @@ func indexTrial() trial {
 	return trial{
 		name: "indexes", behaviors: func() []*actors.Behavior { return profiles(3) },
 		clients: []func(c *Client){redeploying, editing, editing, editing, editing, editing},
+		finally: map[string]func(w *World) func(c *Client) error{"unused indexes are dropped": unusedDropped},
 		states:  []string{probeFound, probeBuilding},
 	}
 }
@@ -44,6 +47,27 @@ func redeploying(c *Client) {
 			w.Crash(node)
 			w.Start(node)
 		}
+	}
+}
+
+func unusedDropped(w *World) func(c *Client) error {
+	question := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "profile"}}}
+	return func(c *Client) error {
+		deadline := w.now + int64(time.Minute)
+		for p := uint64(1); p <= uint64(w.cfg.Partitions); {
+			list := &messages.IndexList{}
+			switch err := c.Ask(p, question, list); {
+			case err != nil:
+				return err
+			case !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return !s.GetDeclared() }):
+				p++
+			case w.now > deadline:
+				return fmt.Errorf("partition %d still has %v", p, list)
+			default:
+				c.Sleep(time.Second)
+			}
+		}
+		return nil
 	}
 }
 
