@@ -22,7 +22,8 @@ var importRules = []importRule{
 
 	{"actors", []string{"messages", "messages/actorpb", "actors/index"}},
 	// Index entries and filters, as pure functions.
-	{"actors/index", []string{"messages"}},
+	{"actors/index", []string{"messages", "actors/cron"}},
+	{"actors/cron", nil},
 	{"actors/actorstest", []string{"messages", "actors", "actors/index"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
@@ -36,7 +37,7 @@ var importRules = []importRule{
 	{"actors/replica/turns", []string{"messages", "actors", "actors/loop"}},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
-	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
+	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/cron", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
@@ -88,7 +89,7 @@ var importRules = []importRule{
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/consistency"}},
+	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files"}},
 
@@ -116,7 +117,7 @@ var importRules = []importRule{
 	{"examples/register/registerpb", nil},
 	{"examples/bank", []string{"actors", "examples/bank/bankpb"}},
 	{"examples/bank/bankpb", nil},
-	{"examples/checks", []string{"actors", "examples/checks/checkspb"}},
+	{"examples/checks", []string{"actors", "actors/cron", "examples/checks/checkspb"}},
 	{"examples/checks/checkspb", nil},
 	{"examples/limiter", []string{"actors", "examples/limiter/limiterpb"}},
 	{"examples/limiter/limiterpb", nil},
@@ -174,6 +175,12 @@ var dependencies = []dependency{
 		[]string{"actors/...", "cluster/..."},
 		nil,
 		"a fast, stable hash for ring positions and request digests",
+	},
+	{
+		"github.com/netresearch/go-cron",
+		[]string{"actors/cron"},
+		nil,
+		"parses and matches cron expressions; the maintained fork of robfig/cron, without dependencies",
 	},
 	{
 		"github.com/google/btree",

@@ -32,6 +32,8 @@ type Activation struct {
 	dirty   bool
 	buckets Buckets
 	timers  map[string]*messages.Timer
+	// firing is valid during a turn that a timer caused.
+	firing *firing
 	// recent are writes to buckets that the Buckets port does not include yet. cleared hides
 	// the port's entries, because the actor was deleted.
 	recent  map[entry]write
@@ -101,8 +103,8 @@ func (a *Activation) ID() ActorID { return a.id }
 // any more.
 func (a *Activation) Command(in Input) (Effects, error) {
 	if in.Fired != nil && !a.running {
-		if effects, run := a.fire(in); !run {
-			return effects, nil
+		if effects, run, err := a.fire(in); !run {
+			return effects, err
 		}
 	}
 	if err := a.check(in.Method, false); err != nil {

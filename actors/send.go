@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -36,7 +37,8 @@ type sendSpec struct {
 	at     time.Time
 	every  time.Duration
 	name   string
-	policy *messages.TimerPolicy
+	cron   *cron.Schedule
+	policy *DowntimePolicy
 	err    error
 }
 
@@ -102,8 +104,8 @@ func (q Query[Req, Rep]) Send(tx Turn, key string, msg Req, options ...SendOptio
 }
 
 // Schedule sets a timer of the turn's own actor, as an effect of the turn: the command runs
-// when it is due, exactly once and not earlier, whatever fails in between. [In], [At] or
-// [Every] say when; [Named] allows it to be replaced and canceled, [OnDowntime] decides about
+// when it is due, exactly once and not earlier, whatever fails in between. [In], [At], [Every] or
+// [Cron] say when; [Named] allows it to be replaced and canceled, [OnDowntime] decides about
 // missed firings.
 //
 //	Expire.Schedule(tx, &pb.ExpireRequest{}, actors.In(30*time.Second), actors.Named("lease"))
@@ -139,16 +141,23 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 		t.setTimer(to.name, payload, s)
 		return
 	}
-	if (s.replyTo != "" || s.correlationID != "") && t.live.replies != nil {
-		if e := t.live.replies(); e != nil {
-			t.refuse(e)
-		}
+	if s.replyTo != "" || s.correlationID != "" {
+		t.requireUpgrade()
 	}
 	p := t.ask(len(payload) + len(key) + len(s.compensation.GetPayload()) + len(s.correlationID))
 	p.sends = append(p.sends, &messages.Send{
 		Kind: to.kind, Key: key, Method: to.name, Payload: payload,
 		IfRejected: s.compensation, ReplyTo: s.replyTo, CorrelationId: s.correlationID,
 	})
+}
+
+// requireUpgrade fails the turn while nodes of the previous release may read its effects.
+func (t *turn) requireUpgrade() {
+	if t.live.replies != nil {
+		if e := t.live.replies(); e != nil {
+			t.refuse(e)
+		}
+	}
 }
 
 // checkSend returns why a send is invalid. The turn's error contains the text.
@@ -164,6 +173,8 @@ func (t *turn) checkSend(to method, key string, s *sendSpec) error {
 		return errors.New(textOf(err))
 	case s.timed && receiver != t.actor:
 		return fmt.Errorf("a timer belongs to the actor that sets it, and this one is from %s for %s; send a command now, and let the receiver set the timer", t.actor, receiver)
+	case s.cron != nil && s.every > 0:
+		return errors.New("a timer repeats by Cron or by Every, not both")
 	case s.timed && s.notTimed() != "":
 		return fmt.Errorf("a timer has no %s: its handler runs at the same actor", s.notTimed())
 	case !s.timed && s.onlyTimed() != "":
@@ -239,8 +250,9 @@ func (a *Activation) Among(behaviors map[string]*Behavior, all bool) {
 // are allowed too.
 func (a *Activation) Elsewhere(serves func(kind string) bool) { a.elsewhere = serves }
 
-// Replies sets the function that decides whether a turn may use [ReplyTo] and [CorrelationID]
-// now. It returns nil, or the error that the turn fails with. Without it, they are allowed.
+// Replies sets the function that decides whether a turn may use [ReplyTo], [CorrelationID],
+// [Cron] and [AtMost] now. It returns nil, or the error that the turn fails with.
+// Without it, they are allowed.
 func (a *Activation) Replies(allowed func() *Error) { a.replies = allowed }
 
 // undefined returns why no actor of another kind can take a method on this node.

@@ -25,15 +25,20 @@ const (
 
 // DowntimePolicy decides about missed firings of a periodic timer: there was no master, or its
 // actor was busy.
-type DowntimePolicy struct{ policy messages.TimerPolicy }
+type DowntimePolicy struct {
+	policy  messages.TimerPolicy
+	limited bool
+	limit   int
+}
 
 var (
 	// FireOnce fires once for all missed firings. The default.
-	FireOnce = DowntimePolicy{messages.TimerPolicy_TIMER_POLICY_FIRE_ONCE_UNSPECIFIED}
-	// Skip skips missed firings: the timer continues at its next regular time.
-	Skip = DowntimePolicy{messages.TimerPolicy_TIMER_POLICY_SKIP}
-	// All fires for each missed firing, one after the other.
-	All = DowntimePolicy{messages.TimerPolicy_TIMER_POLICY_ALL}
+	FireOnce = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_FIRE_ONCE_UNSPECIFIED}
+	// Skip skips missed firings: the timer continues at its next regular time. A firing
+	// is missed once the next one is due or, with [Cron], once it is more than a minute late.
+	Skip = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_SKIP}
+	// All fires for each missed firing, one after the other. [AtMost] sets a limit.
+	All = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_ALL}
 )
 
 // In sets when a timer is due, from now on, by the same clock as [Tx.Now]. See
@@ -75,7 +80,12 @@ func Named(name string) SendOption {
 // OnDowntime sets the policy for missed firings of a periodic timer; the default is [FireOnce].
 // Other timers fire late.
 func OnDowntime(p DowntimePolicy) SendOption {
-	return sendOption(func(s *sendSpec) { s.policy = &p.policy })
+	return sendOption(func(s *sendSpec) {
+		s.policy = &p
+		if p.limited && (p.limit < 1 || p.limit > MissedRunsMax) {
+			s.err = fmt.Errorf("AtMost(%d): the limit is 1 to %d; use Skip for none, or All for no limit", p.limit, MissedRunsMax)
+		}
+	})
 }
 
 // Cancel cancels a timer and reports whether it was set. The timer that caused this turn is no
@@ -97,7 +107,7 @@ func (t *turn) hasTimer(name string) bool {
 		}
 	}
 	timer, set := t.live.timers[name]
-	if t.fired != nil && t.fired.GetName() == name && timer.GetEvery() == 0 {
+	if t.fired != nil && t.fired.GetName() == name && !repeats(timer) {
 		return false
 	}
 	return set
@@ -129,9 +139,18 @@ func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
 	}
 	timer := &messages.Timer{Due: nanos(due), Method: method, Payload: payload, Every: int64(s.every)}
 	if s.policy != nil {
-		timer.Policy = *s.policy
+		timer.Policy, timer.MissedMax = s.policy.policy, uint32(s.policy.limit)
 	}
-	t.count(len(payload) + len(name))
+	if s.cron != nil {
+		if !s.at.IsZero() || s.after > 0 {
+			timer.Due-- // a given beginning may be a run itself
+		}
+		timer.Due, timer.Cron, timer.Zone = series{cron: s.cron}.after(timer.GetDue()), s.cron.Expression(), s.cron.Zone().String()
+	}
+	if s.cron != nil || timer.GetMissedMax() > 0 {
+		t.requireUpgrade()
+	}
+	t.count(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
 	t.putTimer(name, timer)
 }
 
@@ -164,7 +183,7 @@ func (t *turn) freeName() string {
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
 	n := len(t.live.timers) + t.effects.moreTimers
-	if t.fired != nil && t.live.timers[t.fired.GetName()].GetEvery() == 0 {
+	if t.fired != nil && !repeats(t.live.timers[t.fired.GetName()]) {
 		n-- // it fired, which moreTimers does not include
 	}
 	return n
@@ -197,35 +216,19 @@ func (a *Activation) changeTimers(changes map[string]*messages.Timer) []*message
 
 // fire decides about a due timer. If run is false, its handler does not run, and the effects
 // are complete.
-func (a *Activation) fire(in Input) (e Effects, run bool) {
-	timer := a.timers[in.Fired.GetName()]
+func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
+	name := in.Fired.GetName()
+	timer := a.timers[name]
 	if timer == nil || timer.GetDue() != in.Fired.GetDue() {
-		return Effects{Stale: true}, false
+		return Effects{Stale: true}, false, nil
 	}
-	late := in.Now.UnixNano()-timer.GetDue() >= timer.GetEvery()
-	skip := timer.GetEvery() > 0 && timer.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_SKIP && late
-	if in.Fired.GetGiveUp() || skip {
-		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{in.Fired.GetName(): nextFiring(timer, in.Now)})}, false
+	if a.firing, err = firingOf(timer, in.Now.UnixNano()); err != nil {
+		return Effects{}, false, failed(err, "timer %q of %s waits for a master that can read its schedule: %v", name, a.id, err)
 	}
-	return Effects{}, true
-}
-
-// nextFiring is the timer after a firing at now; nil if that was the last one.
-func nextFiring(timer *messages.Timer, now time.Time) *messages.Timer {
-	every := timer.GetEvery()
-	if every <= 0 {
-		return nil
+	if in.Fired.GetGiveUp() || a.firing.skip {
+		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{name: a.firing.next})}, false, nil
 	}
-	due := timer.GetDue()
-	if timer.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL {
-		due += every
-	} else {
-		due += every * (max(now.UnixNano()-due, 0)/every + 1)
-	}
-	if due < timer.GetDue() {
-		return nil // overflow
-	}
-	return &messages.Timer{Due: due, Method: timer.GetMethod(), Payload: timer.GetPayload(), Every: every, Policy: timer.GetPolicy()}
+	return Effects{}, true, nil
 }
 
 // firedChange removes the timer that caused the turn or sets its next firing, unless the
@@ -239,5 +242,5 @@ func (t *turn) firedChange() {
 			return
 		}
 	}
-	t.putTimer(t.fired.GetName(), nextFiring(t.live.timers[t.fired.GetName()], t.now))
+	t.putTimer(t.fired.GetName(), t.live.firing.next)
 }

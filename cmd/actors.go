@@ -231,6 +231,12 @@ func actorText(p *page, actor *api.ActorView) {
 	if len(actor.Timers) > 0 {
 		var rows [][]string
 		for _, t := range actor.Timers {
+			if t.Cron != "" {
+				t.Every = t.Cron + " (" + t.Zone + ")"
+			}
+			if t.MissedMax > 0 {
+				t.Policy += fmt.Sprintf(" up to %d", t.MissedMax)
+			}
 			rows = append(rows, []string{t.Name, t.Due.Format(time.RFC3339), t.Method, t.Every, t.Policy, string(t.Request)})
 		}
 		p.linef("")

@@ -1617,9 +1617,14 @@ type Timer struct {
 	Due     int64  `protobuf:"varint,1,opt,name=due,proto3" json:"due,omitempty"`
 	Method  string `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
 	Payload []byte `protobuf:"bytes,3,opt,name=payload,proto3" json:"payload,omitempty"`
-	// Nanoseconds between two firings; 0: it fires once.
-	Every         int64       `protobuf:"varint,4,opt,name=every,proto3" json:"every,omitempty"`
-	Policy        TimerPolicy `protobuf:"varint,5,opt,name=policy,proto3,enum=ringmaster.TimerPolicy" json:"policy,omitempty"`
+	// Nanoseconds between two firings; 0: it fires once, or by cron.
+	Every  int64       `protobuf:"varint,4,opt,name=every,proto3" json:"every,omitempty"`
+	Policy TimerPolicy `protobuf:"varint,5,opt,name=policy,proto3,enum=ringmaster.TimerPolicy" json:"policy,omitempty"`
+	// A cron expression and its IANA time zone. From feature level 2.
+	Cron string `protobuf:"bytes,40,opt,name=cron,proto3" json:"cron,omitempty"`
+	Zone string `protobuf:"bytes,41,opt,name=zone,proto3" json:"zone,omitempty"`
+	// Limits TIMER_POLICY_ALL to the newest missed firings; 0: no limit. From feature level 2.
+	MissedMax     uint32 `protobuf:"varint,42,opt,name=missed_max,json=missedMax,proto3" json:"missed_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1687,6 +1692,27 @@ func (x *Timer) GetPolicy() TimerPolicy {
 		return x.Policy
 	}
 	return TimerPolicy_TIMER_POLICY_FIRE_ONCE_UNSPECIFIED
+}
+
+func (x *Timer) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *Timer) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Timer) GetMissedMax() uint32 {
+	if x != nil {
+		return x.MissedMax
+	}
+	return 0
 }
 
 // Emitted is one event of a turn.
@@ -4230,13 +4256,17 @@ const file_log_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x05timer\x18\x02 \x01(\v2\x11.ringmaster.TimerR\x05timer\x12\x17\n" +
 	"\awas_due\x18\x03 \x01(\x03R\x06wasDue\x12.\n" +
-	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\x92\x01\n" +
+	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\xd9\x01\n" +
 	"\x05Timer\x12\x10\n" +
 	"\x03due\x18\x01 \x01(\x03R\x03due\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x18\n" +
 	"\apayload\x18\x03 \x01(\fR\apayload\x12\x14\n" +
 	"\x05every\x18\x04 \x01(\x03R\x05every\x12/\n" +
-	"\x06policy\x18\x05 \x01(\x0e2\x17.ringmaster.TimerPolicyR\x06policy\"7\n" +
+	"\x06policy\x18\x05 \x01(\x0e2\x17.ringmaster.TimerPolicyR\x06policy\x12\x12\n" +
+	"\x04cron\x18( \x01(\tR\x04cron\x12\x12\n" +
+	"\x04zone\x18) \x01(\tR\x04zone\x12\x1d\n" +
+	"\n" +
+	"missed_max\x18* \x01(\rR\tmissedMax\"7\n" +
 	"\aEmitted\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\"\xe5\x01\n" +

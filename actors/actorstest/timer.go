@@ -15,8 +15,10 @@ type Timer struct {
 	Name   string
 	Due    time.Time
 	Method string
-	// Every is the period; 0: it fires once.
+	// Every is the period; 0: it fires once, or by Cron.
 	Every time.Duration
+	// Cron and Zone are those of [actors.Cron].
+	Cron, Zone string
 }
 
 // Timers returns the timers of an actor, in the order in which they are due.
@@ -28,7 +30,7 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	timers := make([]Timer, len(s.stored.Timers))
 	for i, c := range s.stored.Timers {
 		t := c.GetTimer()
-		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery())}
+		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone()}
 		if len(c.GetName()) > 0 && c.GetName()[0] == '~' {
 			timers[i].Name = ""
 		}

@@ -40,12 +40,12 @@ func (h *Host) replies() *actors.Error {
 	case ring.Finalized(table) >= ring.Level2:
 		return &actors.Error{
 			Code: actors.CodeOverloaded, RetryAfter: 100 * time.Millisecond,
-			Message: "the nodes are preparing their stores for replies to sends (actors.ReplyTo); retry in a moment",
+			Message: "the nodes are preparing their stores for schedules and replies to sends (actors.ReplyTo); retry in a moment",
 		}
 	}
 	return &actors.Error{
 		Code:    actors.CodeFailed,
-		Message: "replies to sends (actors.ReplyTo) need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
+		Message: "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo) need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
 	}
 }
 

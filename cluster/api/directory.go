@@ -55,8 +55,13 @@ type TimerView struct {
 	Name   string    `json:"name"`
 	Due    time.Time `json:"due"`
 	Method string    `json:"method"`
-	// Every is the interval of a periodic timer; empty for a timer that fires once.
+	// Every is the interval of a periodic timer; empty for a timer that fires once or by Cron.
 	Every string `json:"every,omitempty"`
+	// Cron is a cron expression in the time zone Zone.
+	Cron string `json:"cron,omitempty"`
+	Zone string `json:"zone,omitempty"`
+	// MissedMax limits the policy "all"; 0: no limit.
+	MissedMax uint32 `json:"missed_max,omitempty"`
 	// Policy says what happens to missed firings: "fire_once", "skip" or
 	// "all".
 	Policy  string          `json:"policy,omitempty"`
@@ -208,6 +213,9 @@ func (k *kind) timerView(t *messages.TimerChange) TimerView {
 	v := TimerView{Name: t.GetName(), Due: time.Unix(0, timer.GetDue()).UTC(), Method: timer.GetMethod()}
 	if every := time.Duration(timer.GetEvery()); every > 0 {
 		v.Every = every.String()
+	}
+	if v.Every != "" || timer.GetCron() != "" {
+		v.Cron, v.Zone, v.MissedMax = timer.GetCron(), timer.GetZone(), timer.GetMissedMax()
 		policy := strings.TrimPrefix(strings.ToLower(timer.GetPolicy().String()), "timer_policy_")
 		v.Policy = strings.TrimSuffix(policy, "_unspecified")
 	}

@@ -1,6 +1,6 @@
 // Package checks contains behaviors that detect lost, duplicated and reordered operations in a
-// chaos run: a set and a list, as in Jepsen, relays that send each other numbered notes, and
-// alarms that ring once.
+// chaos run: a set and a list, as in Jepsen, relays that send each other numbered notes,
+// alarms that ring once, and schedules that record their runs.
 package checks
 
 import "github.com/ringmaster/ringmaster/actors"
@@ -14,7 +14,7 @@ const textMax = 64
 
 // Behaviors returns all behaviors of the package, for cmd.Main.
 func Behaviors() []*actors.Behavior {
-	return []*actors.Behavior{Set(), List(), Relay(), Alarm()}
+	return []*actors.Behavior{Set(), List(), Relay(), Alarm(), Schedule()}
 }
 
 func checkText(what, text string) error {

@@ -10,7 +10,7 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/checks/checkspb"
 )
 
-// Clients use all four kinds while nodes crash, links break and clocks jump. The simulator
+// Clients use four of the kinds while nodes crash, links break and clocks jump. The simulator
 // derives the correct answers from the handlers; the test also checks that notes arrive in
 // order and alarms ring once.
 func TestAllKindsUnderFaults(t *testing.T) {

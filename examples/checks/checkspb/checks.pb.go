@@ -1075,6 +1075,351 @@ func (x *RungReply) GetRung() map[string]int64 {
 	return nil
 }
 
+// Schedule is a schedule's state.
+type Schedule struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How often it runs in all; 0: it was not started.
+	Times         uint32 `protobuf:"varint,1,opt,name=times,proto3" json:"times,omitempty"`
+	Runs          []*Run `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Schedule) Reset() {
+	*x = Schedule{}
+	mi := &file_checks_checks_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Schedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Schedule) ProtoMessage() {}
+
+func (x *Schedule) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
+func (*Schedule) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Schedule) GetTimes() uint32 {
+	if x != nil {
+		return x.Times
+	}
+	return 0
+}
+
+func (x *Schedule) GetRuns() []*Run {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+// Run is a past run of a schedule.
+type Run struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time that it ran for, in milliseconds since 1970, and how much later it ran.
+	DueMs         int64 `protobuf:"varint,1,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	LateMs        int64 `protobuf:"varint,2,opt,name=late_ms,json=lateMs,proto3" json:"late_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Run) Reset() {
+	*x = Run{}
+	mi := &file_checks_checks_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Run) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Run) ProtoMessage() {}
+
+func (x *Run) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Run.ProtoReflect.Descriptor instead.
+func (*Run) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Run) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *Run) GetLateMs() int64 {
+	if x != nil {
+		return x.LateMs
+	}
+	return 0
+}
+
+// StartRequest starts a schedule that was not started before.
+type StartRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A cron expression and its time zone, or else an interval.
+	Cron    string `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
+	Zone    string `protobuf:"bytes,2,opt,name=zone,proto3" json:"zone,omitempty"`
+	EveryMs uint32 `protobuf:"varint,3,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	// The policy for missed runs: "fire_once" (the default), "skip" or "all".
+	Missed string `protobuf:"bytes,4,opt,name=missed,proto3" json:"missed,omitempty"`
+	// Limits "all"; 0: no limit.
+	MissedMax uint32 `protobuf:"varint,5,opt,name=missed_max,json=missedMax,proto3" json:"missed_max,omitempty"`
+	// The schedule ends after this many runs.
+	Times         uint32 `protobuf:"varint,6,opt,name=times,proto3" json:"times,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartRequest) Reset() {
+	*x = StartRequest{}
+	mi := &file_checks_checks_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartRequest) ProtoMessage() {}
+
+func (x *StartRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartRequest.ProtoReflect.Descriptor instead.
+func (*StartRequest) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *StartRequest) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *StartRequest) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *StartRequest) GetEveryMs() uint32 {
+	if x != nil {
+		return x.EveryMs
+	}
+	return 0
+}
+
+func (x *StartRequest) GetMissed() string {
+	if x != nil {
+		return x.Missed
+	}
+	return ""
+}
+
+func (x *StartRequest) GetMissedMax() uint32 {
+	if x != nil {
+		return x.MissedMax
+	}
+	return 0
+}
+
+func (x *StartRequest) GetTimes() uint32 {
+	if x != nil {
+		return x.Times
+	}
+	return 0
+}
+
+// StartReply answers a StartRequest.
+type StartReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartReply) Reset() {
+	*x = StartReply{}
+	mi := &file_checks_checks_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartReply) ProtoMessage() {}
+
+func (x *StartReply) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartReply.ProtoReflect.Descriptor instead.
+func (*StartReply) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{26}
+}
+
+// RunRequest is what a schedule sends itself.
+type RunRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunRequest) Reset() {
+	*x = RunRequest{}
+	mi := &file_checks_checks_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunRequest) ProtoMessage() {}
+
+func (x *RunRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
+func (*RunRequest) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{27}
+}
+
+// RunReply answers a RunRequest.
+type RunReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunReply) Reset() {
+	*x = RunReply{}
+	mi := &file_checks_checks_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunReply) ProtoMessage() {}
+
+func (x *RunReply) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunReply.ProtoReflect.Descriptor instead.
+func (*RunReply) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{28}
+}
+
+// RunsRequest asks for a schedule's state.
+type RunsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunsRequest) Reset() {
+	*x = RunsRequest{}
+	mi := &file_checks_checks_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunsRequest) ProtoMessage() {}
+
+func (x *RunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_checks_checks_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunsRequest.ProtoReflect.Descriptor instead.
+func (*RunsRequest) Descriptor() ([]byte, []int) {
+	return file_checks_checks_proto_rawDescGZIP(), []int{29}
+}
+
 var File_checks_checks_proto protoreflect.FileDescriptor
 
 const file_checks_checks_proto_rawDesc = "" +
@@ -1146,7 +1491,28 @@ const file_checks_checks_proto_rawDesc = "" +
 	"\x04rung\x18\x01 \x03(\v2\x1b.checks.RungReply.RungEntryR\x04rung\x1a7\n" +
 	"\tRungEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B>Z<github.com/ringmaster/ringmaster/examples/checks/checkspbb\x06proto3"
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"A\n" +
+	"\bSchedule\x12\x14\n" +
+	"\x05times\x18\x01 \x01(\rR\x05times\x12\x1f\n" +
+	"\x04runs\x18\x02 \x03(\v2\v.checks.RunR\x04runs\"5\n" +
+	"\x03Run\x12\x15\n" +
+	"\x06due_ms\x18\x01 \x01(\x03R\x05dueMs\x12\x17\n" +
+	"\alate_ms\x18\x02 \x01(\x03R\x06lateMs\"\x9e\x01\n" +
+	"\fStartRequest\x12\x12\n" +
+	"\x04cron\x18\x01 \x01(\tR\x04cron\x12\x12\n" +
+	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x19\n" +
+	"\bevery_ms\x18\x03 \x01(\rR\aeveryMs\x12\x16\n" +
+	"\x06missed\x18\x04 \x01(\tR\x06missed\x12\x1d\n" +
+	"\n" +
+	"missed_max\x18\x05 \x01(\rR\tmissedMax\x12\x14\n" +
+	"\x05times\x18\x06 \x01(\rR\x05times\"\f\n" +
+	"\n" +
+	"StartReply\"\f\n" +
+	"\n" +
+	"RunRequest\"\n" +
+	"\n" +
+	"\bRunReply\"\r\n" +
+	"\vRunsRequestB>Z<github.com/ringmaster/ringmaster/examples/checks/checkspbb\x06proto3"
 
 var (
 	file_checks_checks_proto_rawDescOnce sync.Once
@@ -1160,7 +1526,7 @@ func file_checks_checks_proto_rawDescGZIP() []byte {
 	return file_checks_checks_proto_rawDescData
 }
 
-var file_checks_checks_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_checks_checks_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_checks_checks_proto_goTypes = []any{
 	(*Set)(nil),             // 0: checks.Set
 	(*InsertRequest)(nil),   // 1: checks.InsertRequest
@@ -1185,27 +1551,35 @@ var file_checks_checks_proto_goTypes = []any{
 	(*RingReply)(nil),       // 20: checks.RingReply
 	(*RungRequest)(nil),     // 21: checks.RungRequest
 	(*RungReply)(nil),       // 22: checks.RungReply
-	nil,                     // 23: checks.Relay.SentEntry
-	nil,                     // 24: checks.Relay.ReceivedEntry
-	nil,                     // 25: checks.TalliesReply.SentEntry
-	nil,                     // 26: checks.TalliesReply.ReceivedEntry
-	nil,                     // 27: checks.Alarm.RungEntry
-	nil,                     // 28: checks.RungReply.RungEntry
+	(*Schedule)(nil),        // 23: checks.Schedule
+	(*Run)(nil),             // 24: checks.Run
+	(*StartRequest)(nil),    // 25: checks.StartRequest
+	(*StartReply)(nil),      // 26: checks.StartReply
+	(*RunRequest)(nil),      // 27: checks.RunRequest
+	(*RunReply)(nil),        // 28: checks.RunReply
+	(*RunsRequest)(nil),     // 29: checks.RunsRequest
+	nil,                     // 30: checks.Relay.SentEntry
+	nil,                     // 31: checks.Relay.ReceivedEntry
+	nil,                     // 32: checks.TalliesReply.SentEntry
+	nil,                     // 33: checks.TalliesReply.ReceivedEntry
+	nil,                     // 34: checks.Alarm.RungEntry
+	nil,                     // 35: checks.RungReply.RungEntry
 }
 var file_checks_checks_proto_depIdxs = []int32{
-	23, // 0: checks.Relay.sent:type_name -> checks.Relay.SentEntry
-	24, // 1: checks.Relay.received:type_name -> checks.Relay.ReceivedEntry
-	25, // 2: checks.TalliesReply.sent:type_name -> checks.TalliesReply.SentEntry
-	26, // 3: checks.TalliesReply.received:type_name -> checks.TalliesReply.ReceivedEntry
-	27, // 4: checks.Alarm.rung:type_name -> checks.Alarm.RungEntry
-	28, // 5: checks.RungReply.rung:type_name -> checks.RungReply.RungEntry
-	9,  // 6: checks.Relay.ReceivedEntry.value:type_name -> checks.Tally
-	9,  // 7: checks.TalliesReply.ReceivedEntry.value:type_name -> checks.Tally
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	30, // 0: checks.Relay.sent:type_name -> checks.Relay.SentEntry
+	31, // 1: checks.Relay.received:type_name -> checks.Relay.ReceivedEntry
+	32, // 2: checks.TalliesReply.sent:type_name -> checks.TalliesReply.SentEntry
+	33, // 3: checks.TalliesReply.received:type_name -> checks.TalliesReply.ReceivedEntry
+	34, // 4: checks.Alarm.rung:type_name -> checks.Alarm.RungEntry
+	35, // 5: checks.RungReply.rung:type_name -> checks.RungReply.RungEntry
+	24, // 6: checks.Schedule.runs:type_name -> checks.Run
+	9,  // 7: checks.Relay.ReceivedEntry.value:type_name -> checks.Tally
+	9,  // 8: checks.TalliesReply.ReceivedEntry.value:type_name -> checks.Tally
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_checks_checks_proto_init() }
@@ -1219,7 +1593,7 @@ func file_checks_checks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_checks_checks_proto_rawDesc), len(file_checks_checks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

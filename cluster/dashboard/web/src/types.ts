@@ -177,6 +177,9 @@ export interface Timer {
   due: string;
   method: string;
   every?: string;
+  cron?: string;
+  zone?: string;
+  missed_max?: number;
   policy?: string;
   request?: unknown;
 }

@@ -41,6 +41,14 @@ test("call actors from the form, whatever their keys", { skip }, async () => {
   await page.close();
 });
 
+test("an actor's page shows its schedule", { skip }, async () => {
+  const schedule = { cron: "0 9 * * MON-FRI", zone: "Europe/Berlin", missed: "all", missed_max: 3, times: 10 };
+  nodes.command("call", "schedule/report", "Start", JSON.stringify(schedule), "--addr", nodes.address(0));
+  const { page } = await open(browser, `${nodes.url(0)}/actors/schedule/report`);
+  await page.getByRole("row", { name: "0 9 * * MON-FRI Europe/Berlin all up to 3" }).waitFor();
+  await page.close();
+});
+
 test("actions ask for confirmation and appear in the history of other nodes", { skip }, async () => {
   const { page, errors } = await open(browser, `${nodes.url(0)}/nodes`);
   const { page: history } = await open(browser, `${nodes.url(1)}/history?node=n3`);

@@ -153,7 +153,8 @@ const Timers = ({ list }: { list: Timer[] }) => (
       { title: "Timer", wide: true, cell: (t) => <Text of={t.name} /> },
       { title: "Method", cell: (t) => t.method },
       { title: "Due", cell: (t) => clock(t.due) },
-      { title: "Every", cell: (t) => t.every ?? "once" },
+      { title: "Repeats", cell: (t) => (t.cron ? <><code>{t.cron}</code><br /><small>{t.zone}</small></> : t.every ? `every ${t.every}` : "no") },
+      { title: "Missed runs", minor: true, cell: (t) => (t.policy?.replace("_", " ") ?? "–") + (t.missed_max ? ` up to ${t.missed_max}` : "") },
     ]}
   />
 );

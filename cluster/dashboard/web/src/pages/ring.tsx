@@ -145,7 +145,7 @@ function Replay({ show }: { show: (masters: string[] | undefined) => void }) {
   if (!f) return <Empty>No failover since this node started. Stop a node to see one.</Empty>;
   if (loaded.error) return <Failure error={loaded.error} />;
   const t = Math.round(at.value);
-  const lost = masters.slice(1).filter((m) => !m).length;
+  const lost = masters.filter((m) => !m).length;
   return (
     <div class="replay">
       <p role="status">

@@ -1,0 +1,90 @@
+package cron_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/cron"
+)
+
+func TestNext(t *testing.T) {
+	const layout = "2006-01-02T15:04Z07:00"
+	// times has a starting point and the runs that follow it.
+	for _, c := range []struct{ name, expression, zone, times string }{
+		{"weekdays, as typed", "\ufeff 0  9 * * mon-FRI\r\n", " Asia/Kathmandu\n", "2027-01-01T09:00+05:45 2027-01-04T09:00+05:45"},
+		{"shorthand", "@Monthly", "UTC", "2027-01-01T00:00Z 2027-02-01T00:00Z"},
+		{"seconds", "0 5 * * * *", "UTC", "2027-01-01T00:00Z 2027-01-01T00:05Z"},
+		{"either day", "0 0 13 * FRI", "UTC", "2027-01-02T00:00Z 2027-01-08T00:00Z 2027-01-13T00:00Z"},
+		{"last day", "0 0 L * *", "UTC", "2028-02-01T00:00Z 2028-02-29T00:00Z 2028-03-31T00:00Z"},
+		{"second Tuesday", "0 0 * * TUE#2", "UTC", "2027-01-01T00:00Z 2027-01-12T00:00Z"},
+		{"leap day", "0 0 29 2 *", "Europe/Berlin", "2096-03-01T00:00Z 2104-02-29T00:00+01:00"},
+		{"end of a leap year", "0 12 * * *", "Europe/Berlin", "2040-12-30T13:00Z 2040-12-31T12:00+01:00 2041-01-01T12:00+01:00"},
+		{"skipped time", "30 2 * * *", "Europe/Berlin", "2025-03-29T02:30+01:00 2025-03-30T03:00+02:00 2025-03-31T02:30+02:00"},
+		{"several skipped times", "0,30 2,3 * * *", "Europe/Berlin", "2025-03-30T00:00Z 2025-03-30T03:00+02:00 2025-03-30T03:30+02:00"},
+		{"repeated time", "30 2 * * *", "Europe/Berlin", "2025-10-25T02:30+02:00 2025-10-26T02:30+02:00 2025-10-27T02:30+01:00"},
+		{"hourly in spring", "30 * * * *", "Europe/Berlin", "2025-03-30T01:30+01:00 2025-03-30T03:30+02:00"},
+		{"hourly in fall", "30 * * * *", "Europe/Berlin", "2025-10-26T01:30+02:00 2025-10-26T02:30+02:00 2025-10-26T02:30+01:00 2025-10-26T03:30+01:00"},
+		{"skipped midnight", "@daily", "America/Sao_Paulo", "2018-11-03T00:00-03:00 2018-11-04T01:00-02:00 2018-11-05T00:00-02:00"},
+		{"change of half an hour", "15 2 * * *", "Australia/Lord_Howe", "2025-10-04T02:15+10:30 2025-10-05T02:30+11:00"},
+		{"skipped day", "0 9 * * *", "Pacific/Apia", "2011-12-29T09:00-10:00 2011-12-31T00:00+14:00 2011-12-31T09:00+14:00"},
+	} {
+		s, err := cron.Parse(c.expression, c.zone)
+		if err != nil {
+			t.Fatalf("%s: %v", c.name, err)
+		}
+		times := strings.Fields(c.times)
+		for i, want := range times[1:] {
+			from, err := time.Parse(layout, times[i])
+			if err != nil {
+				t.Fatal(err)
+			}
+			// A new master may ask at any moment between two runs.
+			next := s.Next(from)
+			for _, at := range []time.Time{from, from.Add(next.Sub(from) / 30), from.Add(next.Sub(from) / 2), next.Add(-1)} {
+				if got := s.Next(at).Format(layout); got != want {
+					t.Errorf("%s: the run after %v is at %s, want %s", c.name, at, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestDailyMeansOncePerDay(t *testing.T) {
+	for _, zone := range []string{"America/New_York", "America/Havana", "Europe/Dublin", "Africa/Casablanca", "Pacific/Chatham", "Antarctica/Troll"} {
+		for _, clock := range []string{"0 0", "0 1", "59 1", "0 2", "50 2", "0 3"} {
+			s, err := cron.Parse(clock+" * * *", zone)
+			if err != nil {
+				t.Fatal(err)
+			}
+			at := time.Date(2023, 12, 31, 12, 0, 0, 0, s.Zone())
+			for day := 1; day <= 366; day++ {
+				if at = s.Next(at); at.YearDay() != day {
+					t.Fatalf("%q in %s: run %d of the year is at %v", s.Expression(), zone, day, at)
+				}
+			}
+		}
+	}
+}
+
+func TestErrorsNameTheCause(t *testing.T) {
+	for _, c := range []struct{ expression, zone, want string }{
+		{"", "UTC", "needs 5 fields"},
+		{"0 9 * *", "UTC", "and has 4"},
+		{"0 24 * * *", "UTC", "maximum (23)"},
+		{"0 0 30 2 *", "UTC", "never occurs"},
+		{"0 0 31W 2 *", "UTC", "no date matches"},
+		{"@every 1h", "UTC", "actors.Every"},
+		{"CRON_TZ=UTC 0 9 * * *", "UTC", "separately"},
+		{strings.Repeat("1,", 200) + "1 * * * *", "UTC", "more than 256"},
+		{"@daily", "", "unknown time zone"},
+		{"@daily", "Local", "unknown time zone"},
+		{"@daily", "Europe//Berlin", "unknown time zone"},
+		{"@daily", "Europe/Atlantis", "unknown time zone"},
+		{"@daily", "europe/berlin", "case-sensitive"},
+	} {
+		if _, err := cron.Parse(c.expression, c.zone); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%.30q in %q: error %v, want one with %q", c.expression, c.zone, err, c.want)
+		}
+	}
+}
