@@ -28,6 +28,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 		if t.Fired != nil && fault.Planted(m.r.host.cfg.Faults, "timer-twice") {
 			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool { return c.GetName() == t.Fired.GetName() })
 		}
+		m.timers.plantDefects(t.Fired, e.GetTimers())
 		m.timers.changed(a, e.GetTimers(), m.open)
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
@@ -204,7 +205,7 @@ func moreBytes(e *messages.Turn) int {
 		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + 64
 	}
 	for _, t := range e.GetTimers() {
-		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + 64
+		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + len(t.GetTimer().GetCron()) + len(t.GetTimer().GetZone()) + 64
 	}
 	for _, v := range e.GetEvents() {
 		n += len(v.GetType()) + len(v.GetPayload()) + 48

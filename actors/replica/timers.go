@@ -7,10 +7,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -163,6 +165,24 @@ func (ts *timers) changed(a *activation, changes []*messages.TimerChange, b *bat
 	a.timers = applyTimers(a.timers, changes)
 	ts.kinds[a.ID.Kind] = true
 	ts.sets[a.ID] = &timerSet{list: a.timers, batch: b}
+}
+
+// plantDefects spoils the renewal of a schedule, if a simulation asks for that.
+func (ts *timers) plantDefects(fired *messages.Fired, changes []*messages.TimerChange) {
+	for _, c := range changes {
+		timer, faults := c.GetTimer(), ts.m.r.host.cfg.Faults
+		if timer.GetCron() == "" || c.GetName() != fired.GetName() {
+			continue
+		}
+		if fault.Planted(faults, "schedule-zone-lost") {
+			timer.Zone = "UTC"
+		}
+		if fault.Planted(faults, "missed-runs-dropped") {
+			if schedule, err := cron.Parse(timer.GetCron(), timer.GetZone()); err == nil {
+				timer.Due = schedule.Next(time.Unix(0, ts.m.clock.now())).UnixNano()
+			}
+		}
+	}
 }
 
 // committed adds hints for committed timers.

@@ -19,6 +19,8 @@ type Need string
 const (
 	// NeedsCommands: any behavior with commands and queries.
 	NeedsCommands Need = "commands"
+	// NeedsSchedules: a behavior with cron expressions.
+	NeedsSchedules Need = "schedules"
 	// NeedsSends, NeedsTimers, NeedsBuckets and NeedsEvents: a behavior that uses them.
 	NeedsSends   Need = "sends"
 	NeedsTimers  Need = "timers"
@@ -74,6 +76,7 @@ var defects = []Defect{
 	{"index-unmaintained", "a master maintains indexes that its program does not declare", NeedsIndexChanges},
 	{"keep-speculation", "effects that depend on a refused proposal are discarded", NeedsCommands},
 	{"learner-ahead", "a new replica takes part after it knows its configuration", NeedsSteps},
+	{"missed-runs-dropped", "a schedule makes up for missed runs", NeedsSchedules},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
@@ -87,6 +90,7 @@ var defects = []Defect{
 	{"restore-without-outbox", "a restore includes undelivered sends", NeedsBackups},
 	{"restore-without-sessions", "a restore includes stored replies", NeedsBackups},
 	{"retry-renumbered", "a retry carries the request ID of the first attempt", NeedsCommands},
+	{"schedule-zone-lost", "a schedule keeps its time zone", NeedsSchedules},
 	{"send-before-persist", "votes and acknowledgments are sent after they are durable", NeedsCommands},
 	{"send-ungated", "a send is delivered after its turn is committed", NeedsSends},
 	{"sends-overtake", "sends from one actor to another arrive in order", NeedsSends},

@@ -15,7 +15,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stage(seed)
 	}
 	suite := map[Need]string{
-		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
+		NeedsSchedules: "schedules",
+		NeedsSends:     "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes",
 	}[d.Needs]
 	switch {

@@ -52,6 +52,7 @@ func trials() []trial {
 			clients: []func(c *Client){working}, finally: finals{"jobs end": jobsEnded}, watch: true,
 			states: []string{probeWorked, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
 		},
+		schedulesTrial(),
 	}
 }
 

@@ -2,6 +2,7 @@ package committed
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -53,6 +54,7 @@ func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID, payloads map[ui
 	s := &consistency.ActorState{}
 	var path []TurnState
 	for _, r := range l.turns[id] {
+		l.checkSchedule(b, s, r)
 		if l.rerun(b, s, r, payloads) {
 			l.replayed++
 		}
@@ -82,7 +84,7 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 	later := 1234567 * time.Microsecond
 	if t := r.timer.GetTimer(); t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_SKIP {
 		// The timer was not skipped, so it was not late; the entry is a moment younger.
-		in.Now, later = time.Unix(0, t.GetDue()), time.Duration(t.GetEvery()/2)
+		in.Now, later = time.Unix(0, t.GetDue()), cmp.Or(time.Duration(t.GetEvery()), time.Second)/2
 	}
 	first, why := r.again(b, before, in)
 	if second, _ := r.again(b, before, in); !bytes.Equal(first, second) {
@@ -98,6 +100,10 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 			l.markNondeterministic(r.Actor.Kind)
 			return false
 		}
+	}
+	if r.readsDue(b, before, first) {
+		l.markNondeterministic(r.Actor.Kind)
+		return false
 	}
 	want := outward(r.handled(), r.whole(before))
 	if !bytes.Equal(first, want) {
@@ -170,7 +176,7 @@ func outward(t *messages.Turn, state []byte) []byte {
 	for _, c := range t.GetTimers() {
 		change := &messages.TimerChange{Name: c.GetName()}
 		if t := c.GetTimer(); t != nil {
-			change.Timer = &messages.Timer{Method: t.GetMethod(), Payload: t.GetPayload(), Every: t.GetEvery(), Policy: t.GetPolicy()}
+			change.Timer = &messages.Timer{Method: t.GetMethod(), Payload: t.GetPayload(), Every: t.GetEvery(), Policy: t.GetPolicy(), Cron: t.GetCron(), Zone: t.GetZone(), MissedMax: t.GetMissedMax()}
 		}
 		if t.GetCause().GetFired().GetName() != c.GetName() || c.GetTimer() != nil {
 			o.Timers = append(o.Timers, change)

@@ -66,7 +66,7 @@ func (l *Log) renewed(r *Turn, old, renewed *messages.Timer) {
 	if late <= 0 {
 		l.World.Violate("a periodic timer continues", "%s: the timer was due at %d and is next due at %d", r.Place(), old.GetDue(), renewed.GetDue())
 	}
-	if old.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && late != old.GetEvery() && late%old.GetEvery() == 0 {
+	if old.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && old.GetMissedMax() == 0 && late != old.GetEvery() && late%old.GetEvery() == 0 {
 		l.World.Violate("a timer fires for every missed time", "%s: a timer of every %d was due at %d and is next due at %d", r.Place(), old.GetEvery(), old.GetDue(), renewed.GetDue())
 	}
 	if late > old.GetEvery() {
@@ -108,7 +108,7 @@ func (s *timerSet) due() int64 {
 // behind reports whether a timer still has to fire for missed times.
 func (s *timerSet) behind(now int64) bool {
 	t := s.change.GetTimer()
-	return t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && t.GetEvery() > 0 && s.due()+t.GetEvery() <= now
+	return t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && repeats(t) && stepOf(t)(s.due()) <= now
 }
 
 // openTimers describes a timer that is due and did not fire: one that fires once, or one
@@ -117,7 +117,7 @@ func (l *Log) openTimers() string {
 	for _, id := range sortedActors(l.timers) {
 		for _, name := range slices.Sorted(maps.Keys(l.timers[id])) {
 			set := l.timers[id][name]
-			if t := set.change.GetTimer(); t.GetEvery() == 0 && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) {
+			if t := set.change.GetTimer(); !repeats(t) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) {
 				return fmt.Sprintf("the timer %q of %s, due at %d, did not fire", name, id, set.due())
 			}
 		}
@@ -130,7 +130,7 @@ func (l *Log) NextDue() int64 {
 	last := int64(0)
 	for _, timers := range l.timers {
 		for _, set := range timers {
-			if set.change.GetTimer().GetEvery() == 0 {
+			if !repeats(set.change.GetTimer()) {
 				last = max(last, set.due())
 			}
 		}
