@@ -148,12 +148,6 @@ func (a *alarms) missing(c *caller, s *subject) string {
 
 func (a *alarms) finish(c *caller, deadline time.Time) {
 	for _, s := range append(a.waiting, a.ring.rest()...) {
-		for missing := a.missing(c, s); missing != ""; missing = a.missing(c, s) {
-			if time.Now().After(deadline) {
-				a.bench.verifier.violate("after recovery: %s", missing)
-				break
-			}
-			a.bench.pause(50 * time.Millisecond)
-		}
+		a.bench.await(deadline, func() string { return a.missing(c, s) })
 	}
 }

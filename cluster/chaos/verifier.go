@@ -73,10 +73,7 @@ func (j *verifier) look(s *subject) {
 	}
 	// Each actor gets a new checker: its cache would not help the next one, and would grow.
 	verdict, err := consistency.NewChecker(j.behaviors...).Check(s.ops)
-	j.mu.Lock()
-	j.actors++
-	j.operations += len(s.ops)
-	j.mu.Unlock()
+	j.count(len(s.ops))
 	switch {
 	case err != nil:
 		j.violate("%s: %v", s.id, err)
@@ -87,6 +84,14 @@ func (j *verifier) look(s *subject) {
 	default:
 		j.unexplained(s, verdict)
 	}
+}
+
+// count records that the operations of one actor were checked.
+func (j *verifier) count(operations int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.actors++
+	j.operations += operations
 }
 
 // remember keeps an excerpt around the slowest call.

@@ -36,6 +36,7 @@ func Workloads() map[string]string {
 		"lock":     "locks of examples/lock: each token has one owner, and tokens only grow",
 		"sends":    "relays of examples/checks: each note once and in order",
 		"timers":   "alarms of examples/checks: each rings once",
+		"cron":     "schedules of examples/checks: each run once, and missed runs by their policy",
 		"KIND":     "random requests to any other kind without sends, timers, tasks or use of the clock, linearizable",
 	}
 }
@@ -53,7 +54,7 @@ type bench struct {
 }
 
 // specialKinds are the workloads with checks of their own, and their kinds.
-var specialKinds = map[string]string{"bank": "account", "lock": "lock", "sends": "relay", "timers": "alarm"} //nolint:gochecknoglobals // constant
+var specialKinds = map[string]string{"bank": "account", "lock": "lock", "sends": "relay", "timers": "alarm", "cron": "schedule"} //nolint:gochecknoglobals // constant
 
 // possibleWorkloads returns the workloads that the behaviors allow, sorted.
 func possibleWorkloads(behaviors []*actors.Behavior) []string {
@@ -100,6 +101,8 @@ func (b *bench) workload(name string) (workload, error) {
 		return newSubscriber(b, &methods)
 	case "sends":
 		return newRelays(b, &methods)
+	case "cron":
+		return newSchedules(b, &methods)
 	case "timers":
 		return newAlarms(b, &methods)
 	default:
