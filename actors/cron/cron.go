@@ -5,6 +5,7 @@ package cron
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -53,11 +54,14 @@ func parseFields(expression string) (*syntax.SpecSchedule, error) {
 	case strings.Contains(expression, "="):
 		return nil, errors.New("give the time zone separately")
 	case !shorthand && fields != 5 && fields != 6:
-		return nil, fmt.Errorf("it needs 5 fields (minute, hour, day of month, month, day of week), or 6 with seconds first, and has %d", fields)
+		return nil, fmt.Errorf("it needs 5 fields (minute, hour, day, month, weekday), or 6 with seconds first, and has %d", fields)
 	}
 	const dialect = syntax.SecondOptional | syntax.Minute | syntax.Hour | syntax.Dom | syntax.Month | syntax.Dow |
 		syntax.Descriptor | syntax.Extended | syntax.DowOrDom | syntax.StepWildcard | syntax.StrictDays
-	parsed, err := syntax.NewParser(dialect).WithMaxSearchYears(searchYears).Parse(expression)
+	parsed, err := syntax.MustNewParser(dialect).WithMaxSearchYears(searchYears).Parse(expression)
+	if number, ok := errors.AsType[*strconv.NumError](err); ok {
+		return nil, fmt.Errorf("%q does not fit its field; use numbers, or three letters for months and weekdays, such as JAN or MON", number.Num)
+	}
 	if err != nil {
 		return nil, err
 	}

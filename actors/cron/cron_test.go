@@ -71,6 +71,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 	for _, c := range []struct{ expression, zone, want string }{
 		{"", "UTC", "needs 5 fields"},
 		{"0 9 * *", "UTC", "and has 4"},
+		{"0 9 * * Monday", "UTC", "three letters"},
 		{"0 24 * * *", "UTC", "maximum (23)"},
 		{"0 0 30 2 *", "UTC", "never occurs"},
 		{"0 0 31W 2 *", "UTC", "no date matches"},
