@@ -25,13 +25,16 @@ func TestHistoryHasOutagesAtEveryNode(t *testing.T) {
 		})
 		return view
 	}
-	waitFor(t, "a link from n1 to n3", func() bool {
-		_, linked := l.Node("n1").reached.Load(l.Node("n3").ID())
-		return linked
-	})
+	n3 := l.Node("n3").ID()
+	linked := func() bool {
+		_, ok := l.Node("n1").reached.Load(n3)
+		return ok
+	}
+	waitFor(t, "a link from n1 to n3", linked)
 	if err := l.Kill("n3"); err != nil {
 		t.Fatal(err)
 	}
+	waitFor(t, "the end of that link", func() bool { return !linked() })
 	await("n1", "?node=n3", "node-failed")
 	if err := l.Restart(t.Context(), "n3"); err != nil {
 		t.Fatal(err)
