@@ -58,23 +58,24 @@ func Handler(origins func() []string, verdict func(*http.Request) *Verdict) http
 		h.Set("Vary", "Accept-Encoding")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
-		h.Set("Content-Security-Policy", policy(origins))
 		var first *Verdict
 		if verdict != nil && r.URL.Path == "/" {
 			first = verdict(r)
 		}
 		if first != nil || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 			packed, err = unpack(packed)
-			if err != nil {
-				http.Error(w, err.Error(), http.StatusInternalServerError)
-				return
-			}
 		} else {
 			h.Set("Content-Encoding", "gzip")
 		}
-		if first != nil {
-			packed = first.insertInto(packed)
+		styles := "'self'"
+		if first != nil && err == nil {
+			packed, styles, err = inlineStyles(first.insertInto(packed))
 		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		h.Set("Content-Security-Policy", policy(styles, origins))
 		h.Set("Content-Length", strconv.Itoa(len(packed)))
 		if r.Method == http.MethodGet {
 			_, _ = w.Write(packed) // fails only if the client is gone
@@ -91,9 +92,9 @@ func unpack(packed []byte) ([]byte, error) {
 }
 
 // policy allows the page to run only its own files and to send requests only to members.
-func policy(origins func() []string) string {
+func policy(styles string, origins func() []string) string {
 	var b strings.Builder
-	b.WriteString("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
+	b.WriteString("default-src 'none'; script-src 'self'; style-src " + styles + "; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
 	if origins == nil {
 		return b.String()
 	}

@@ -68,7 +68,7 @@ func TestFirstResponseHasTheVerdictAsText(t *testing.T) {
 		return &dashboard.Verdict{Word: "DEGRADED", Headline: "2 of 3 nodes", Reasons: []string{"<b> is down"}}
 	})
 	page := get(t, h, "/", "gzip")
-	for _, want := range []string{"DEGRADED", "2 of 3 nodes", "&lt;b&gt; is down"} {
+	for _, want := range []string{"<style>", "DEGRADED", "2 of 3 nodes", "&lt;b&gt; is down"} {
 		if !strings.Contains(page.body, want) {
 			t.Errorf("the page lacks %q: %s", want, page.body)
 		}

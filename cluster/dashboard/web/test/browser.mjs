@@ -19,6 +19,7 @@ export async function open(browser, url, options = {}) {
   page.setDefaultTimeout(patience);
   const errors = [];
   page.on("pageerror", (error) => errors.push(String(error)));
+  page.on("console", (message) => /Content.Security.Policy/.test(message.text()) && errors.push(message.text()));
   page.on("dialog", (dialog) => {
     errors.push(`a script in user text ran: ${dialog.message()}`);
     dialog.dismiss();
