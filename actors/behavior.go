@@ -49,7 +49,7 @@ type Behavior struct {
 
 	stateBytesMax, replyBytesMax, valueBytesMax, effectsBytesMax, timersMax int
 	// buffers holds *[]byte for encodings that are only compared.
-	buffers sync.Pool
+	buffers *sync.Pool
 }
 
 // Method is one method of a behavior: its contract, as the API and the command line use it, and
@@ -121,6 +121,7 @@ func Define(kind string, options ...Option) *Behavior {
 		kind:    kind,
 		version: 1,
 		byName:  make(map[string]*Method),
+		buffers: new(sync.Pool),
 
 		stateBytesMax:   StateBytesMax,
 		replyBytesMax:   ReplyBytesMax,

@@ -1,0 +1,38 @@
+package actors
+
+// Execution is one run of a handler, whether or not its turn commits.
+type Execution struct {
+	Actor ActorID
+	Input Input
+	// Before is the encoded state that the handler got.
+	Before  []byte
+	Effects Effects
+	Err     error
+	// Panic is the value that the handler panicked with; nil if it returned.
+	Panic any
+}
+
+// Observed returns a copy of the behavior that calls observe after each run of a handler, on the
+// handler's goroutine. It is for simulations. observe must not modify the execution.
+func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
+	c := *b
+	c.methods, c.byName = nil, make(map[string]*Method, len(b.byName))
+	for _, m := range b.methods {
+		observed := *m
+		observed.behavior = &c
+		observed.run = func(a *Activation, in Input) (Effects, error) {
+			x := &Execution{Actor: a.id, Input: in, Before: a.last}
+			x.Input.Method = m
+			defer func() {
+				x.Panic = recover()
+				if observe(x); x.Panic != nil {
+					panic(x.Panic)
+				}
+			}()
+			x.Effects, x.Err = m.run(a, in)
+			return x.Effects, x.Err
+		}
+		c.methods, c.byName[m.Name] = append(c.methods, &observed), &observed
+	}
+	return &c
+}
