@@ -55,6 +55,9 @@ func parseReceipt(line string, numberOfKey func(kind, key, idempotencyKey string
 	if err := d.Decode(r); err != nil {
 		return nil, err
 	}
+	if strings.TrimSpace(line[d.InputOffset():]) != "" {
+		return nil, errors.New("more text follows its JSON object; put each receipt on a line of its own")
+	}
 	if r.Index == 0 || r.Term == 0 {
 		return nil, errors.New(`it needs "partition", "term" and "index"`)
 	}
