@@ -12,9 +12,10 @@ import (
 // All behaviors in the documentation and the examples run on simulated clusters with faults.
 
 // simulated runs a program's behaviors on a few clusters.
-func simulated(t *testing.T, program string) {
+func simulated(t *testing.T, program string, flags ...string) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), program, "sim", "--seeds", "2", "--duration", "15s", "--quiet", "--report", t.TempDir())
+	c.Args = append(c.Args, flags...)
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -41,7 +42,7 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 			if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, file).CombinedOutput(); err != nil {
 				t.Fatalf("%s:%d: %v\n%s", page, line, err, out)
 			}
-			simulated(t, program)
+			simulated(t, program, "--allow-overflow") // short examples don't limit numbers
 		}
 	}
 	if found == 0 {

@@ -20,9 +20,9 @@ var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/index"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index"}},
 	// Index entries and filters, as pure functions.
-	{"actors/index", []string{"messages", "actors/cron"}},
+	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
 	{"actors/actorstest", []string{"messages", "actors", "actors/index"}},
 	{"actors/fault", nil},
@@ -60,7 +60,7 @@ var importRules = []importRule{
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.
 	{"cluster/timeline", []string{"cluster/access", "cluster/api", "internal/files"}},
-	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows"}},
+	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows", "cluster/coverage"}},
 	// The Go client. The format of its link, and the queries that read many partitions, are
 	// packages of their own because cluster/api uses them, too.
 	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport"}},
@@ -85,12 +85,17 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "actors"}},
-	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/sim/internal/committed"}},
+	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/..."}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency"}},
-	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook"}},
+	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules"}},
+	{"cluster/sim/internal/explore", []string{"messages", "actors", "cluster/consistency", "cluster/coverage"}},
+	{"cluster/sim/internal/rules", []string{"actors"}},
+	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
+	{"cluster/sim/internal/sequence", nil},
+	{"cluster/coverage", []string{"messages", "actors"}},
+	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files"}},
 
 	// Uses the exported API of the last release, which must keep compiling.

@@ -12,6 +12,7 @@ import (
 func TestDocumentedBehaviorsUnderFaults(t *testing.T) {
 	sim.EachSeed(t, 2, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors, cfg.Duration = []*actors.Behavior{Behavior(), counter()}, 20*time.Second
+		cfg.AllowOverflow = true // the short example does not limit amounts
 		sim.Test(t, cfg, nil)
 	})
 }

@@ -247,7 +247,7 @@ func simulate(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	cfg := sim.Config{Nodes: 4, Behaviors: vaultConfig(t).Behaviors, Backup: r, Duration: 10 * time.Second, Clients: 4, Faults: sim.Swarm()}
+	cfg := sim.Config{Nodes: 4, Behaviors: vaultConfig(t).Behaviors, Backup: r, Duration: 10 * time.Second, Clients: 4, Workload: sim.RandomCalls, Faults: sim.Swarm()}
 	for seed := range uint64(3) {
 		cfg.Seed = seed + 1
 		result := sim.Test(t, cfg, nil)

@@ -15,6 +15,7 @@ import (
 func (a *app) auditCommand() *cobra.Command {
 	var dirs []string
 	var receipts string
+	var strict bool
 	var out output
 	c := &cobra.Command{
 		Use:   "audit",
@@ -35,15 +36,16 @@ data is lost, duplicated or different, or if a check is inconclusive.`,
   ringmaster bench --receipts receipts.jsonl
   ringmaster audit --data-dir d1,d2,d3 --receipts receipts.jsonl -o json`,
 		Args: between(0, 0, "no arguments"),
-		RunE: func(_ *cobra.Command, _ []string) error { return a.audit(dirs, receipts, &out) },
+		RunE: func(_ *cobra.Command, _ []string) error { return a.audit(dirs, receipts, strict, &out) },
 	}
 	c.Flags().StringSliceVar(&dirs, "data-dir", nil, "data directories of the stopped nodes")
 	c.Flags().StringVar(&receipts, "receipts", "", "file of receipts, one JSON object per line; '-' for standard input")
+	strictFlag(c, &strict)
 	out.flags(c)
 	return c
 }
 
-func (a *app) audit(dirs []string, receipts string, out *output) (err error) {
+func (a *app) audit(dirs []string, receipts string, strict bool, out *output) (err error) {
 	if err := out.check(); err != nil {
 		return err
 	}
@@ -71,7 +73,7 @@ func (a *app) audit(dirs []string, receipts string, out *output) (err error) {
 	case len(report.Open) > 0:
 		return exitf(ExitCheck, "the audit is incomplete: these directories do not hold enough data")
 	}
-	return nil
+	return requireComplete(strict, report.Missing)
 }
 
 func (a *app) readReceipts(file string) ([]*audit.Receipt, error) {
@@ -96,7 +98,7 @@ func auditText(p *page, r *audit.Report) {
 	switch {
 	case len(r.Violations) > 0:
 		verdict = p.app.paint(p.app.streams.Out, red, "VIOLATED")
-	case len(r.Open) > 0:
+	case len(r.Open)+len(r.Missing) > 0:
 		verdict = p.app.paint(p.app.streams.Out, yellow, "INCOMPLETE")
 	}
 	p.linef("%s  %s", verdict, strings.Join(r.Nodes, ", "))
@@ -105,14 +107,17 @@ func auditText(p *page, r *audit.Report) {
 	if r.Receipts > 0 {
 		p.linef("  receipts   %s: %s by entry, %s by session, %s by version, %s covered", thousands(int64(r.Receipts)),
 			thousands(int64(r.ByEntry)), thousands(int64(r.BySession)), thousands(int64(r.ByVersion)), thousands(int64(r.Covered)))
+	} else {
+		p.linef("  receipts   none given; --receipts checks acknowledged commands")
 	}
 	if r.ByVersion+r.Covered > 0 {
 		p.linef("             by version: the change exists; whether it was applied only once is unknown")
 		p.linef("             covered: the data is complete beyond the receipt; nothing more is known")
 	}
-	for _, list := range [][]string{r.Violations, r.Open, r.Notes} {
+	for _, list := range [][]string{r.Violations, r.Open, r.Missing, r.Notes} {
 		for _, text := range list {
 			p.linef("  - %s", text)
 		}
 	}
+	paragraph(p, r.Coverage.Table())
 }

@@ -29,6 +29,7 @@ type chaosConfig struct {
 	networks bool
 	out      output
 	list     bool
+	strict   bool
 }
 
 func (a *app) chaosCommand() *cobra.Command {
@@ -69,6 +70,7 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.StringVar(&h.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.BoolVar(&h.networks, "networks", false, "run each node in its own network namespace, so that the kernel drops packets; needs root, ip and nft")
 	f.BoolVar(&h.list, "list", false, "list workloads and faults")
+	strictFlag(c, &h.strict)
 	h.out.flags(c)
 	return c
 }
@@ -132,7 +134,7 @@ func (a *app) chaos(ctx context.Context, h *chaosConfig) (err error) {
 	case !result.Sound:
 		return exitf(ExitFailed, "%s", result.Verdict())
 	}
-	return nil
+	return requireComplete(h.strict, result.Missing)
 }
 
 // routerVariable passes the name of the router's namespace to the process that runs in it.
@@ -233,6 +235,8 @@ func chaosText(p *page, r *chaos.Result, h *chaosConfig) {
 	tint := green
 	if !r.Sound {
 		tint = red
+	} else if len(r.Missing) > 0 {
+		tint = yellow
 	}
 	p.linef("%s", p.app.paint(p.app.streams.Out, tint, r.Verdict()))
 	p.linef("  calls    %s succeeded   %s refused   %s unknown   p50 %.1f ms   p99 %.1f ms", thousands(int64(r.Acked)), thousands(int64(r.Refused)),
@@ -255,6 +259,8 @@ func chaosText(p *page, r *chaos.Result, h *chaosConfig) {
 	if len(all) > shown {
 		p.linef("  - and %d more", len(all)-shown)
 	}
+	coverageText(p, r.Coverage)
+	p.linef("")
 	if h.report != "-" {
 		p.linef("  report   %s", h.report)
 	}

@@ -26,6 +26,7 @@ const (
 	ExitDeadline    = 6
 	ExitForbidden   = 7
 	ExitCheck       = 8
+	ExitIncomplete  = 9
 
 	exitSignal = 128
 )
@@ -35,7 +36,7 @@ const exitCodes = `Exit codes:
   0 success   1 failed or rejected   2 invalid usage or input
   3 no node reachable   4 unavailable: no majority, no master or overloaded
   5 not found   6 timed out   7 forbidden   8 verification failed
-  130, 143 killed by a second signal`
+  9 verification incomplete (--strict)   130, 143 killed by a second signal`
 
 // exitError is an error with an exit code.
 type exitError struct {

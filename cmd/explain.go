@@ -134,7 +134,7 @@ var knownErrorIDs = []struct {
 var exitErrorIDs = map[int]string{
 	ExitFailed: api.ErrorIDOther, ExitUsage: api.ErrorIDUsage, ExitUnreachable: api.ErrorIDUnreachable,
 	ExitUnavailable: api.ErrorIDUnavailable, ExitNotFound: api.ErrorIDNameNotFound, ExitDeadline: api.ErrorIDTimeout,
-	ExitForbidden: api.ErrorIDForbidden, ExitCheck: api.ErrorIDCheckFailed,
+	ExitForbidden: api.ErrorIDForbidden, ExitCheck: api.ErrorIDCheckFailed, ExitIncomplete: api.ErrorIDCheckFailed,
 }
 
 // errorIDOf returns the ID of an error; exit is its exit code.

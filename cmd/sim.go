@@ -30,6 +30,7 @@ type simConfig struct {
 	listPlants bool
 	listFaults bool
 	worker     bool
+	strict     bool
 }
 
 func (a *app) simCommand() *cobra.Command {
@@ -37,7 +38,7 @@ func (a *app) simCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sim",
 		Short: "Test this program's behaviors on simulated failing clusters",
-		Long: `Simulates whole clusters in virtual time. Clients send random requests while
+		Long: `Simulates whole clusters in virtual time. Clients explore the handlers while
 nodes crash, links break, disks lose data and clocks drift. Each seed gives a
 different cluster and different faults; the same seed always gives the same
 run. The simulation checks that
@@ -45,13 +46,18 @@ run. The simulation checks that
   - replies match what the handlers return, in some valid order
   - every committed turn is deterministic: running it again changes nothing
   - no command, message, timer or task result is lost or applied twice
+  - no handler overflows a number, has a runtime error or starts a goroutine
 
-The first failing seed is reduced to the faults that matter, and reported with
-a timeline, a picture and a command that repeats it. Exits with 8 then. Tasks
-(actors.Do) do not run: the simulation makes up their results.`,
+The verdict is SOUND only if every method succeeded and every send, timer and
+task happened. Otherwise it is INCOMPLETE, with a list of what is missing.
+
+The first failing seed is reduced to the faults and requests that matter, and
+reported with a timeline, a picture and a command that repeats it. Exits with 8
+then. Tasks (actors.Do) do not run: the simulation makes up their results.`,
 		Example: `  ringmaster sim
   ringmaster sim --seeds 1000 --kind counter
   ringmaster sim --seed 17 --faults crash,split
+  ringmaster sim --strict --hint order.Place.item=tea
   ringmaster sim --plant no-dedup
   ringmaster sim --backup monday.tar`,
 		Args: between(0, 0, "no arguments"),
@@ -67,6 +73,10 @@ a timeline, a picture and a command that repeats it. Exits with 8 then. Tasks
 	f.StringSliceVar(&h.Kinds, "kind", nil, "kinds to simulate; default: all kinds of this program")
 	f.StringSliceVar(&h.Faults, "faults", nil, "faults to inject (see --list-faults), or none; default: depending on the seed")
 	f.StringVar(&h.only, "only", "", "inject only these faults, named as in a report, or none")
+	f.StringVar(&h.Requests, "requests", "", "make only the requests in this file of a report")
+	f.StringArrayVar(&h.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
+	f.BoolVar(&h.Overflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
+	strictFlag(c, &h.strict)
 	f.Uint64Var(&h.Shuffle, "shuffle", 0, "seed for another order of events with the same faults")
 	f.StringSliceVar(&h.Plant, "plant", nil, "defects to enable in the engine, to test the simulation (see --list-plants)")
 	f.BoolVar(&h.listPlants, "list-plants", false, "list the defects for --plant")
@@ -77,7 +87,7 @@ a timeline, a picture and a command that repeats it. Exits with 8 then. Tasks
 	f.StringVar(&h.Backup, "backup", "", "start each run from this backup and call its actors first")
 	f.IntVar(&h.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
 	f.DurationVar(&h.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
-	f.IntVar(&h.shrink, "shrink", 60, "number of runs to reduce a failure")
+	f.IntVar(&h.shrink, "shrink", 200, "number of runs to reduce a failure")
 	f.StringVar(&h.report, "report", "ringmaster-sim", "directory for the failure report")
 	f.BoolVar(&h.worker, "worker", false, "run jobs from standard input")
 	_ = f.MarkHidden("worker")
@@ -121,7 +131,7 @@ func (a *app) sim(ctx context.Context, h *simConfig) error {
 	if sum.Failure != nil {
 		return exitf(ExitCheck, "seed %d failed", sum.Failure.Seed)
 	}
-	return nil
+	return requireComplete(h.strict, sum.Missing)
 }
 
 // simCheck validates the flags and sets defaults that depend on other flags.
@@ -146,7 +156,14 @@ func (a *app) simCheck(h *simConfig) error {
 	if err := a.simFits(h); err != nil {
 		return err
 	}
-	return errors.Join(known("kind", h.Kinds, a.simKinds()), known("fault", h.Faults, append(sim.Classes(), "none")), known("defect", h.Plant, plantNames()))
+	err := errors.Join(known("kind", h.Kinds, a.simKinds()), known("fault", h.Faults, append(sim.Classes(), "none")), known("defect", h.Plant, plantNames()))
+	if err != nil {
+		return err
+	}
+	if err := a.simConfigOf(h.simJob, nil).Validate(); err != nil {
+		return exitf(ExitUsage, "%w", err)
+	}
+	return nil
 }
 
 func (a *app) simKinds() []string {
@@ -263,8 +280,9 @@ func (a *app) simExplain(h *simConfig, f *simFailure) {
 		return
 	}
 	f.FaultsBefore, f.Faults = f.run.faults(), r.Schedule
-	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), a.pasteable(h.command(r.Repeat))
+	f.RequestsBefore, f.Requests, f.Actors = f.run.Requests, r.Requests, r.Involved()
 	path, err := r.Write(h.report)
+	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), a.pasteable(h.command(r.Repeat))
 	if err != nil {
 		a.say("%v", err)
 		return
@@ -277,6 +295,7 @@ func (a *app) simExplain(h *simConfig, f *simFailure) {
 
 // command converts the test flags that repeat a run to a command line.
 func (h *simConfig) command(repeat string) string {
+	repeat, requests, scripted := strings.Cut(repeat, " -sim.requests=") // the last flag, already quoted
 	flags := strings.Fields(strings.ReplaceAll(" "+repeat, " -sim.", " --"))
 	add := func(name, value string) {
 		if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") }) {
@@ -306,6 +325,15 @@ func (h *simConfig) command(repeat string) string {
 	}
 	if h.Backup != "" {
 		add("backup", h.Backup)
+	}
+	if h.Overflow {
+		add("allow-overflow", "true")
+	}
+	for _, hint := range h.Hints {
+		flags = append(flags, "--hint="+quoted(hint))
+	}
+	if scripted {
+		flags = append(flags, "--requests="+requests)
 	}
 	return ownName + " sim " + strings.Join(flags, " ")
 }

@@ -8,23 +8,26 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
 
 // simSummary sums up all runs.
 type simSummary struct {
-	Verdict    string         `json:"verdict"`
-	Seeds      int            `json:"seeds"`
-	Operations int            `json:"operations"`
-	Replayed   int            `json:"turnsRunAgain"`
-	Events     int            `json:"events"`
-	Virtual    float64        `json:"virtualHours"`
-	Wall       float64        `json:"seconds"`
-	Speed      float64        `json:"virtualSecondsPerSecond"`
-	Repeated   int            `json:"seedsRepeated"`
-	Faults     map[string]int `json:"faults"`
-	Probes     map[string]int `json:"states"`
-	Failure    *simFailure    `json:"failure,omitempty"`
+	Verdict    string           `json:"verdict"`
+	Seeds      int              `json:"seeds"`
+	Operations int              `json:"operations"`
+	Replayed   int              `json:"turnsRunAgain"`
+	Events     int              `json:"events"`
+	Virtual    float64          `json:"virtualHours"`
+	Wall       float64          `json:"seconds"`
+	Speed      float64          `json:"virtualSecondsPerSecond"`
+	Repeated   int              `json:"seedsRepeated"`
+	Faults     map[string]int   `json:"faults"`
+	Probes     map[string]int   `json:"states"`
+	Coverage   *coverage.Report `json:"coverage"`
+	Missing    []string         `json:"missing"`
+	Failure    *simFailure      `json:"failure,omitempty"`
 
 	mu     sync.Mutex
 	app    *app
@@ -46,12 +49,16 @@ type simFailure struct {
 	Picture    string            `json:"picture,omitempty"`
 	// FaultsBefore is the number of faults before the reduction.
 	FaultsBefore int `json:"faultsBefore"`
+	// Requests and RequestsBefore count the requests after and before it.
+	Requests       int      `json:"requests"`
+	RequestsBefore int      `json:"requestsBefore"`
+	Actors         []string `json:"actors"`
 
 	run *simRun
 }
 
 func newSimSummary(a *app, seeds []uint64) *simSummary {
-	return &simSummary{app: a, all: len(seeds), Faults: map[string]int{}, Probes: map[string]int{}, traces: map[uint64]*simRun{}, told: time.Now()}
+	return &simSummary{app: a, all: len(seeds), Coverage: coverage.New(), Faults: map[string]int{}, Probes: map[string]int{}, traces: map[uint64]*simRun{}, told: time.Now()}
 }
 
 // take returns a function that hands out seeds until one has failed.
@@ -83,6 +90,7 @@ func (s *simSummary) add(r *simRun) {
 	s.spent += r.Wall
 	addCounts(s.Faults, r.Faults)
 	addCounts(s.Probes, r.Probes)
+	s.Coverage.Add(r.Coverage)
 	s.fail(r)
 	s.match(r)
 	if time.Since(s.told) > progressEvery {
@@ -131,9 +139,13 @@ func (s *simSummary) end(wall time.Duration) {
 	if s.spent > 0 {
 		s.Speed = s.passed.Seconds() / s.spent.Seconds()
 	}
-	s.Verdict = "sound"
-	if s.Failure != nil {
+	switch s.Missing = s.Coverage.Missing(); {
+	case s.Failure != nil:
 		s.Verdict = "broken"
+	case len(s.Missing) > 0:
+		s.Verdict = "incomplete"
+	default:
+		s.Verdict = "sound"
 	}
 }
 
@@ -141,6 +153,8 @@ func (s *simSummary) text(p *page) {
 	tint, verdict := green, "SOUND"
 	if s.Failure != nil {
 		tint, verdict = red, "BROKEN"
+	} else if len(s.Missing) > 0 {
+		tint, verdict = yellow, "INCOMPLETE"
 	}
 	p.linef("%s  %s   %s of virtual time   %s operations", p.app.paint(p.app.streams.Out, tint, verdict), quantity(s.Seeds, "seed"),
 		virtualText(s.passed), thousands(int64(s.Operations)))
@@ -166,6 +180,15 @@ func (s *simSummary) text(p *page) {
 	}
 	if s.Failure != nil {
 		s.Failure.text(p)
+		return
+	}
+	if p.wide {
+		counts("effects", s.Coverage.Effects)
+	}
+	coverageText(p, s.Coverage)
+	if len(s.Missing) > 0 {
+		p.linef("")
+		p.linef("To reach more, raise --seeds, or suggest values: --hint kind.Method.field=value")
 	}
 }
 
@@ -177,11 +200,22 @@ func virtualText(d time.Duration) string {
 }
 
 // timelineShown limits the printed lines of a timeline.
-const timelineShown = 40
+const timelineShown = 60
+
+// actorsShown limits the printed names of actors.
+const actorsShown = 8
 
 func (f *simFailure) text(p *page) {
 	p.linef("")
 	p.linef("seed %d: %s", f.Seed, f.Violations[0])
+	if more := len(f.Actors) - actorsShown; more > 0 {
+		p.linef("actors involved: %s and %d more", strings.Join(f.Actors[:actorsShown], ", "), more)
+	} else if len(f.Actors) > 0 {
+		p.linef("actors involved: %s", strings.Join(f.Actors, ", "))
+	}
+	if f.Requests < f.RequestsBefore {
+		p.linef("%s made; reduced to %d", quantity(f.RequestsBefore, "request"), f.Requests)
+	}
 	switch {
 	case f.FaultsBefore > 0 && len(f.Faults) == 0:
 		p.linef("%d faults injected; none is needed to fail:", f.FaultsBefore)

@@ -21,6 +21,12 @@ func buggy() []*actors.Behavior {
 			tx.State.Value = total
 			return tx.State, nil
 		}),
+		kind("guarded", func(_ *actors.Tx[number], m number) (number, error) {
+			if m.GetValue() != 8675309 {
+				return nil, actors.Reject("wrong", "try another number")
+			}
+			return m, nil
+		}),
 		kind("exiting", func(*actors.Tx[number], number) (number, error) {
 			os.Exit(77)
 			return nil, nil

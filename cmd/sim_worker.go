@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
 
@@ -38,21 +39,26 @@ type simJob struct {
 	Plant    []string      `json:"plant,omitempty"`
 	Works    bool          `json:"works,omitempty"`
 	Backup   string        `json:"backup,omitempty"`
+	Hints    []string      `json:"hints,omitempty"`
+	Requests string        `json:"requests,omitempty"`
+	Overflow bool          `json:"overflow,omitempty"`
 }
 
 // simRun is the result of a job.
 type simRun struct {
-	Seed       uint64         `json:"seed"`
-	Trace      uint64         `json:"trace"`
-	Violations []string       `json:"violations"`
-	Repeat     string         `json:"repeat"`
-	Virtual    time.Duration  `json:"virtual"`
-	Wall       time.Duration  `json:"wall"`
-	Operations int            `json:"operations"`
-	Replayed   int            `json:"replayed"`
-	Events     int            `json:"events"`
-	Faults     map[string]int `json:"faults"`
-	Probes     map[string]int `json:"probes"`
+	Seed       uint64           `json:"seed"`
+	Trace      uint64           `json:"trace"`
+	Violations []string         `json:"violations"`
+	Repeat     string           `json:"repeat"`
+	Virtual    time.Duration    `json:"virtual"`
+	Wall       time.Duration    `json:"wall"`
+	Operations int              `json:"operations"`
+	Replayed   int              `json:"replayed"`
+	Events     int              `json:"events"`
+	Faults     map[string]int   `json:"faults"`
+	Probes     map[string]int   `json:"probes"`
+	Requests   int              `json:"requests"`
+	Coverage   *coverage.Report `json:"coverage"`
 	// Lost is set if the worker process ended or did not answer.
 	Lost bool `json:"lost"`
 }
@@ -90,7 +96,7 @@ func (a *app) simConfigOf(j simJob, b sim.Backup) sim.Config {
 	faults.Only = j.Only
 	return sim.Vary(sim.Config{
 		Seed: j.Seed, Shuffle: j.Shuffle, Duration: j.Duration, Nodes: j.Nodes, Clients: j.Clients, Actors: j.Actors,
-		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b,
+		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.Overflow,
 	})
 }
 
@@ -124,7 +130,7 @@ func (a *app) simWork(ctx context.Context) error {
 		done()
 		err = out.Encode(simRun{
 			Seed: r.Seed, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
-			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults, Probes: r.Probes,
+			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults, Probes: r.Probes, Requests: r.Requests, Coverage: r.Coverage,
 		})
 		if err != nil {
 			return fmt.Errorf("write a result: %w", err)

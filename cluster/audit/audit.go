@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,6 +54,11 @@ type Report struct {
 	Open       []string `json:"open"`
 	// Notes describe what was not compared, and why.
 	Notes []string `json:"notes"`
+
+	// Coverage counts the commands in the remaining log, by method and outcome. Missing
+	// describes what could not be checked in full, because its log is deleted.
+	Coverage *coverage.Report `json:"coverage"`
+	Missing  []string         `json:"missing"`
 }
 
 // findingsMax limits the reported findings.
@@ -76,7 +82,7 @@ const defaultSessionTTL = int64(3600e9)
 // report.
 func Run(cfg Config) (*Report, error) {
 	cfg.SessionTTL = cmp.Or(cfg.SessionTTL, defaultSessionTTL)
-	r := &Report{Violations: []string{}, Open: []string{}, Notes: []string{}, Receipts: len(cfg.Receipts)}
+	r := &Report{Violations: []string{}, Open: []string{}, Notes: []string{}, Missing: []string{}, Coverage: coverage.New(), Receipts: len(cfg.Receipts)}
 	groups, err := gather(&cfg, r)
 	if err != nil {
 		return nil, err
@@ -100,6 +106,9 @@ func Run(cfg Config) (*Report, error) {
 			r.violate("partition %d: %v", p, err)
 		}
 		r.Partitions++
+	}
+	if n := r.ByVersion + r.Covered; n > 0 {
+		add(&r.Missing, "%d of %d receipts were not checked for duplicates: their log entries are deleted; run the nodes with --keep-log", n, r.Receipts)
 	}
 	return r, nil
 }

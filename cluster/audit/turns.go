@@ -68,6 +68,9 @@ func (g *group) readTurns() error {
 		}
 		for _, t := range e.Effects.GetTurns() {
 			g.report.Turns++
+			if t.GetKind() != actors.SystemKind && t.GetMethod() != "" && !t.GetFenced() {
+				g.report.Coverage.Method(t.GetKind() + "." + t.GetMethod()).Answer(t.GetRejection())
+			}
 			g.request(t, e)
 			g.change(t, e)
 		}

@@ -44,6 +44,9 @@ type Config struct {
 	Receipt func(actors.Receipt)
 	// Report, if set, receives each fault and violation when it occurs.
 	Report func(Event)
+
+	// allKinds: Workloads was empty, so the run should cover all behaviors.
+	allKinds bool
 }
 
 func (c Config) withDefaults() (Config, error) {
@@ -64,7 +67,7 @@ func (c Config) withDefaults() (Config, error) {
 		possible = append(possible, subscriptionsWorkload)
 	}
 	if len(c.Workloads) == 0 {
-		c.Workloads = possible
+		c.Workloads, c.allKinds = possible, true
 	}
 	for _, name := range c.Workloads {
 		if !slices.Contains(possible, name) {

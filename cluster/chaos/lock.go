@@ -15,7 +15,9 @@ import (
 type locks struct {
 	bench            *bench
 	acquire, release *actors.Method
-	all              []*subject
+	// holder is nil if the behavior lacks it.
+	holder *actors.Method
+	all    []*subject
 
 	mu sync.Mutex
 	// highest is the highest token of each lock that a caller has seen, owners the owners
@@ -31,6 +33,7 @@ func newLock(b *bench, m *methodsOf) (*locks, error) {
 	l := &locks{
 		bench: b, acquire: m.find("Acquire"), release: m.find("Release"), highest: map[string]int64{}, owners: map[string]map[int64]string{},
 	}
+	l.holder, _ = m.behavior.Method("Holder")
 	m.try(l.acquire, `{"owner":"x","ttl_ms":1}`)
 	m.try(l.release, `{"owner":"x","token":1}`)
 	for i := range b.cfg.Actors {
@@ -57,9 +60,25 @@ func (l *locks) step(c *caller, rng *rand.Rand) {
 		return
 	}
 	l.granted(door.id, owner, got.Token, before)
+	l.checkHolder(c, door, got.Token)
 	l.bench.pause(time.Duration(rng.IntN(100)) * time.Millisecond)
 	if rng.IntN(4) > 0 {
 		c.call(door, l.release, request(l.release, `{"owner":%q,"token":%d}`, owner, got.Token), false)
+	}
+}
+
+// checkHolder checks that the current holder has a token that was just granted, or a later one.
+func (l *locks) checkHolder(c *caller, door *subject, token int64) {
+	if l.holder == nil {
+		return
+	}
+	got, err := answer[struct {
+		Held  bool   `json:"held"`
+		Owner string `json:"owner"`
+		Token int64  `json:"token,string"`
+	}](c.call(door, l.holder, nil, false))
+	if err == nil && got.Held {
+		l.granted(door.id, got.Owner, got.Token, token)
 	}
 }
 

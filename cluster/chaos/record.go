@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,8 +19,9 @@ type recorder struct {
 	zero     time.Time
 	timeline *timeline
 
-	mu   sync.Mutex
-	next int64
+	mu       sync.Mutex
+	next     int64
+	coverage *coverage.Report
 }
 
 func (r *recorder) now() time.Duration { return time.Since(r.zero) }
@@ -73,6 +75,7 @@ func (c *caller) call(s *subject, m *actors.Method, payload []byte, keep bool) *
 		c.receipt(receipt)
 	}
 	settle(op, reply, err)
+	c.rec.cover(op, err)
 	ended := c.rec.now()
 	op.ReturnTime = int64(ended)
 	if op.Outcome != consistency.Unknown {

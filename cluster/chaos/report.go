@@ -88,6 +88,8 @@ func (r *Result) Verdict() string {
 		return "no verdict: " + r.NoVerdict
 	case len(r.Undecided) > 0:
 		return fmt.Sprintf("sound for %d of %d histories; checking the others timed out", r.Judged-len(r.Undecided), r.Judged)
+	case len(r.Missing) > 0:
+		return "incomplete: the data is correct, but parts of the program never ran or were not checked"
 	default:
 		return "sound: every acknowledged command took effect once, and all answers are consistent"
 	}

@@ -2,8 +2,11 @@ package chaos
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 )
 
 // Result is the outcome of a run.
@@ -21,6 +24,10 @@ type Result struct {
 	// Violations describes wrong data, Undecided the histories whose check timed out.
 	Violations []string `json:"violations"`
 	Undecided  []string `json:"undecided"`
+	// Coverage counts the outcomes of calls by method. Missing describes what never ran or was
+	// not checked; Sound is about the rest.
+	Coverage *coverage.Report `json:"coverage"`
+	Missing  []string         `json:"missing"`
 
 	Acked   int `json:"acked"`
 	Refused int `json:"refused"`
@@ -74,6 +81,8 @@ func (r *run) result() *Result {
 	}
 	slices.SortStableFunc(res.Events, func(a, b Event) int { return int(a.At - b.At) })
 	res.outages()
+	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)
+	res.Coverage, res.Missing = r.rec.coverage, r.rec.coverage.Missing()
 	if least := int(r.cfg.Duration.Seconds() * ackedLeast); res.Acked < least {
 		res.NoVerdict = fmt.Sprintf("%d calls succeeded, and a verdict needs %d", res.Acked, least)
 	} else if j.open*undecidedShare > j.actors {

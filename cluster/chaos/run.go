@@ -42,7 +42,7 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	r := &run{
 		cfg: cfg, ctx: context.WithoutCancel(ctx), target: cfg.Target, control: cfg.Target.Control(), least: len(cfg.Target.Nodes()),
-		rec: &recorder{zero: time.Now(), timeline: newTimeline()}, counts: map[string]int{},
+		rec: &recorder{zero: time.Now(), timeline: newTimeline(), coverage: expectedCoverage(cfg)}, counts: map[string]int{},
 	}
 	r.verifier = newVerifier(cfg.Behaviors, func(kind, text string) { r.tell(kind, text, 0) })
 	r.bench = &bench{cfg: cfg, verifier: r.verifier, run: fmt.Sprintf("c%x-%x", cfg.Seed, time.Now().UnixNano()&0xffffff), pause: func(d time.Duration) { r.pause(r.ctx, d) }}

@@ -29,7 +29,9 @@ type verifier struct {
 	// them.
 	undecided []string
 	open      int
-	pictures  []picture
+	// timedOut has one of these descriptions for each kind.
+	timedOut map[string]string
+	pictures []picture
 	// excerpts are parts of the histories that are not linearizable. longest and waited are
 	// about the slowest call of all others.
 	excerpts []Excerpt
@@ -52,7 +54,7 @@ const (
 
 func newVerifier(behaviors []*actors.Behavior, tell func(kind, text string)) *verifier {
 	// A full queue blocks callers, so that the memory stays limited.
-	j := &verifier{behaviors: behaviors, queue: make(chan *subject, 64), tell: tell}
+	j := &verifier{behaviors: behaviors, queue: make(chan *subject, 64), timedOut: map[string]string{}, tell: tell}
 	j.done.Go(func() {
 		for s := range j.queue {
 			j.look(s)
@@ -78,7 +80,7 @@ func (j *verifier) look(s *subject) {
 	case err != nil:
 		j.violate("%s: %v", s.id, err)
 	case verdict.Undecided:
-		j.undecide("%s: checking %d operations timed out", s.id, len(s.ops))
+		j.undecide(s.id.Kind, "%s: checking %d operations timed out", s.id, len(s.ops))
 	case verdict.OK:
 		j.remember(s.ops)
 	default:
@@ -128,10 +130,11 @@ func (j *verifier) unexplained(s *subject, verdict consistency.Verdict) {
 }
 
 // undecide records a check that timed out.
-func (j *verifier) undecide(format string, args ...any) {
+func (j *verifier) undecide(kind, format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.open++
+	j.timedOut[kind] = fmt.Sprintf(format, args...)
 	if len(j.undecided) < violationsMax {
 		j.undecided = append(j.undecided, fmt.Sprintf(format, args...))
 	}

@@ -99,18 +99,6 @@ func (c *Checker) CheckWithin(ops []*Op, timeout time.Duration) (Verdict, error)
 	return v, nil
 }
 
-// explainTime limits the search for the longest partial order of a history that is only
-// drawn.
-const explainTime = 5 * time.Second
-
-// Explain prepares a history for Draw, whether it is linearizable or not.
-func (c *Checker) Explain(ops []*Op) Verdict {
-	v := Verdict{Actor: ops[0].Actor, Ops: len(ops), model: c.model(c.behaviors[ops[0].Actor.Kind], ops[0].Actor)}
-	result, info := porcupine.CheckOperationsVerbose(v.model, operations(ops), explainTime)
-	v.OK, v.Undecided, v.Info = result == porcupine.Ok, result == porcupine.Unknown, info
-	return v
-}
-
 // Stuck returns the operations where the longest valid order ends: its last operation, and
 // the first three to return of those that do not fit behind it.
 func (v Verdict) Stuck(ops []*Op) (last *Op, unexplained []*Op) {

@@ -16,6 +16,12 @@ func (w *World) checkHistories() {
 		w.probe(probeRedelivered)
 	}
 	paths := w.committed.Replay()
+	if w.explorer != nil && !w.cfg.AllowOverflow {
+		w.committed.CheckOverflows(paths)
+	}
+	for _, kind := range w.cfg.Unjudged {
+		w.committed.Coverage.Unchecked[kind] = "Config.Unjudged names the kind"
+	}
 	committed.SetInitialStates(checker, paths)
 	w.checkStaleReads(paths)
 	w.checkOutcomes()
@@ -54,7 +60,7 @@ func (w *World) checkHistory(checker *consistency.Checker, ops []*consistency.Op
 		why = w.committed.Prove(ops, path)
 	}
 	internal := slices.ContainsFunc(ops, func(op *consistency.Op) bool { return op.Cause != nil })
-	if !w.committed.IsChecked(actor.Kind) || logged && internal && len(ops) > searchOps {
+	if !w.committed.IsSearchable(actor.Kind) || logged && internal && len(ops) > searchOps {
 		return why
 	}
 	v, err := checker.CheckWithin(ops, w.patience(checker, logged && why == nil))
@@ -69,6 +75,9 @@ func (w *World) checkHistory(checker *consistency.Checker, ops []*consistency.Op
 		return fmt.Errorf("%s: checking %d operations timed out after %v", actor, v.Ops, checker.Timeout)
 	}
 	w.verdicts = append(w.verdicts, v)
+	if _, odd := v.Stuck(ops); len(odd) > 0 {
+		w.blame(culprit{at: time.Duration(odd[0].ReturnTime)})
+	}
 	if why == nil {
 		return fmt.Errorf("%s: no order of its %d operations explains the clients' answers", actor, v.Ops)
 	}

@@ -87,7 +87,8 @@ func (w *World) checkStaleReads(paths map[actors.ActorID][]committed.TurnState) 
 // fits reports whether a state explains a read.
 func (w *World) fits(s *staleRead, state *consistency.ActorState) bool {
 	op := &consistency.Op{Actor: s.actor, Method: s.method, Payload: s.payload, Outcome: consistency.Acked, Reply: s.reply.GetPayload(), Rejection: s.reply.GetRejection()}
-	return op.Matches(state.Clone().Run(w.behavior(s.actor.Kind), s.actor, op))
+	op.CallTime, op.ReturnTime = s.called, s.returned
+	return w.committed.Explains(state, op)
 }
 
 func (s *staleRead) answer() string {

@@ -22,8 +22,8 @@ import (
 // them with the same request ID on other nodes, and stops retrying at a deadline. Only its
 // own body may use it.
 //
-// It implements actors.Client, so the methods of a behavior's contract accept it. It
-// ignores the context of Invoke: deadlines are virtual.
+// It implements actors.Directory, so the methods of a behavior's contract and functions such
+// as actors.List accept it. It ignores the context of Invoke: deadlines are virtual.
 type Client struct {
 	w       *World
 	p       *process
@@ -46,6 +46,8 @@ type Client struct {
 	hedge float64
 	// style is how the client prevents its commands from running twice.
 	style style
+	// key is the request ID for the idempotency key of the operation in progress; nil: it has none.
+	key []byte
 	// home, if not -1, is the only node that the client calls while that node runs, like a
 	// client behind a fixed address. It waits long for each answer.
 	home int
@@ -55,9 +57,15 @@ type Client struct {
 	newest map[uint64]uint64
 	// patience is how long the client retries an operation.
 	patience time.Duration
+	// choices are the random numbers of the workload; see Config.stableChoices.
+	choices *rand.Rand
+	// generated: Explore makes the requests. Otherwise, requests counts them.
+	generated bool
+	requests  int
+	// checks: the client runs a check, which has used these actors.
+	checks bool
+	used   []actors.ActorID
 }
-
-var _ actors.Client = (*Client)(nil)
 
 // style is a way to send commands.
 type style int
@@ -97,6 +105,9 @@ func (w *World) newClient(p *process) *Client {
 		w: w, p: p, index: len(w.clients), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
 		rng: rand.New(rand.NewPCG(w.rng.workload.Uint64(), w.rng.workload.Uint64())),
 	}
+	if c.choices = c.rng; w.cfg.stableChoices || w.cfg.script != nil {
+		c.choices = stream(w.cfg.Seed, fmt.Sprint("choices ", w.cfg.Shuffle, c.index))
+	}
 	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}
 	if c.index%3 == 2 {
 		// Clients that share a session have two commands in flight at a time.
@@ -135,7 +146,7 @@ func (w *World) Go(body func(c *Client)) {
 func (c *Client) Running() bool { return !c.w.draining }
 
 // Rand returns the client's own random numbers.
-func (c *Client) Rand() *rand.Rand { return c.rng }
+func (c *Client) Rand() *rand.Rand { return c.choices }
 
 // Sleep waits for virtual time to pass.
 func (c *Client) Sleep(d time.Duration) { c.p.sleep(d) }
@@ -162,22 +173,42 @@ func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	if err := c.admit(inv.Actor, inv.Method); err != nil {
+		return nil, err
+	}
 	if inv.MaxLag > 0 {
 		return c.stale(m, inv)
 	}
-	op := c.w.history.Begin(c.index, inv.Actor, m, inv.Payload, c.w.now)
+	var op *consistency.Op
+	var call *messages.Call
+	var reply *messages.Reply
 	c.busySince = c.w.now
-	reply := c.carry(op)
+	if inv.IdempotencyKey != "" && !m.Query {
+		op, call, reply = c.carryKeyed(m, inv)
+	} else {
+		op = c.w.history.Begin(c.index, inv.Actor, m, inv.Payload, c.w.now)
+		call, reply = c.carry(op)
+	}
 	c.busySince = -1
-	return reply.GetPayload(), actors.FromReply(reply)
+	if op.Outcome == consistency.Acked && !op.Failed {
+		if inv.Receipt != nil && !m.Query {
+			*inv.Receipt = actors.ReceiptOf(call, reply)
+		}
+		if inv.Info != nil {
+			*inv.Info = actors.ReadInfo{Partition: reply.GetPartition(), Index: reply.GetIndex()}
+		}
+	}
+	return reply.GetPayload(), errorOf(op, call, reply)
 }
 
 // carry runs one operation to its outcome.
-func (c *Client) carry(op *consistency.Op) *messages.Reply {
+func (c *Client) carry(op *consistency.Op) (*messages.Call, *messages.Reply) {
 	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.w.cfg.Partitions))
 	call := &messages.Call{Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes}
 	switch {
 	case op.Method.Query:
+	case c.key != nil:
+		call.Request, call.IdempotencyKey = &messages.RequestID{Client: c.key}, true
 	case c.style == numbered:
 		c.session.begin(partition, call)
 	case c.style == keyed:
@@ -206,7 +237,7 @@ func (c *Client) carry(op *consistency.Op) *messages.Reply {
 	default:
 		c.w.history.End(op, consistency.Refused, c.w.now)
 	}
-	return reply
+	return call, reply
 }
 
 // try sends the call until an answer settles it or the time is up.
@@ -280,8 +311,8 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 				}
 			case messages.Code_CODE_NOT_MASTER, messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED:
 				c.hint(reply)
-			case messages.Code_CODE_NOT_FOUND:
-				if c.request.GetQuestion() != nil {
+			case messages.Code_CODE_NOT_FOUND, messages.Code_CODE_CONFLICT, messages.Code_CODE_FENCED:
+				if c.request.GetQuestion() != nil || c.key != nil {
 					return reply
 				}
 				fallthrough

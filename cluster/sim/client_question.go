@@ -48,13 +48,16 @@ func (c *Client) ask(call *messages.Call) *messages.Reply {
 
 // Delete deletes an actor with its state, buckets and timers.
 func (c *Client) Delete(id actors.ActorID) error {
+	if err := c.admit(id, ""); err != nil {
+		return err
+	}
 	nothing := (&emptypb.Empty{}).ProtoReflect().Type()
 	op := c.w.history.Begin(c.index, id, &actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.w.now)
 	op.Deletes = true
 	c.busySince = c.w.now
-	reply := c.carry(op)
+	call, reply := c.carry(op)
 	c.busySince = -1
-	return actors.FromReply(reply)
+	return errorOf(op, call, reply)
 }
 
 // noteRequest records a request ID that an operation is sent with.

@@ -25,7 +25,7 @@ func both() []*actors.Behavior {
 // swarm is the default test of a seed: two virtual minutes with all kinds of faults, one
 // seed in eight on the real store.
 func swarm(seed uint64) Config {
-	cfg := Config{Seed: seed, Behaviors: both(), Faults: Swarm(), Duration: 2 * time.Minute}
+	cfg := Config{Seed: seed, Behaviors: both(), Workload: RandomCalls, Faults: Swarm(), Duration: 2 * time.Minute}
 	if seed%4 == 3 {
 		cfg.Nodes = 5
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
 
 // Config describes a run. The zero value of a field means its default; the zero
@@ -38,13 +40,22 @@ type Config struct {
 	Actors int
 	// Behaviors that the nodes serve.
 	Behaviors []*actors.Behavior
-	// Unjudged names kinds whose replies depend on the clock or on random numbers. Their
-	// histories are not checked for linearizability, but everything else is; use Invariant
-	// and Finally for their own guarantees. A run detects most such kinds by itself.
+	// Unjudged names kinds whose histories are not checked for linearizability; everything
+	// else is. The coverage reports them as missing. Kinds that use the time or the random
+	// numbers of their turns don't need it.
 	Unjudged []string
-	// Workload is what each client does until c.Running returns false; default:
-	// RandomCalls.
+	// Workload is what each client does until c.Running returns false; default: Explore.
 	Workload func(c *Client)
+	// Hints give Explore values that it cannot guess: "order.Place.coupon=SPRING" for a
+	// field of a request, "stock=tea" for the key of an actor.
+	Hints []string
+	// AllowOverflow accepts integers that wrap around, as in checksums.
+	AllowOverflow bool
+	// Strict fails a Test whose coverage is incomplete. Under EachSeed, all seeds count
+	// together.
+	Strict bool
+	// Requests is the path of a report's requests.json. Clients make only these requests.
+	Requests string
 	// Faults of the first phase; the zero value injects none.
 	Faults Faults
 	// Moves changes the membership in the first phase. Each seed draws which nodes join,
@@ -88,6 +99,28 @@ type Config struct {
 	shrunk []string
 	// failFast ends the run with the first violation.
 	failFast bool
+	// hints and script are the parsed Hints and Requests. Without a script, clients are free.
+	hints  explore.Hints
+	script []script.Step
+	// unscripted are the flags of the failing run that the script was taken from.
+	unscripted string
+	// stableChoices keeps retries from drawing on Client.Rand, so that a client makes the same
+	// choices when some of its requests are omitted. A script implies it.
+	stableChoices bool
+	// seeds collects the coverage of EachSeed.
+	seeds *seedsCoverage
+}
+
+// Validate returns an error if Hints or Requests don't fit the behaviors. A run reports that
+// as a violation.
+func (c Config) Validate() error { return c.parse() }
+
+func (c *Config) parse() (err error) {
+	c.hints, err = explore.ParseHints(c.Behaviors, c.Hints)
+	if err == nil && c.script == nil && c.Requests != "" {
+		c.script, err = script.Read(c.Requests, c.Behaviors)
+	}
+	return err
 }
 
 func (c Config) withDefaults() Config {
@@ -116,7 +149,7 @@ func (c Config) withDefaults() Config {
 	set(&c.OwnerLimits.LoadInterval, 5*time.Second)
 	set(&c.OwnerLimits.BackoffMax, 8*time.Second)
 	if c.Workload == nil {
-		c.Workload = RandomCalls
+		c.Workload = Explore
 	}
 	if c.Engine == nil {
 		c.Engine = func(int) (Engine, error) { return model{memstore.NewRows()}, nil }

@@ -26,6 +26,7 @@
 //     answers, events, lists and the rows on all disks are compared with it.
 //   - Every change of the ring's table, every Raft vote and every created or removed replica
 //     is checked when it happens.
+//   - [Result].Coverage counts what ran, and lists what did not.
 //   - Each check can fail: [Defects] lists defects of the engine that simulations detect.
 //
 // # Determinism

@@ -41,7 +41,11 @@ func (w *World) conclude() {
 	w.draining = true
 	w.finishClients()
 	w.settleClocks()
-	w.Settle()
+	if w.explorer != nil {
+		w.expireTimers()
+	} else {
+		w.Settle()
+	}
 	w.finalQuestions()
 	for _, f := range w.atEnd {
 		f(w.newClient(w.director))
@@ -49,6 +53,9 @@ func (w *World) conclude() {
 	w.finishWatchers()
 	w.checkDirectory()
 	w.freezeClocks()
+	if w.explorer != nil {
+		w.awaitPending(catchUpTime) // timers may have started tasks until now
+	}
 	w.Sleep(catchUpTime)
 	w.compareReplicas()
 	w.compareConfigurations()
@@ -74,7 +81,7 @@ func (w *World) finishClients() {
 // be there.
 func (w *World) finalQuestions() {
 	c := w.newClient(w.director)
-	c.patience = w.cfg.Deadline
+	c.patience, c.checks = w.cfg.Deadline, true
 	asked := map[actors.ActorID]bool{}
 	for _, op := range slices.Concat(w.history.Ops(), w.history.Internal()) {
 		if asked[op.Actor] {
@@ -82,7 +89,7 @@ func (w *World) finalQuestions() {
 		}
 		asked[op.Actor] = true
 		for _, m := range w.behavior(op.Actor.Kind).Methods() {
-			if m.Query {
+			if m.Query && !m.Internal {
 				w.finalQuestion(c, op.Actor, m)
 			}
 		}
@@ -90,8 +97,9 @@ func (w *World) finalQuestions() {
 }
 
 func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method) {
+	failures := func() int { return w.committed.Coverage.Method(m.String()).Failed }
 	for try := 1; ; try++ {
-		began := w.now
+		began, failed := w.now, failures()
 		_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Query: true})
 		if took := time.Duration(w.now - began); took > answerTime {
 			w.violate("a healed cluster answers", "%s of %s took %v: %v", m.Name, actor, took, err)
@@ -99,6 +107,9 @@ func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method)
 		}
 		if err == nil || actors.RejectionOf(err) != nil {
 			return
+		}
+		if actors.CodeOf(err) == messages.Code_CODE_FAILED && failures() > failed {
+			return // the handler ran, and fails for the empty request
 		}
 		if actors.CodeOf(err) != messages.Code_CODE_FAILED || try == 10 {
 			w.violate("a healed cluster answers", "%s of %s: %v", m.Name, actor, err)

@@ -25,6 +25,7 @@ type Flags struct {
 	Shuffle        uint64
 	Duration       time.Duration
 	Nodes, Clients int
+	Requests       string
 }
 
 // Register adds the flags -sim.seeds, -sim.first, -sim.seed, -sim.plant, -sim.dir and those
@@ -75,6 +76,7 @@ func (f *Flags) define(set *flag.FlagSet) {
 	set.DurationVar(&f.Duration, "sim.duration", 0, "virtual time during which faults are injected; 0: as the test sets it")
 	set.IntVar(&f.Nodes, "sim.nodes", 0, "nodes of the cluster; 0: as the test sets it")
 	set.IntVar(&f.Clients, "sim.clients", 0, "concurrent clients; 0: as the test sets it")
+	set.StringVar(&f.Requests, "sim.requests", "", "make only the requests in this file of a report")
 	set.StringVar(&f.Dir, "sim.dir", "", "directory for reports of failed runs")
 }
 
@@ -93,6 +95,7 @@ func (f *Flags) Apply(cfg Config) Config {
 		cfg.Faults.Only = ParseOnly(f.Only)
 	}
 	setGiven(&cfg.Shuffle, f.Shuffle)
+	setGiven(&cfg.Requests, f.Requests)
 	setGiven(&cfg.Duration, f.Duration)
 	setGiven(&cfg.Clients, f.Clients)
 	if setGiven(&cfg.Nodes, f.Nodes); cfg.Nodes > 0 {

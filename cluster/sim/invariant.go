@@ -18,7 +18,8 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 	w.Go(func(c *Client) {
 		for c.Running() {
 			c.Sleep(every)
-			if err := check(c); err != nil && !unreachable(err) {
+			if seen, err := c.check(check); err != nil && !unreachable(err) {
+				w.blame(seen)
 				w.violate(name, "%v", err)
 				return
 			}
@@ -30,15 +31,24 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 // have arrived. An error is a violation.
 func (w *World) Finally(name string, check func(c *Client) error) {
 	w.AtEnd(func(c *Client) {
-		err := check(c)
+		seen, err := c.check(check)
 		for tries := 0; err != nil && unreachable(err) && tries < 10; tries++ {
 			w.Sleep(5 * time.Second)
-			err = check(c)
+			seen, err = c.check(check)
 		}
 		if err != nil {
+			w.blame(seen)
 			w.violate(name, "%v", err)
 		}
 	})
+}
+
+// check runs a user's check, and returns what it looked at.
+func (c *Client) check(f func(c *Client) error) (culprit, error) {
+	since := c.w.now
+	c.checks, c.used = true, nil
+	err := f(c)
+	return culprit{at: c.w.Now(), actors: c.used, client: c, since: since}, err
 }
 
 // unreachable reports whether an error only means that no node answered, or that an actor

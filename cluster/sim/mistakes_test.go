@@ -58,7 +58,7 @@ func TestHandlerBugsAreFound(t *testing.T) {
 			return wrapperspb.Int64(tx.Rand().Int64()), nil
 		}},
 	} {
-		r := Run(Config{Behaviors: []*actors.Behavior{adder(test.add)}, Faults: Swarm(), Duration: 10 * time.Second}, nil)
+		r := Run(Config{Behaviors: []*actors.Behavior{adder(test.add)}, Faults: Swarm(), Duration: 10 * time.Second, Clients: 2, AllowOverflow: true}, nil)
 		if test.found == "" && !r.OK() || !strings.Contains(strings.Join(r.violated, "\n"), test.found) {
 			t.Errorf("an actor that %s: %v", test.name, r)
 		}

@@ -39,7 +39,7 @@ func launchNode(h *host, l *life) (program, error) {
 	}
 	h.self, h.clusterID = self, who.Identity().GetClusterId()
 	return node.Start(node.Config{
-		System: newSystem(h, l), Loop: l.loop, Self: self, Store: l.store, Identities: who, Behaviors: cfg.Behaviors,
+		System: newSystem(h, l), Loop: l.loop, Self: self, Store: l.store, Identities: who, Behaviors: h.w.observed,
 		Clock: h.clock, Steady: h.steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.index, l.boot)),
 		After: func(d time.Duration, f func()) { l.after(h, d, f) },
 		Work:  func(f func()) { l.work(h, f) }, Workers: workers{h, l},

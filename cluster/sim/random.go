@@ -20,6 +20,7 @@ type streams struct {
 	crash    *mathrand.Rand // what survives a power loss, which fault points fire
 	faults   *mathrand.Rand // which faults happen, when and to whom
 	workload *mathrand.Rand // what clients do
+	requests *mathrand.Rand // what Explore generates
 	clocks   *mathrand.Rand // how the nodes' clocks are wrong
 	works    *mathrand.Rand // how long works take
 	moves    *mathrand.Rand // which nodes come and go
@@ -39,6 +40,7 @@ func newStreams(seed, shuffle uint64) streams {
 		crash:    stream(shuffled, "crash"),
 		faults:   stream(seed, "faults"),
 		workload: stream(shuffled, "workload"),
+		requests: stream(shuffled, "requests"),
 		clocks:   stream(shuffled, "clocks"),
 		works:    stream(shuffled, "works"),
 		moves:    stream(seed, "moves"),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
 )
 
 // report is the content of faults.json.
@@ -21,11 +22,15 @@ type report struct {
 
 // Write writes a report into a subdirectory of dir, whose path it returns: the seed, the
 // command that repeats the run, the faults, a timeline, the full log, and the history of
-// each actor that is not linearizable, as text and as an HTML page.
+// each actor that is not linearizable, as text and as an HTML page. If [Shrink] omitted
+// requests, Write saves the rest, and Repeat names that file from then on.
 func (r *Result) Write(dir string) (string, error) {
 	path := filepath.Join(dir, fmt.Sprintf("seed-%d", r.Seed))
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return "", fmt.Errorf("make a directory for the report: %w", err)
+	}
+	if err := r.writeScript(filepath.Join(path, "requests.json")); err != nil {
+		return "", fmt.Errorf("write the requests: %w", err)
 	}
 	faults, err := json.MarshalIndent(report{r.Seed, r.Repeat, r.Violations, r.Schedule}, "", "  ")
 	if err != nil {
@@ -37,14 +42,18 @@ func (r *Result) Write(dir string) (string, error) {
 		"timeline.txt": strings.Join(r.Timeline(), "\n") + "\n",
 		"log.txt":      strings.Join(r.Log, "\n") + "\n",
 	}
-	verdicts := r.verdicts
-	if actor, concerned := r.suspect(); concerned && len(verdicts) == 0 {
-		verdicts = append(verdicts, r.explained(actor))
+	if picture := r.Picture(); picture != "" {
+		var page strings.Builder
+		if err := sequence.Draw(&page, r.Violations[0], r.events()); err != nil {
+			return "", fmt.Errorf("draw the timeline: %w", err)
+		}
+		files[picture] = page.String()
+		files[strings.TrimSuffix(picture, ".html")+".txt"] = strings.Join(describeOps(r.historyOf(r.suspects()[0])), "\n") + "\n"
 	}
-	for _, v := range verdicts {
+	for _, v := range r.verdicts {
 		name := pictureName(v.Actor)
 		files[name+".txt"] = verdictText(v, r.historyOf(v.Actor))
-		if err := v.Draw(filepath.Join(path, name+".html")); err != nil {
+		if err := v.Draw(filepath.Join(path, name+"-orders.html")); err != nil {
 			return "", fmt.Errorf("draw the history of %s: %w", v.Actor, err)
 		}
 	}
@@ -59,24 +68,32 @@ func (r *Result) Write(dir string) (string, error) {
 // Picture returns the name of the HTML page in that directory that shows the history of the
 // first violation; empty if no actor is affected.
 func (r *Result) Picture() string {
-	if actor, concerned := r.suspect(); concerned {
-		return pictureName(actor) + ".html"
+	if suspects := r.suspects(); len(suspects) > 0 {
+		return pictureName(suspects[0]) + ".html"
 	}
 	return ""
 }
 
-// explained prepares the history of an actor for which another check failed.
-func (r *Result) explained(actor actors.ActorID) consistency.Verdict {
-	c := consistency.NewChecker(r.cfg.Behaviors...)
-	return c.Explain(r.historyOf(actor))
+// writeScript writes the requests of a shrunk run, and adds the file to the flags that repeat it.
+func (r *Result) writeScript(path string) error {
+	if r.cfg.script == nil {
+		return nil
+	}
+	text, err := json.MarshalIndent(r.cfg.script, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil {
+		return err
+	}
+	r.cfg.Requests = path
+	r.Repeat = r.cfg.repeat()
+	return nil
 }
 
 // verdictText lists the operations on an actor, the unexplained ones first.
 func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 	all := strings.Join(describeOps(ops), "\n") + "\n"
-	if v.OK {
-		return all
-	}
 	last, odd := v.Stuck(ops)
 	if last != nil {
 		odd = append([]*consistency.Op{last}, odd...)

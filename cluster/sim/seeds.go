@@ -3,7 +3,10 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"sync"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 )
 
 // EachSeed runs test as a subtest for each of n seeds, or for one with -short. The Config
@@ -17,10 +20,40 @@ func EachSeed(t *testing.T, n int, test func(t *testing.T, cfg Config)) {
 	if testing.Short() {
 		n = 1
 	}
+	all := &seedsCoverage{report: coverage.New()}
+	t.Cleanup(func() { all.log(t) })
 	for _, seed := range testFlags.List(1, n) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			test(t, Config{Seed: seed, Faults: Swarm()})
+			test(t, Config{Seed: seed, Faults: Swarm(), seeds: all})
 		})
+	}
+}
+
+// seedsCoverage is the coverage of several seeds, which may run as parallel tests.
+type seedsCoverage struct {
+	mu     sync.Mutex
+	report *coverage.Report
+	strict bool
+}
+
+func (s *seedsCoverage) add(r *Result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.report.Add(r.Coverage)
+	s.strict = s.strict || r.cfg.Strict
+}
+
+// log reports the verdict of a test that has not failed.
+func (s *seedsCoverage) log(t testing.TB) {
+	t.Helper()
+	switch {
+	case t.Failed() || len(s.report.Methods) == 0:
+	case len(s.report.Missing()) == 0:
+		t.Logf("SOUND\n%s", s.report)
+	case s.strict:
+		t.Errorf("INCOMPLETE\n%s", s.report)
+	default:
+		t.Logf("INCOMPLETE\n%s", s.report)
 	}
 }
 

@@ -50,7 +50,57 @@ func (w *World) Settle() {
 		}
 		w.Sleep(100 * time.Millisecond)
 	}
-	w.violate("a healed cluster completes pending work", "after %v: %s", pendingTime, w.committed.Pending())
+	w.requireIdle(catchUpTime) // a timer may set itself again forever
+}
+
+// awaitPending waits until no send, task or due timer is pending, or until the limit. It
+// returns what is still pending.
+func (w *World) awaitPending(limit time.Duration) string {
+	for until := w.now + int64(limit); ; w.Sleep(100 * time.Millisecond) {
+		if pending := w.committed.Pending(); pending == "" || w.now >= until {
+			return pending
+		}
+	}
+}
+
+// requireIdle is awaitPending, and reports whether it succeeded. Otherwise, that is a violation.
+func (w *World) requireIdle(limit time.Duration) bool {
+	pending := w.awaitPending(limit)
+	if pending != "" {
+		w.violate("a healed cluster completes pending work", "after %v: %s", pendingTime, pending)
+	}
+	return pending == ""
+}
+
+const (
+	// jumpMax limits one jump of the clocks, advanceMax all jumps of a run.
+	jumpMax    = 400 * 24 * time.Hour
+	advanceMax = 50 * jumpMax
+	// timerRounds limits how many timers in a row the end of a run waits for.
+	timerRounds = 12
+)
+
+// timerWaits returns the times by which the clocks can advance to make a timer due, sorted.
+func (w *World) timerWaits(periodic bool) []time.Duration {
+	return w.committed.Waits(w.clockMax, min(jumpMax, advanceMax-w.advanced), periodic)
+}
+
+// advanceClocks sets all clocks forward. Monotonic clocks don't change.
+func (w *World) advanceClocks(d time.Duration) {
+	w.log("all clocks advance by %v", d.Round(time.Millisecond))
+	w.epoch, w.clockMax, w.advanced = w.epoch+int64(d), w.clockMax+int64(d), w.advanced+d
+}
+
+// expireTimers is Settle for generated requests, whose timers may be months away. It advances
+// the clocks instead of waiting.
+func (w *World) expireTimers() {
+	for round := 0; w.requireIdle(pendingTime) && round < timerRounds; round++ {
+		waits := w.timerWaits(false)
+		if len(waits) == 0 {
+			return
+		}
+		w.advanceClocks(waits[len(waits)-1])
+	}
 }
 
 // masterSince reports whether a partition got a new master after a moment.

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
-// Shrink looks for a smaller run that violates the same guarantee: with fewer faults and,
-// without a body, a shorter one with fewer clients and nodes. It returns the smallest
+// Shrink looks for a smaller run that violates the same guarantee: with fewer faults and
+// requests and, without a body, a shorter one with fewer clients and nodes. It returns the smallest
 // Config and its result; tries limits the number of runs.
 //
 // The remaining faults stay the same. Everything else happens in another order then, in
@@ -28,11 +29,17 @@ func shrink(cfg Config, body func(w *World), tries int, launch launcher, patienc
 	}
 	s.cfg.failFast = true
 	s.best = run(s.cfg, body, launch)
-	if s.violated = s.best.violated; !s.best.OK() {
+	if !s.best.OK() && cfg.Requests == "" {
+		s.violated = s.best.violated[0] // the others may only follow from it
 		s.run()
+		s.fewerRequests()
 	}
 	s.cfg.failFast = false
-	return s.cfg, run(s.cfg, body, launch)
+	r := run(s.cfg, body, launch)
+	for tries := 0; r.OK() && !s.best.OK() && tries < ordersMost; tries++ {
+		r = run(s.cfg, body, launch) // handlers that are not deterministic fail only sometimes
+	}
+	return s.cfg, r
 }
 
 // ordersMost is the number of orders in which a smaller run is tried.
@@ -42,7 +49,7 @@ const ordersMost = 3
 type shrinker struct {
 	cfg      Config
 	best     *Result
-	violated []string
+	violated string
 	body     func(w *World)
 	launch   launcher
 	tries    int
@@ -70,21 +77,29 @@ func (s *shrinker) run() {
 // far.
 func (s *shrinker) fails(smaller Config) bool {
 	for order := range ordersMost {
-		if s.tries <= 0 || !s.until.IsZero() && time.Now().After(s.until) {
-			return false
-		}
-		s.tries--
 		if order > 0 {
 			s.shuffles++
 			smaller.Shuffle = s.shuffles
 		}
-		r := run(smaller, s.body, s.launch)
-		if slices.ContainsFunc(r.violated, func(p string) bool { return slices.Contains(s.violated, p) }) {
-			s.cfg, s.best = smaller, r
+		if s.failsOnce(smaller) {
 			return true
 		}
 	}
 	return false
+}
+
+// failsOnce is fails for one order of events.
+func (s *shrinker) failsOnce(smaller Config) bool {
+	if s.tries <= 0 || !s.until.IsZero() && time.Now().After(s.until) {
+		return false
+	}
+	s.tries--
+	r := run(smaller, s.body, s.launch)
+	if !slices.Contains(r.violated, s.violated) {
+		return false
+	}
+	s.cfg, s.best = smaller, r
+	return true
 }
 
 // shorter ends the first phase soon after the violation, and halves it as long as the run
@@ -158,7 +173,21 @@ func (c Config) repeat() string {
 	if c.Shuffle > 0 {
 		flags = append(flags, fmt.Sprintf("-sim.shuffle=%d", c.Shuffle))
 	}
-	return strings.Join(append(flags, c.shrunk...), " ")
+	flags = append(flags, c.shrunk...)
+	if c.Requests != "" {
+		flags = append(flags, requestsFlag(c.Requests))
+	}
+	return strings.Join(flags, " ")
+}
+
+// requestsFlag returns the flag for a file of requests, quoted for a shell.
+func requestsFlag(path string) string {
+	if strings.ContainsFunc(path, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-=", r)
+	}) {
+		path = "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	}
+	return "-sim.requests=" + path
 }
 
 // noFaults stands for an empty list of faults.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
 
 // Result is the outcome of a run.
@@ -33,6 +36,10 @@ type Result struct {
 	Probes map[string]int
 	// Replayed counts the committed turns that were run again and compared.
 	Replayed int
+	// Coverage counts what ran, and lists what did not.
+	Coverage *coverage.Report
+	// Requests counts the operations of the workload, without those of checks.
+	Requests int
 	// Trace is a hash of all events. Two runs of a seed have equal traces.
 	Trace uint64
 	// Events counts the events.
@@ -54,7 +61,10 @@ type Result struct {
 	// violated are the names of the violated guarantees.
 	violated []string
 	lines    []line
-	turns    map[actors.ActorID][]*committed.Turn
+	log      *committed.Log
+	culprit  *culprit
+	script   []script.Step
+	clients  []*Client
 	cfg      Config
 }
 
@@ -74,6 +84,8 @@ func (r *Result) String() string {
 	verdict := "ok"
 	if !r.OK() {
 		verdict = "FAILED: " + strings.Join(r.Violations, "; ")
+	} else if r.Coverage != nil && len(r.Coverage.Missing()) > 0 {
+		verdict = "ok, but INCOMPLETE"
 	}
 	faults := 0
 	for _, n := range r.Faults {
@@ -92,7 +104,12 @@ func run(cfg Config, body func(w *World), launch launcher) *Result {
 	cfg = cfg.withDefaults()
 	start := time.Now()
 	defer lazyCollector()()
+	invalid := cfg.parse()
 	w := newWorld(cfg, launch)
+	if invalid != nil {
+		w.violate("the configuration is valid", "%v", invalid)
+		return w.result()
+	}
 	release := seizeEntropy(w.rng.entropy)
 	defer release()
 	apart := 200 * time.Millisecond
@@ -104,7 +121,7 @@ func run(cfg Config, body func(w *World), launch launcher) *Result {
 	}
 	w.watchVerdicts()
 	if body == nil {
-		body = (*World).byDefault
+		body = (*World).RunWorkload
 	}
 	w.director = w.spawn(func(*process) {
 		w.faults.begin()
@@ -155,8 +172,9 @@ func lazyCollector() (restore func()) {
 // failFast reports whether the run may end because it has failed.
 func (w *World) failFast() bool { return w.cfg.failFast && len(w.violations) > 0 }
 
-// byDefault is the first phase of a test without a body.
-func (w *World) byDefault() {
+// RunWorkload starts the clients of the Config and waits for its Duration, as a test without a
+// body does. Call it at the end of a body that only adds checks.
+func (w *World) RunWorkload() {
 	for range w.cfg.Clients {
 		w.Go(w.cfg.Workload)
 	}
@@ -168,7 +186,13 @@ func (w *World) result() *Result {
 	r := &Result{
 		Seed: w.cfg.Seed, Faults: w.faults.counts, Schedule: w.faults.records, Points: w.points, Failed: w.failed, Probes: w.probes,
 		Trace: w.trace.Sum64(), Events: w.events, Virtual: time.Duration(w.now), Violations: w.violations,
-		Repeat: w.cfg.repeat(), Log: logText(w.newestLines()), lines: w.newestLines(), turns: w.committed.Turns(), cfg: w.cfg, violated: w.violated, History: &w.history, Masterships: w.masterships, Replayed: w.committed.Replayed(), verdicts: w.verdicts,
+		Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Log: logText(w.newestLines()), lines: w.newestLines(), log: w.committed, cfg: w.cfg, violated: w.violated, History: &w.history, Masterships: w.masterships, Replayed: w.committed.Replayed(), verdicts: w.verdicts,
+		Coverage: w.committed.Coverage, culprit: w.culprit, script: w.script, clients: w.clients,
+	}
+	for _, s := range w.script {
+		if s.Jump == 0 {
+			r.Requests++
+		}
 	}
 	for _, op := range w.history.Ops() {
 		r.Ops++

@@ -12,7 +12,7 @@ import (
 
 // shrinkRuns and shrinkTime limit the search for a smaller failing run.
 const (
-	shrinkRuns = 40
+	shrinkRuns = 200
 	shrinkTime = 30 * time.Second
 )
 
@@ -22,17 +22,26 @@ var shrunkBefore atomic.Bool
 
 // Test runs one simulation as a test. The test fails when a guarantee was violated, and
 // prints the command that repeats the run. The first failure of a test binary is shrunk:
-// Test runs the body again with fewer and fewer faults, so each run of the body must start
+// Test runs the body again with fewer and fewer faults and requests, so each run must start
 // from the same state. The log shows the events of the smallest failing run, and a page for
 // a browser draws its history.
 //
-// [EachSeed] calls a test with many seeds. A nil body runs random requests; see [Run].
+// Otherwise, it logs the coverage; see [Config].Strict. [EachSeed] calls a test with many seeds.
+// A nil body runs generated requests; see [Run].
 func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 	t.Helper()
 	cfg = testFlags.Apply(cfg)
+	if err := cfg.Validate(); err != nil {
+		t.Fatal(err)
+	}
 	r := Run(cfg, body)
 	if r.OK() {
 		t.Log(r)
+		if cfg.seeds != nil {
+			cfg.seeds.add(r)
+		} else {
+			(&seedsCoverage{report: r.Coverage, strict: cfg.Strict}).log(t)
+		}
 		return r
 	}
 	again := func(r *Result) string { return fmt.Sprintf("go test -run '^%s$' %s", t.Name(), r.Repeat) }
@@ -44,14 +53,18 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 			t.Logf("not shrunk: %s", why)
 		}
 	}
-	if small != r {
-		t.Logf("smallest failing run, with %d of %d faults: %s\nrepeat with: %s", len(small.faultNames()), len(r.faultNames()), small.Violations[0], again(small))
-	}
-	t.Logf("timeline:\n%s", strings.Join(newest(small.Timeline(), 60), "\n"))
 	if cfg.Dir == "" {
 		cfg.Dir = filepath.Join(os.TempDir(), "ringmaster-sim", strings.Map(fileRune, t.Name()))
 	}
 	path, err := small.Write(cfg.Dir)
+	if small != r {
+		t.Logf("smallest failing run, with %d of %d faults and %d of %d requests: %s\nrepeat with: %s",
+			len(small.faultNames()), len(r.faultNames()), small.Requests, r.Requests, small.Violations[0], again(small))
+	}
+	if names := small.Involved(); len(names) > 0 {
+		t.Logf("actors involved: %s", strings.Join(names, ", "))
+	}
+	t.Logf("timeline:\n%s", strings.Join(newest(small.Timeline(), 80), "\n"))
 	if err != nil {
 		t.Errorf("write the report: %v", err)
 		return r
@@ -69,7 +82,9 @@ func smallest(cfg Config, body func(w *World), failed *Result) (small *Result, w
 	case len(second.violated) != len(failed.violated):
 		return failed, "a second run violates other guarantees: the test's body keeps state between runs"
 	}
-	_, small = shrink(cfg, body, shrinkRuns, launchNode, shrinkTime)
+	if _, small = shrink(cfg, body, shrinkRuns, launchNode, shrinkTime); small.OK() {
+		return failed, "the smaller run fails only sometimes"
+	}
 	return small, ""
 }
 

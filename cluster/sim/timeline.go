@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
 )
 
 // line is one line of the log.
@@ -41,41 +42,98 @@ func logText(lines []line) []string {
 	return text
 }
 
-// operationsShown is how many operations a timeline shows before the violation.
-const operationsShown = 12
+// eventsShown limits the calls and turns that a timeline shows of the suspects, and those of the
+// other actors involved.
+const eventsShown = 60
 
 // Timeline lists the events that led to the first violation, in the order of virtual time:
-// faults, node restarts, the masters of the affected partition, and the last operations on
-// the affected actor.
-func (r *Result) Timeline() []string {
-	actor, concerned := r.suspect()
-	partition := details
-	if concerned {
-		partition = ring.Partition(actor.Kind, actor.Key, uint32(r.cfg.Partitions))
+// faults, node restarts, the masters of the affected partition, and the last calls and turns
+// of the actors involved, with their states, sends and timers.
+func (r *Result) Timeline() []string { return sequence.Text(r.events()) }
+
+func (r *Result) events() []*sequence.Event {
+	suspects, partition, until := r.suspects(), everybody, time.Duration(math.MaxInt64)
+	var events []*sequence.Event
+	if r.culprit != nil {
+		until = r.culprit.at
 	}
-	var lines []line
-	reported, broken := false, time.Duration(math.MaxInt64)
+	if len(suspects) > 0 {
+		events = r.actorEvents(suspects)
+		if len(r.Schedule) > 0 { // without faults, elections explain nothing
+			partition = ring.Partition(suspects[0].Kind, suspects[0].Key, uint32(r.cfg.Partitions))
+		}
+	}
 	for _, l := range r.lines {
-		if strings.HasPrefix(l.text, violation) {
-			if reported || concerned && nameIn(l.text, actor.String()) < 0 {
-				continue
-			}
-			reported, broken = true, l.at
-			l.text = shorten(l.text) // the violations have it whole
-		}
-		if l.whom == everybody || l.whom == partition && concerned {
-			lines = append(lines, l)
+		if l.at <= until && (l.whom == everybody || l.whom == partition) && !strings.HasPrefix(l.text, violation) {
+			events = append(events, &sequence.Event{At: l.at, Text: l.text})
 		}
 	}
-	if concerned {
-		lines = append(lines, r.operationsOf(actor, broken)...)
+	if r.culprit != nil {
+		events = append(events, &sequence.Event{At: until, Text: shorten(violation + " " + r.violated[0] + ": " + r.culprit.text), Violation: true})
 	}
-	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
-	text := make([]string, len(lines))
-	for i, l := range lines {
-		text[i] = fmt.Sprintf("%9.3f s  %s", l.at.Seconds(), l.text)
+	return inOrder(events)
+}
+
+func inOrder(events []*sequence.Event) []*sequence.Event {
+	slices.SortStableFunc(events, func(a, b *sequence.Event) int { return cmp.Compare(a.At, b.At) })
+	return events
+}
+
+// actorEvents returns the last calls and turns of the actors involved.
+func (r *Result) actorEvents(suspects []actors.ActorID) []*sequence.Event {
+	involved := r.involved()
+	var kept []*sequence.Event
+	counts := map[bool]int{}
+	for _, e := range slices.Backward(inOrder(append(r.calls(involved), r.turns(involved)...))) {
+		suspect := slices.ContainsFunc(suspects, func(id actors.ActorID) bool { return id.String() == e.Actor })
+		if counts[suspect]++; counts[suspect] <= eventsShown {
+			kept = append(kept, e)
+		}
 	}
-	return text
+	slices.Reverse(kept)
+	return kept
+}
+
+// calls returns the requests to some actors until the violation, without the queries of checks
+// that passed.
+func (r *Result) calls(to []actors.ActorID) (events []*sequence.Event) {
+	var odd []*consistency.Op
+	if len(r.verdicts) > 0 {
+		_, odd = r.verdicts[0].Stuck(r.historyOf(r.verdicts[0].Actor))
+	}
+	for _, op := range r.History.Ops() {
+		c, unexplained := r.clients[op.Client], len(odd) > 0 && op == odd[0]
+		passed := c.checks && op.Method.Query && (r.culprit.client != nil || op.ReturnTime < int64(r.culprit.at)) && (c != r.culprit.client || op.CallTime < r.culprit.since)
+		if passed && !unexplained || op.CallTime > int64(r.culprit.at) || !slices.Contains(to, op.Actor) {
+			continue
+		}
+		e := &sequence.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained}
+		if unexplained {
+			e.Text += "   <- no valid order explains this"
+		}
+		events = append(events, e)
+	}
+	return events
+}
+
+// turns returns the committed turns of some actors until the violation.
+func (r *Result) turns(of []actors.ActorID) (events []*sequence.Event) {
+	states, eventOf := map[actors.ActorID]*consistency.ActorState{}, map[*committed.Turn]*sequence.Event{}
+	for _, id := range of {
+		states[id] = &consistency.ActorState{}
+	}
+	for _, t := range r.log.Ordered() {
+		s := states[t.Actor]
+		if s == nil || t.At > int64(r.culprit.at) {
+			continue
+		}
+		before := s.State
+		s.Apply(t.Message)
+		e := &sequence.Event{At: time.Duration(t.At), Actor: t.Actor.String(), Origin: eventOf[t.Origin]}
+		e.Text, e.Details = r.log.Describe(t, before, s.State)
+		events, eventOf[t] = append(events, e), e
+	}
+	return events
 }
 
 // textShown limits the length of a violation's line.
@@ -88,42 +146,6 @@ func shorten(text string) string {
 	return strings.ToValidUTF8(text[:textShown], "") + "..."
 }
 
-// suspect returns the actor that the first violation is about, if there is one.
-func (r *Result) suspect() (actors.ActorID, bool) {
-	if len(r.verdicts) > 0 {
-		return r.verdicts[0].Actor, true
-	}
-	for _, v := range r.Violations {
-		best, at := actors.ActorID{}, len(v)
-		for _, ops := range r.History.AllByActor() {
-			id := ops[0].Actor
-			if i := nameIn(v, id.String()); i >= 0 && i < at {
-				best, at = id, i
-			}
-		}
-		if at < len(v) {
-			return best, true
-		}
-	}
-	return actors.ActorID{}, false
-}
-
-// nameIn returns the index of a name in a text, but not within a longer name; -1 if it is
-// not there.
-func nameIn(text, name string) int {
-	for from := 0; ; {
-		i := strings.Index(text[from:], name)
-		if i < 0 {
-			return -1
-		}
-		i += from
-		if end := i + len(name); end == len(text) || strings.IndexByte(" ,:;)", text[end]) >= 0 {
-			return i
-		}
-		from = i + 1
-	}
-}
-
 // historyOf returns the operations on an actor.
 func (r *Result) historyOf(actor actors.ActorID) []*consistency.Op {
 	for _, ops := range r.History.AllByActor() {
@@ -132,55 +154,6 @@ func (r *Result) historyOf(actor actors.ActorID) []*consistency.Op {
 		}
 	}
 	return nil
-}
-
-// operationsOf lists client requests to an actor and its committed turns, up to the first
-// unexplained operation or the violation.
-func (r *Result) operationsOf(actor actors.ActorID, broken time.Duration) []line {
-	ops := slices.DeleteFunc(slices.Clone(r.historyOf(actor)), func(op *consistency.Op) bool { return op.Cause != nil || op.CallTime > int64(broken) })
-	var odd []*consistency.Op
-	if len(r.verdicts) > 0 {
-		_, odd = r.verdicts[0].Stuck(ops)
-	}
-	end := len(ops)
-	for i, op := range ops {
-		if slices.Contains(odd, op) {
-			end = i + 1
-		}
-	}
-	ops = ops[max(0, end-operationsShown):end]
-	var lines []line
-	from, to := int64(0), int64(broken)
-	if len(ops) > 0 {
-		from, to = ops[0].CallTime, min(to, ops[len(ops)-1].CallTime+int64(time.Second))
-	}
-	for _, op := range ops {
-		l := line{at: time.Duration(op.CallTime), text: operationText(op)}
-		if len(odd) > 0 && op == odd[0] {
-			l.text += "   <- no valid order explains this"
-		}
-		lines = append(lines, l)
-	}
-	for _, t := range r.turns[actor] {
-		if t.At >= from && t.At <= to {
-			lines = append(lines, line{at: time.Duration(t.At), text: "committed: " + r.turnText(t)})
-		}
-	}
-	return lines
-}
-
-// turnText describes a committed turn.
-func (r *Result) turnText(t *committed.Turn) string {
-	result := "{}"
-	for _, b := range r.cfg.Behaviors {
-		if m, ok := b.Method(t.Method); ok && b.Kind() == t.Actor.Kind {
-			result = "{" + consistency.MessageText(m.Reply, t.Message.GetReply()) + "}"
-		}
-	}
-	if t.Message.GetRejection() != nil {
-		result = "rejected " + t.Message.GetRejection().GetCode()
-	}
-	return fmt.Sprintf("%s of %s -> %s, by %s, entry %d of partition %d", t.Method, t.Actor, result, consistency.CauseText(t.Message.GetCause()), t.Index, t.Partition)
 }
 
 // operationText describes an operation with its duration.

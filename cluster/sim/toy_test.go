@@ -88,7 +88,7 @@ func (t *toy) run(c *messages.Call) *messages.Reply {
 func runToy(seed uint64, broken string, faults Faults) *Result {
 	t := &toy{broken: broken, states: map[actors.ActorID]*consistency.ActorState{}, old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{}}
 	cfg := Config{
-		Seed: seed, Duration: 30 * time.Second, Faults: faults,
+		Seed: seed, Duration: 30 * time.Second, Faults: faults, Workload: RandomCalls,
 		Behaviors: []*actors.Behavior{counter.Behavior(), register.Behavior()},
 	}
 	return run(cfg, nil, t.launch)
@@ -141,7 +141,7 @@ func TestShrinkLeavesOutWhatIsNotNeeded(t *testing.T) {
 		}
 		return broken.launch(h, l)
 	}
-	cfg := Config{Seed: 3, Duration: 30 * time.Second, Faults: Swarm(), Behaviors: []*actors.Behavior{counter.Behavior()}}
+	cfg := Config{Seed: 3, Duration: 30 * time.Second, Faults: Swarm(), Workload: RandomCalls, Behaviors: []*actors.Behavior{counter.Behavior()}}
 	small, r := shrink(cfg, nil, 40, launch, 0)
 	if r.OK() || len(r.Faults) > 0 || small.Duration > 20*time.Second {
 		t.Errorf("shrunk to %v with faults %v: %v", small.Duration, r.Faults, r)

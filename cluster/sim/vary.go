@@ -9,7 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
 )
 
 // Vary draws from the seed what a Config leaves open: the number of nodes and partitions,
@@ -40,7 +40,7 @@ func PretendWorks(behaviors ...*actors.Behavior) {
 				if r.IntN(8) == 0 {
 					return nil, errPretended
 				}
-				return consistency.RandomMessage(r, w.Result)
+				return explore.RandomMessage(r, w.Result), nil
 			})
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// RandomCalls is the default workload: a few random requests per second to random actors of
-// every behavior. The behaviors' contracts describe the requests.
+// RandomCalls is a workload of small random requests to random actors of every behavior. Unlike
+// [Explore], it ignores what they do.
 func RandomCalls(c *Client) {
 	var open [][]*actors.Method
 	for _, b := range c.w.cfg.Behaviors {
@@ -23,10 +23,10 @@ func RandomCalls(c *Client) {
 		}
 	}
 	for len(open) > 0 && c.Running() {
-		methods := open[c.rng.IntN(len(open))]
-		m := methods[c.rng.IntN(len(methods))]
+		methods := open[c.choices.IntN(len(open))]
+		m := methods[c.choices.IntN(len(methods))]
 		actor := c.Pick(m.Kind, c.w.cfg.Actors)
-		request := c.w.randomMessage(c.rng, m.Request)
+		request := c.w.randomMessage(c.choices, m.Request)
 		// The history records the outcome.
 		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Payload: request, Query: m.Query})
 		c.Think()
@@ -63,7 +63,7 @@ func (c *Client) Pick(kind string, n int) actors.ActorID {
 	for len(k.uses) < n {
 		k.uses, k.generation = append(k.uses, 0), append(k.generation, 0)
 	}
-	i := c.rng.IntN(n)
+	i := c.choices.IntN(n)
 	if k.uses[i] >= c.w.cfg.OpsMax {
 		k.uses[i] = 0
 		k.generation[i]++

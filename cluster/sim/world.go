@@ -11,6 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
 
 // startOfTime is where virtual time begins: 2026-01-01 00:00 UTC, in nanoseconds since
@@ -49,7 +51,9 @@ type World struct {
 	violations []string
 	// violated are the names of the violated guarantees.
 	violated []string
-	points   map[string]int
+	// culprit is the subject of the first violation.
+	culprit *culprit
+	points  map[string]int
 	// fallible counts the passes of points whose steps can fail, failed the failed steps.
 	fallible, failed map[string]int
 	// probes counts how often each of the states was reached that Probes lists.
@@ -61,6 +65,15 @@ type World struct {
 	newestMaster map[uint64]int64
 	// committed has all entries that partitions committed.
 	committed *committed.Log
+	// observed are the behaviors that the nodes run; see executed.
+	observed []*actors.Behavior
+	// explorer generates the requests of Explore, and has seen so many committed turns.
+	explorer *explore.Explorer
+	explored int
+	// keyed are the requests with idempotency keys of the user.
+	keyed map[keyedRequest]bool
+	// script has the requests of the workload so far.
+	script []script.Step
 	// outcomes, stale and watchers are compared with it besides the history.
 	outcomes []reportedOutcome
 	stale    []*staleRead
@@ -76,6 +89,8 @@ type World struct {
 	there map[string][]string
 	// epoch is when virtual time begins, in nanoseconds since 1970.
 	epoch int64
+	// advanced is the sum of the jumps of all clocks, which epoch includes.
+	advanced time.Duration
 	// draining: clients should finish.
 	draining bool
 	// callID numbers the calls of all clients.
@@ -99,7 +114,7 @@ type World struct {
 
 func newWorld(cfg Config, launch launcher) *World {
 	w := &World{
-		cfg: cfg, rng: newStreams(cfg.Seed, cfg.Shuffle), trace: xxhash.New(),
+		cfg: cfg, rng: newStreams(cfg.Seed, cfg.Shuffle), trace: xxhash.New(), keyed: map[keyedRequest]bool{},
 		points: map[string]int{}, fallible: map[string]int{}, failed: map[string]int{}, probes: map[string]int{}, claims: map[[2]uint64]string{}, keys: map[string]*actorPool{},
 		newestMaster: map[uint64]int64{}, launch: launch, steps: map[string]int{}, epoch: startOfTime, there: map[string][]string{},
 	}
@@ -109,6 +124,9 @@ func newWorld(cfg Config, launch launcher) *World {
 	w.committed = committed.New(committed.Config{
 		World: auditedWorld{w}, History: &w.history, Behaviors: cfg.Behaviors, Partitions: cfg.Partitions, Unchecked: cfg.Unjudged,
 	})
+	for _, b := range cfg.Behaviors {
+		w.observed = append(w.observed, b.Observed(w.executed))
+	}
 	w.ring = newRingAudit(w)
 	for i := range cfg.Nodes {
 		w.hosts = append(w.hosts, newHost(w, i, launch))
@@ -136,6 +154,10 @@ func (w auditedWorld) TableChanged(t *committed.Turn) { w.ring.changed(t) }
 
 func (w auditedWorld) Violate(guarantee, format string, args ...any) {
 	w.violate(guarantee, format, args...)
+}
+
+func (w auditedWorld) Blame(at int64, actor actors.ActorID) {
+	w.blame(culprit{at: time.Duration(at), actors: []actors.ActorID{actor}})
 }
 
 func (w auditedWorld) Reached(state string) { w.probe(state) }
@@ -254,6 +276,10 @@ const violationsMax = 50
 // violate records a violation of a guarantee.
 func (w *World) violate(guarantee, format string, args ...any) {
 	line := fmt.Sprintf("%s: ", guarantee) + fmt.Sprintf(format, args...)
+	if len(w.violations) == 0 {
+		w.blame(culprit{at: w.Now()})
+		w.culprit.text = fmt.Sprintf(format, args...)
+	}
 	w.log(violation+" %s", line)
 	if !slices.Contains(w.violated, guarantee) {
 		w.violated = append(w.violated, guarantee)
@@ -263,8 +289,11 @@ func (w *World) violate(guarantee, format string, args ...any) {
 	}
 }
 
+// testGuarantee is the name of what Fail violates.
+const testGuarantee = "test"
+
 // Fail records a violation that the test found.
-func (w *World) Fail(format string, args ...any) { w.violate("test", format, args...) }
+func (w *World) Fail(format string, args ...any) { w.violate(testGuarantee, format, args...) }
 
 // claim records that a node acted as master of a partition in a term. Two in one term are a
 // violation.

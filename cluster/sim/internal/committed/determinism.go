@@ -2,84 +2,121 @@ package committed
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
 )
 
 // A handler gets its actor's state, its request, the time and random numbers. Running a
 // turn again reveals two things. If it has other effects with the same input, it reads
 // something else: a variable, the machine's clock, the order of a map. That is a bug. If it
 // has other effects at another time, it depends on the clock or on random numbers, which is
-// allowed; then no order of operations explains what clients saw, and the histories of its
-// kind are not checked.
+// allowed. The histories of its kind are then checked in the order of the log only, with the
+// recorded inputs.
 
-// unrepeatable reports a method whose effects differ from run to run, once.
-func (l *Log) unrepeatable(b *actors.Behavior, r *Turn, first, second []byte) {
-	method := r.Actor.Kind + "." + r.Method
-	if slices.Contains(l.unrepeatableMethods, method) {
-		return
+const readsMore = "The handler reads something else: a variable, the machine's clock, the order of a map (docs/guides/turn-rules.md)"
+
+// Mistake reports a mistake of a handler at a moment, once for each method and guarantee.
+func (l *Log) Mistake(guarantee string, actor actors.ActorID, method string, at int64, format string, args ...any) {
+	if key := [3]string{guarantee, actor.Kind, method}; !slices.Contains(l.mistakes, key) {
+		l.mistakes = append(l.mistakes, key)
+		l.World.Blame(at, actor)
+		l.World.Violate(guarantee, format, args...)
 	}
-	l.unrepeatableMethods = append(l.unrepeatableMethods, method)
-	l.World.Violate("handlers are deterministic", "%s: run twice with the same state, request, time and random numbers, "+
-		"first %s, then %s. The handler reads something else: a variable, the machine's clock, the order of a map (docs/guides/turn-rules.md)",
-		r.Place(), r.effectsText(b, first), r.effectsText(b, second))
 }
 
-// IsChecked reports whether the histories of a kind must be linearizable.
-func (l *Log) IsChecked(kind string) bool {
-	return !slices.Contains(l.Unchecked, kind) && !slices.Contains(l.nondeterministic, kind)
+// IsChecked reports whether the answers to a kind's queries are checked.
+func (l *Log) IsChecked(kind string) bool { return !slices.Contains(l.Unchecked, kind) }
+
+// IsSearchable reports whether a kind's answers follow from state and request alone, so that a
+// search can order its operations without the log.
+func (l *Log) IsSearchable(kind string) bool {
+	return l.IsChecked(kind) && !slices.Contains(l.nondeterministic, kind) &&
+		!slices.ContainsFunc(l.mistakes, func(m [3]string) bool { return m[1] == kind })
 }
 
 // markNondeterministic records that a kind depends on the clock or on random numbers.
 func (l *Log) markNondeterministic(kind string) {
 	if !slices.Contains(l.nondeterministic, kind) {
 		l.nondeterministic = append(l.nondeterministic, kind)
-		l.World.Reached("a kind hangs on the clock or on chance: " + kind)
+		l.World.Reached("a kind depends on the clock or on random numbers: " + kind)
 	}
 }
 
-// answersTried limits the answers that are tested for each query.
-const answersTried = 50
+// repeats is how often a handler runs again. The order of a small map seldom changes, so the
+// first turns of each method run many times.
+func (l *Log) repeats(m *actors.Method) int {
+	const most = 64
+	l.repeated[m]++
+	return max(1, most/l.repeated[m])
+}
 
-// findNondeterministic finds kinds whose answers to queries depend on the clock or on
-// random numbers.
-func (l *Log) findNondeterministic(paths map[actors.ActorID][]TurnState) {
-	tried := map[*actors.Method]int{}
-	for _, op := range l.History.Ops() {
-		b, path := l.behavior(op.Actor.Kind), paths[op.Actor]
-		if b == nil || !op.Method.Query || op.Outcome != consistency.Acked || len(path) == 0 || tried[op.Method] >= answersTried {
+// repeatable runs a turn again and reports whether it has the same effects each time.
+func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *Turn, in actors.Input, first result) bool {
+	for range l.repeats(in.Method) {
+		var second result
+		if l.startsGoroutine(r.Actor, r.Method, r.At, func() { second = r.again(b, before, in) }) {
+			return false
+		}
+		var difference string
+		switch {
+		case !bytes.Equal(first.effects, second.effects):
+			difference = fmt.Sprintf("first %s, then %s", r.effectsText(b, first.effects), r.effectsText(b, second.effects))
+		case !slices.Equal(first.dues, second.dues):
+			difference = "it sets a timer to different times"
+		default:
 			continue
 		}
-		tried[op.Method]++
-		// Another state each time, as long as there are some.
-		state := path[(tried[op.Method]*7)%len(path)].State
-		in := op.Input()
-		now := answer(b, op.Actor, state.Clone(), in)
-		in.Now, in.Seed = in.Now.Add(1234567*time.Microsecond), 2
-		if !bytes.Equal(now, answer(b, op.Actor, state.Clone(), in)) {
-			l.markNondeterministic(b.Kind())
+		l.Mistake("handlers are deterministic", r.Actor, r.Method, r.At,
+			"%s: run twice with the same state, request, time and random numbers, %s. %s", r.Place(), difference, readsMore)
+		return false
+	}
+	return true
+}
+
+func (l *Log) startsGoroutine(actor actors.ActorID, method string, at int64, handler func()) bool {
+	const guarantee = "handlers start no goroutines"
+	if slices.Contains(l.mistakes, [3]string{guarantee, actor.Kind, method}) {
+		return true
+	}
+	site := rules.Goroutine(handler)
+	if site != "" {
+		l.Mistake(guarantee, actor, method, at, "%s of %s starts one at %s that outlives the turn; use a task (docs/guides/turn-rules.md)", method, actor, site)
+	}
+	return site != ""
+}
+
+// repeatQueries runs each answered query again, on the state that was committed at its end.
+func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
+	for _, op := range l.History.Ops() {
+		if !op.Method.Query || op.Outcome != consistency.Acked || !l.IsChecked(op.Actor.Kind) {
+			continue
+		}
+		b, path, state := l.behavior(op.Actor.Kind), paths[op.Actor], &consistency.ActorState{}
+		if i, _ := slices.BinarySearchFunc(path, op.ReturnTime, func(s TurnState, at int64) int { return cmp.Compare(s.At, at) }); i > 0 {
+			state = path[i-1].State
+		}
+		first := answer(b, op.Actor, state, op.Input())
+		for range l.repeats(op.Method) {
+			second := first
+			l.startsGoroutine(op.Actor, op.Method.Name, op.ReturnTime, func() { second = answer(b, op.Actor, state, op.Input()) })
+			if !bytes.Equal(first.Reply, second.Reply) || first.Rejected != second.Rejected {
+				l.Mistake("handlers are deterministic", op.Actor, op.Method.Name, op.ReturnTime,
+					"%s of %s: run twice with the same state, request and time, it answers first %s, then %s. %s",
+					op.Method.Name, op.Actor, answerText(op.Method, first), answerText(op.Method, second), readsMore)
+				break
+			}
 		}
 	}
 }
 
-// answer runs a query on a state.
-func answer(b *actors.Behavior, id actors.ActorID, state *consistency.ActorState, in actors.Input) (reply []byte) {
-	defer func() {
-		if p := recover(); p != nil {
-			reply = fmt.Append(nil, "panic: ", p)
-		}
-	}()
-	a, err := b.Activate(id, actors.Stored{State: state.State, Version: b.Version(), Timers: state.Timers}, state)
-	if err != nil {
-		return []byte(err.Error())
+func answerText(m *actors.Method, s consistency.Step) string {
+	if s.Rejected != "" {
+		return "rejected " + s.Rejected
 	}
-	e, err := a.Query(in)
-	if err != nil {
-		return []byte(err.Error())
-	}
-	return append(slices.Clone(e.Reply), e.Rejection.GetCode()...)
+	return "{" + consistency.MessageText(m.Reply, s.Reply) + "}"
 }

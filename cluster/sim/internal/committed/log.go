@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,6 +26,8 @@ type World interface {
 	// Violate records a violation, Reached that a state was reached.
 	Violate(guarantee, format string, args ...any)
 	Reached(state string)
+	// Blame names the moment and the actor that the next violation is about.
+	Blame(at int64, actor actors.ActorID)
 }
 
 // Config configures a Log.
@@ -56,6 +59,9 @@ const (
 // so a violation is reported at the moment it happens.
 type Log struct {
 	Config
+	// Coverage counts what ran.
+	Coverage *coverage.Report
+
 	partitions map[uint64]*partitionLog
 	// The maps follow from the entries so far.
 	streams  map[streamID]*sendStream
@@ -66,10 +72,16 @@ type Log struct {
 	// turns are the turns of each actor, in log order.
 	turns map[actors.ActorID][]*Turn
 	sends int
-	// nondeterministic are the kinds that depend on the clock or on random numbers,
-	// unrepeatableMethods those whose effects differ from run to run.
-	nondeterministic, unrepeatableMethods []string
-	replayed                              int
+	// ordered has the turns of all actors in the order of their commits.
+	ordered    []*Turn
+	executions map[executionKey][]*execution
+	// nondeterministic are the kinds that depend on the clock or on random numbers.
+	nondeterministic []string
+	// mistakes has guarantee, kind and method of each reported mistake.
+	mistakes [][3]string
+	// replayed counts the turns that ran again, repeated the turns and queries by method.
+	replayed int
+	repeated map[*actors.Method]int
 	// events are the committed events of each partition.
 	events map[uint64][]*Event
 }
@@ -85,6 +97,9 @@ func (l *Log) Replayed() int { return l.replayed }
 
 // Turns returns the turns of each actor, in log order.
 func (l *Log) Turns() map[actors.ActorID][]*Turn { return l.turns }
+
+// Ordered returns the turns of all actors in the order of their commits.
+func (l *Log) Ordered() []*Turn { return l.ordered }
 
 // Actors returns all actors with committed turns, sorted.
 func (l *Log) Actors() []actors.ActorID { return sortedActors(l.turns) }
@@ -107,6 +122,14 @@ func (l *Log) behavior(kind string) *actors.Behavior {
 		}
 	}
 	return nil
+}
+
+// method returns a method of the run's behaviors; nil if there is none.
+func (l *Log) method(kind, name string) (m *actors.Method) {
+	if b := l.behavior(kind); b != nil {
+		m, _ = b.Method(name)
+	}
+	return m
 }
 
 // partitionLog is the log of one partition.
@@ -134,6 +157,8 @@ type Turn struct {
 	*Entry
 	Message *messages.Turn
 	Actor   actors.ActorID
+	// Origin is the turn whose send, timer or task this one handles; nil: there is none.
+	Origin *Turn
 	// Method is empty if no method ran. payload is its request; known is false while only
 	// the caller has that.
 	Method  string
@@ -162,6 +187,7 @@ func New(cfg Config) *Log {
 		Config: cfg, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{},
+		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[*actors.Method]int{},
 	}
 }
 
@@ -217,7 +243,9 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 	for i, t := range m.GetTurns() {
 		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod()}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
+		l.ordered = append(l.ordered, r)
 		l.turn(b, r)
+		l.cover(r)
 	}
 	for _, d := range m.GetDelivered() {
 		l.markDelivered(e, d)

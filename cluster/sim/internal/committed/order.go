@@ -188,7 +188,7 @@ func (x *orderProof) placeQuery(q *consistency.Op, floor int) (int, error) {
 		if at > 0 {
 			state = x.path[at-1].State
 		}
-		if q.Matches(state.Clone().Run(x.log.behavior(q.Actor.Kind), q.Actor, q)) {
+		if x.log.Explains(state, q) {
 			return at, nil
 		}
 	}

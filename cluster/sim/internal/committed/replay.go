@@ -2,7 +2,6 @@ package committed
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -18,9 +17,6 @@ import (
 // or the timer. Run on the state that the earlier turns left, each must have the effects
 // that the log has. This finds errors that no client sees: effects of a state that was
 // never committed, buckets read too early or too late, sends that changed on the way.
-//
-// A turn that depends on the clock or on random numbers is detected by running it with
-// others, and is not compared.
 
 // Replay runs every turn again. It returns the states of each actor.
 func (l *Log) Replay() map[actors.ActorID][]TurnState {
@@ -31,7 +27,7 @@ func (l *Log) Replay() map[actors.ActorID][]TurnState {
 			paths[id] = l.replayActor(b, id, payloads)
 		}
 	}
-	l.findNondeterministic(paths)
+	l.repeatQueries(paths)
 	return paths
 }
 
@@ -69,47 +65,69 @@ func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID, payloads map[ui
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.
 func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn, payloads map[uint64][]byte) bool {
-	payload := r.payload
 	if !r.known && r.Message.GetCause() == nil {
-		payload, r.known = payloads[r.Message.GetDigest()]
+		r.payload, r.known = payloads[r.Message.GetDigest()]
 	}
-	if !r.known || r.Method == "" || r.Message.GetFenced() || r.Message.GetState().GetDeleted() {
+	if l.method(b.Kind(), r.Method) == nil || r.Message.GetFenced() {
 		return false
 	}
-	in := actors.Input{Payload: payload, Now: time.Unix(0, r.time), Seed: 1}
-	if d := r.Message.GetCause().GetDelivery(); d != nil {
-		in.From, in.CorrelationID = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}, r.request.GetCorrelationId()
-	}
-	in.Fired = r.Message.GetCause().GetFired()
-	later := 1234567 * time.Microsecond
-	if t := r.timer.GetTimer(); t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_SKIP {
-		// The timer was not skipped, so it was not late; the entry is a moment younger.
-		in.Now, later = time.Unix(0, t.GetDue()), cmp.Or(time.Duration(t.GetEvery()), time.Second)/2
-	}
-	first, why := r.again(b, before, in)
-	if second, _ := r.again(b, before, in); !bytes.Equal(first, second) {
-		l.unrepeatable(b, r, first, second)
-		return false
-	}
-	// The turn ran a moment before its entry was made, so its clock may have differed in
-	// either direction.
-	for _, by := range []time.Duration{later, -later} {
-		other := in
-		other.Now, other.Seed = in.Now.Add(by), 2
-		if second, _ := r.again(b, before, other); !bytes.Equal(first, second) {
-			l.markNondeterministic(r.Actor.Kind)
-			return false
+	after := r.whole(before)
+	want := outward(r.handled(), after)
+	var ran *execution
+	var first result
+	for x := range l.executionsOf(r, after) {
+		got := r.again(b, before, x.input)
+		if ran == nil || bytes.Equal(got.effects, want) {
+			ran, first = x, got
+		}
+		if bytes.Equal(got.effects, want) {
+			break
 		}
 	}
-	if r.readsDue(b, before, first) {
-		l.markNondeterministic(r.Actor.Kind)
+	if ran == nil && r.work != nil && r.known { // the task gave another result when it ran again
+		r.known = false
+		return l.rerun(b, before, r, payloads)
+	}
+	const guarantee = "replayed turns have the same effects"
+	if ran == nil {
+		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: in the log, %s; no handler did that for this request", r.Place(), r.effectsText(b, want))
 		return false
 	}
-	want := outward(r.handled(), r.whole(before))
-	if !bytes.Equal(first, want) {
-		l.World.Violate("replayed turns have the same effects", "%s: %s", r.Place(), r.explain(b, first, want, why))
+	if !r.known { // the result of a task that the history lacks
+		r.payload = ran.input.Payload
+		l.markNondeterministic(b.Kind())
+	}
+	if !l.repeatable(b, before, r, ran.input, first) {
+		return false
+	}
+	if l.IsSearchable(b.Kind()) {
+		// A search for an order runs handlers with other times and random numbers.
+		other := ran.input
+		other.Now, other.Seed = time.Unix(0, r.At), 0
+		if !bytes.Equal(first.effects, r.again(b, before, other).effects) || r.readsDue(b, before, first.effects) {
+			l.markNondeterministic(b.Kind())
+		}
+	}
+	if r.Message.GetState().GetDeleted() {
+		return false
+	}
+	if !bytes.Equal(first.effects, want) {
+		cause := "The handler got another state than the log has"
+		if bytes.Equal(ran.before, before.State) {
+			cause = "The handler may use a variable, or a pointer that an earlier turn kept (docs/guides/turn-rules.md)"
+		}
+		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: %s. %s", r.Place(), r.explain(b, first.effects, want, first.failure), cause)
 	}
 	return true
+}
+
+// result is the outcome of a turn that ran again.
+type result struct {
+	// effects are in the form of outward; nil: the turn failed.
+	effects []byte
+	failure string
+	// dues are the times of the timers that it set.
+	dues []int64
 }
 
 // whole returns the state after the turn if the turn changed it.
@@ -122,29 +140,24 @@ func (r *Turn) whole(before *consistency.ActorState) []byte {
 }
 
 // again runs the turn on a state and returns its effects in a comparable form.
-func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in actors.Input) (effects []byte, why string) {
+func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in actors.Input) (got result) {
 	defer func() {
 		if p := recover(); p != nil {
-			effects, why = nil, fmt.Sprint("it panics: ", p)
+			got = result{failure: fmt.Sprint("it panics: ", p)}
 		}
 	}()
-	m, ok := b.Method(r.Method)
-	if !ok {
-		return nil, "there is no method " + r.Method
-	}
-	in.Method = m
 	stored := actors.Stored{State: before.State, Version: r.Message.GetBehaviorVersion(), Timers: before.Timers}
 	a, err := b.Activate(r.Actor, stored, before)
 	if err != nil {
-		return nil, err.Error()
+		return result{failure: err.Error()}
 	}
 	run := a.Command
-	if m.Query {
+	if in.Method.Query {
 		run = a.Query // sent by an actor
 	}
 	e, err := run(in)
 	if err != nil {
-		return nil, err.Error()
+		return result{failure: err.Error()}
 	}
 	t := &messages.Turn{
 		Reply: e.Reply, Rejection: e.Rejection, Buckets: e.Buckets, Sends: e.Sends, Events: e.Events, Works: e.Works, Timers: e.Timers,
@@ -152,10 +165,15 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	}
 	// An actor with buckets or timers has a state, even if it is empty.
 	begins := r.Message.GetVersion() == 1 && len(e.Buckets)+len(e.Timers) > 0
-	if !e.Changed && !begins {
-		return outward(t, nil), ""
+	var state []byte
+	if e.Changed || begins {
+		state = append([]byte{}, e.State...)
 	}
-	return outward(t, append([]byte{}, e.State...)), ""
+	for _, c := range e.Timers {
+		got.dues = append(got.dues, c.GetTimer().GetDue())
+	}
+	got.effects = outward(t, state)
+	return got
 }
 
 // outward returns the effects of a turn without what the engine adds, and without the times

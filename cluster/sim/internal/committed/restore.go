@@ -125,6 +125,7 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			r.Message.Buckets = []*messages.BucketWrite{{Bucket: p.Name, Key: bytes.Clone(row.GetKey()[len(head):]), Value: row.GetValue()}}
 		}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
+		l.ordered = append(l.ordered, r)
 	}
 }
 

@@ -101,8 +101,11 @@ func (r *Turn) readsDue(b *actors.Behavior, before *consistency.ActorState, effe
 
 // againWith runs a timer's turn with another timer in its place.
 func (r *Turn) againWith(b *actors.Behavior, before *consistency.ActorState, timer *messages.Timer, now int64) []byte {
+	method, ok := b.Method(r.Method)
+	if !ok {
+		return nil
+	}
 	state, name := before.Clone(), r.timer.GetName()
 	state.Apply(&messages.Turn{Timers: []*messages.TimerChange{{Name: name, Timer: timer}}})
-	effects, _ := r.again(b, state, actors.Input{Payload: r.payload, Now: time.Unix(0, now), Seed: 1, Fired: &messages.Fired{Name: name, Due: timer.GetDue()}})
-	return effects
+	return r.again(b, state, actors.Input{Method: method, Payload: r.payload, Now: time.Unix(0, now), Seed: 1, Fired: &messages.Fired{Name: name, Due: timer.GetDue()}}).effects
 }

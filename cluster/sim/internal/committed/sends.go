@@ -79,7 +79,7 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 		l.World.Violate("a send takes effect once", "send %d of partition %d: %s, and before %s", d.GetSequence(), d.GetSource(), r.Place(), s.taken.Place())
 		return
 	}
-	s.taken = r
+	s.taken, r.Origin = r, s.by
 	st.open--
 	queue := st.queues[pair]
 	if queue[0] != s {

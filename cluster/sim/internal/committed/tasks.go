@@ -48,7 +48,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 	case w.by.Actor != r.Actor:
 		l.World.Violate("a task's result goes to its actor", "%s takes the result of a work of %s", r.Place(), w.by.Actor)
 	default:
-		w.done, r.work = r, w.work
+		w.done, r.work, r.Origin = r, w.work, w.by
 		if l.World.MasterSince(r.Partition, w.by.At) {
 			l.World.Reached(ProbeWorkLater)
 		}

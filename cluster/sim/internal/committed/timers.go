@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -35,6 +36,7 @@ func (l *Log) fired(r *Turn, f *messages.Fired) {
 		l.renewed(r, set.change.GetTimer(), r.Message.GetTimers()[i].GetTimer())
 	}
 	r.Method, r.payload, r.known, r.timer = set.change.GetTimer().GetMethod(), set.change.GetTimer().GetPayload(), true, set.change
+	r.Origin = set.by
 	if f.GetGiveUp() {
 		l.World.Reached(ProbeGaveUp)
 	}
@@ -136,6 +138,27 @@ func (l *Log) NextDue() int64 {
 		}
 	}
 	return last
+}
+
+// Waits returns the times from now until timers are due, sorted. It leaves out those beyond
+// the limit, and those in which a timer that fires for each missed time would miss many.
+func (l *Log) Waits(now int64, limit time.Duration, periodic bool) []time.Duration {
+	const missedMax = 10
+	most := limit
+	var waits []time.Duration
+	for _, timers := range l.timers {
+		for _, set := range timers {
+			t, wait := set.change.GetTimer(), time.Duration(set.due()-now)
+			if t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL {
+				most = min(most, min(limit, wait)+missedMax*min(limit, time.Duration(t.GetEvery())))
+			}
+			if wait > 0 && (periodic || t.GetEvery() == 0) {
+				waits = append(waits, wait)
+			}
+		}
+	}
+	slices.Sort(waits)
+	return slices.DeleteFunc(waits, func(d time.Duration) bool { return d > most })
 }
 
 // setTimers visits the timers that a partition's rows must hold.

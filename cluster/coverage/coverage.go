@@ -1,0 +1,148 @@
+// Package coverage records which parts of a program a verification ran, and which it skipped.
+// Simulations, chaos runs and audits report it in the same form.
+package coverage
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Report is the coverage of one or more runs. It is not safe for concurrent use.
+type Report struct {
+	// Methods are by kind.Method.
+	Methods map[string]*Method `json:"methods"`
+	// Effects counts completed sends, timers and tasks, by names such as "timer lock.Expire".
+	// A count of 0 means that the program has the effect, but it never completed.
+	Effects map[string]int `json:"effects"`
+	// Unchecked has the reason for each kind whose histories were not checked.
+	Unchecked map[string]string `json:"unchecked"`
+	// Warnings counts events that are allowed but often a mistake.
+	Warnings map[string]int `json:"warnings"`
+}
+
+// Method counts the outcomes of one method.
+type Method struct {
+	// Ran is the sum of all outcomes.
+	Ran       int `json:"ran"`
+	Succeeded int `json:"succeeded"`
+	// Rejected counts rejections by code.
+	Rejected map[string]int `json:"rejected"`
+	// Failed counts errors other than rejections.
+	Failed   int `json:"failed"`
+	Panicked int `json:"panicked"`
+	// Error is the text of the first failure or panic.
+	Error string `json:"error,omitempty"`
+}
+
+// New returns a report that expects all methods and tasks of the behaviors.
+func New(behaviors ...*actors.Behavior) *Report {
+	r := &Report{Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{}}
+	for _, b := range behaviors {
+		for _, m := range b.Methods() {
+			r.Method(m.String())
+		}
+		for _, t := range b.Works() {
+			r.Expect(Task(t.Kind, t.Name))
+		}
+	}
+	return r
+}
+
+// Send names the effect of a method that sends a command.
+func Send(kind, method string, s *messages.Send) string {
+	return "send " + kind + "." + method + " -> " + s.GetKind() + "." + s.GetMethod()
+}
+
+// Timer names the effect of a timer that runs a method.
+func Timer(kind, method string) string { return "timer " + kind + "." + method }
+
+// Task names the effect of a task.
+func Task(kind, name string) string { return "task " + kind + "." + name }
+
+// Expect records that the program has an effect.
+func (r *Report) Expect(effect string) { r.Effects[effect] += 0 }
+
+// Method returns the counts of kind.Method, and adds it if it is new.
+func (r *Report) Method(name string) *Method {
+	m := r.Methods[name]
+	if m == nil {
+		m = &Method{Rejected: map[string]int{}}
+		r.Methods[name] = m
+	}
+	return m
+}
+
+// Answer counts a rejection, or a success if it is nil.
+func (m *Method) Answer(rejection *messages.Rejection) {
+	m.Ran++
+	if rejection == nil {
+		m.Succeeded++
+	} else {
+		m.Rejected[rejection.GetCode()]++
+	}
+}
+
+// Fail counts an error.
+func (m *Method) Fail(text string) {
+	m.Ran, m.Failed, m.Error = m.Ran+1, m.Failed+1, cmp.Or(m.Error, text)
+}
+
+// Panic counts a panic.
+func (m *Method) Panic(text string) {
+	m.Ran, m.Panicked, m.Error = m.Ran+1, m.Panicked+1, cmp.Or(m.Error, text)
+}
+
+// Add adds the counts of another report, which may be nil.
+func (r *Report) Add(other *Report) {
+	if other == nil {
+		return
+	}
+	for name, o := range other.Methods {
+		m := r.Method(name)
+		m.Ran += o.Ran
+		m.Succeeded += o.Succeeded
+		m.Failed += o.Failed
+		m.Panicked += o.Panicked
+		m.Error = cmp.Or(m.Error, o.Error)
+		addCounts(m.Rejected, o.Rejected)
+	}
+	addCounts(r.Effects, other.Effects)
+	addCounts(r.Warnings, other.Warnings)
+	maps.Copy(r.Unchecked, other.Unchecked)
+}
+
+func addCounts(sum, more map[string]int) {
+	for name, n := range more {
+		sum[name] += n
+	}
+}
+
+// Missing describes what did not run or was not checked. It is empty if the coverage is
+// complete.
+func (r *Report) Missing() []string {
+	missing := []string{}
+	for _, name := range sorted(r.Methods) {
+		switch m := r.Methods[name]; {
+		case m.Ran == 0:
+			missing = append(missing, name+" never ran")
+		case m.Succeeded == 0:
+			missing = append(missing, name+" never succeeded")
+		}
+	}
+	for _, name := range sorted(r.Effects) {
+		if r.Effects[name] == 0 {
+			missing = append(missing, name+" never happened")
+		}
+	}
+	for _, kind := range sorted(r.Unchecked) {
+		missing = append(missing, fmt.Sprintf("histories of %s were not checked: %s", kind, r.Unchecked[kind]))
+	}
+	return missing
+}
+
+func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,72 @@
+package coverage
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Table returns a heading and one line for each method; nil if there are none.
+func (r *Report) Table() []string {
+	if len(r.Methods) == 0 {
+		return nil
+	}
+	width := len("METHOD")
+	for name := range r.Methods {
+		width = max(width, len(name))
+	}
+	const format = "%-*s %8v %10v %7v %9v  %s"
+	lines := []string{fmt.Sprintf(format, width, "METHOD", "RAN", "SUCCEEDED", "FAILED", "PANICKED", "REJECTED")}
+	for _, name := range sorted(r.Methods) {
+		m := r.Methods[name]
+		lines = append(lines, fmt.Sprintf(format, width, printable(name), m.Ran, m.Succeeded, m.Failed, m.Panicked, m.rejections()))
+	}
+	return lines
+}
+
+// codesShown limits the rejection codes in a line of the table.
+const codesShown = 8
+
+func (m *Method) rejections() string {
+	if len(m.Rejected) == 0 {
+		return "-"
+	}
+	var list []string
+	for i, code := range sorted(m.Rejected) {
+		if i == codesShown {
+			list = append(list, fmt.Sprintf("%d more codes", len(m.Rejected)-i))
+			break
+		}
+		list = append(list, fmt.Sprintf("%s %d", printable(code), m.Rejected[code]))
+	}
+	return strings.Join(list, ", ")
+}
+
+// Findings returns one line for each warning, each method that failed, and each entry of
+// [Report.Missing].
+func (r *Report) Findings() []string {
+	var lines []string
+	for _, text := range sorted(r.Warnings) {
+		lines = append(lines, fmt.Sprintf("warning  %s (%dx)", printable(text), r.Warnings[text]))
+	}
+	for _, name := range sorted(r.Methods) {
+		if m := r.Methods[name]; m.Error != "" {
+			lines = append(lines, fmt.Sprintf("warning  %s failed: %s", name, printable(m.Error)))
+		}
+	}
+	for _, text := range r.Missing() {
+		lines = append(lines, "missing  "+printable(text))
+	}
+	return lines
+}
+
+// String returns the table and the findings.
+func (r *Report) String() string { return strings.Join(append(r.Table(), r.Findings()...), "\n") }
+
+// printable quotes text with control characters.
+func printable(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(text)
+	}
+	return text
+}

@@ -1,0 +1,39 @@
+package committed
+
+import (
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+)
+
+// cover counts a committed turn, the effect that it completes, and those that it starts.
+func (l *Log) cover(r *Turn) {
+	c, t, kind := l.Coverage, r.Message, r.Actor.Kind
+	if l.behavior(kind) == nil || t.GetFenced() {
+		return
+	}
+	m := l.method(kind, r.Method)
+	if m != nil {
+		c.Method(m.String()).Answer(t.GetRejection())
+	}
+	for _, change := range t.GetTimers() {
+		if timer := change.GetTimer(); timer != nil {
+			c.Expect(coverage.Timer(kind, timer.GetMethod()))
+		}
+	}
+	switch {
+	case r.timer != nil && m != nil:
+		c.Effects[coverage.Timer(kind, r.Method)]++
+	case r.work != nil:
+		c.Effects[coverage.Task(kind, r.work.GetName())]++
+		if m == nil {
+			c.Warnings[coverage.Task(kind, r.work.GetName())+" failed, and no command handled that"]++
+		}
+	case r.request != nil && r.Origin.Method != "":
+		send := coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)
+		c.Effects[send]++
+		if t.GetRejection() != nil && r.request.GetIfRejected() == nil {
+			c.Warnings[fmt.Sprintf("%s was rejected with %s, and has no IfRejected", send, t.GetRejection().GetCode())]++
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package committed
+
+import (
+	"bytes"
+	"fmt"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+)
+
+// Describe returns one line about a turn, and one for each of its effects. before and after are
+// the actor's encoded states.
+func (l *Log) Describe(r *Turn, before, after []byte) (text string, effects []string) {
+	t, kind := r.handled(), r.Actor.Kind
+	if !bytes.Equal(before, after) {
+		state := l.behavior(kind).State()
+		effects = append(effects, "before {"+consistency.MessageText(state, before)+"}", "after  {"+consistency.MessageText(state, after)+"}")
+	}
+	if t.GetState().GetDeleted() {
+		effects = append(effects, "deletes the actor")
+	}
+	for _, w := range t.GetBuckets() {
+		verb := "writes"
+		if w.GetDeleted() {
+			verb = "deletes"
+		}
+		effects = append(effects, fmt.Sprintf("%s %s[%q]", verb, w.GetBucket(), w.GetKey()))
+	}
+	for _, s := range r.Message.GetSends() {
+		effects = append(effects, fmt.Sprintf("sends %s to %s/%s", l.requestText(s.GetKind(), s.GetMethod(), s.GetPayload()), s.GetKind(), s.GetKey()))
+	}
+	if r.request != nil && t.GetRejection() != nil && r.request.GetIfRejected() == nil {
+		effects = append(effects, "the sender is not informed: the send has no IfRejected")
+	}
+	for _, c := range t.GetTimers() {
+		if timer := c.GetTimer(); timer != nil {
+			effects = append(effects, fmt.Sprintf("sets timer %q: %s in %v", c.GetName(), l.requestText(kind, timer.GetMethod(), timer.GetPayload()),
+				time.Duration(timer.GetDue()-r.time).Round(10*time.Millisecond)))
+		} else if c.GetName() != r.timer.GetName() {
+			effects = append(effects, fmt.Sprintf("cancels timer %q", c.GetName()))
+		}
+	}
+	for _, w := range t.GetWorks() {
+		effects = append(effects, "starts task "+w.GetName())
+	}
+	for _, e := range t.GetEvents() {
+		effects = append(effects, "emits "+e.GetType())
+	}
+	return l.headline(r), effects
+}
+
+func (l *Log) headline(r *Turn) string {
+	t := r.handled()
+	cause := consistency.CauseText(t.GetCause())
+	switch {
+	case r.restored:
+		return fmt.Sprintf("restored: %s", r.Actor)
+	case r.request != nil:
+		cause = r.Origin.Actor.String()
+	case r.work != nil:
+		cause = "task " + r.work.GetName()
+	}
+	what := "a turn of " + r.Actor.String() + " without a handler"
+	if m := l.method(r.Actor.Kind, r.Method); m != nil && !t.GetFenced() {
+		what = fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, consistency.MessageText(m.Request, r.payload),
+			answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
+	}
+	return fmt.Sprintf("committed: %s, by %s, entry %d of partition %d", what, cause, r.Index, r.Partition)
+}
+
+func (l *Log) requestText(kind, method string, payload []byte) string {
+	if m := l.method(kind, method); m != nil {
+		return method + "{" + consistency.MessageText(m.Request, payload) + "}"
+	}
+	return method
+}

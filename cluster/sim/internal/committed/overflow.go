@@ -1,0 +1,30 @@
+package committed
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+)
+
+// CheckOverflows reports turns whose state, reply or sends have a number that overflowed.
+func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
+	for _, id := range sortedActors(paths) {
+		state := rules.Message{Type: l.behavior(id.Kind).State()}
+		for _, r := range paths[id] {
+			before := state
+			state.Encoded = r.State.State
+			m := l.method(id.Kind, r.Method)
+			if m == nil || r.Message.GetRejection() != nil {
+				continue
+			}
+			outputs := []rules.Message{state, {Type: m.Reply, Encoded: r.handled().GetReply()}}
+			for _, s := range r.Message.GetSends() {
+				if to := l.method(s.GetKind(), s.GetMethod()); to != nil {
+					outputs = append(outputs, rules.Message{Type: to.Request, Encoded: s.GetPayload()})
+				}
+			}
+			if text := rules.Overflow([]rules.Message{before, {Type: m.Request, Encoded: r.payload}}, outputs); text != "" {
+				l.Mistake("numbers do not overflow", id, r.Method, r.At, "after %s of %s, %s. Reject such requests, or allow overflows (docs/guides/simulate.md)", r.Method, id, text)
+			}
+		}
+	}
+}

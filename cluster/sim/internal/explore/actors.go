@@ -1,0 +1,184 @@
+package explore
+
+import (
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// kind is a behavior that clients can call.
+type kind struct {
+	name    string
+	methods []*method
+	// active are the actors that get requests.
+	active []*actor
+	// keys are the given keys that are still unused; created counts the generated ones.
+	keys    []string
+	created int
+}
+
+// actor is what the run has revealed about one actor.
+type actor struct {
+	id    actors.ActorID
+	state consistency.ActorState
+	// exists: a turn has changed it.
+	exists bool
+	// stored has the values of its state, if current is set. given has those of its requests
+	// and replies.
+	stored, given memory
+	current       bool
+	last          Request
+	// requests counts all its requests, idle those since the last that changed something.
+	requests, idle int
+	// energy is its extra weight after it reached something new.
+	energy int
+	// Actors differ, so that some run out of stock or seats: small ones start with small
+	// numbers, and each avoids some methods after their first success.
+	small  bool
+	avoids map[*method]bool
+}
+
+const (
+	energyMax = 8
+	// rareMax is how often a feature counts as new.
+	rareMax = 3
+	// idleMax is the number of requests without a change after which an actor is finished.
+	idleMax = 5
+	// One request in abandonOneIn replaces an unfinished actor, whose timers then expire.
+	abandonOneIn = 60
+)
+
+func (e *Explorer) addKind(b *actors.Behavior) {
+	k := &kind{name: b.Kind(), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
+	for _, m := range b.Methods() {
+		if !m.Internal {
+			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
+		}
+	}
+	if len(k.methods) == 0 {
+		return
+	}
+	for range e.Actors {
+		k.active = append(k.active, e.newActor(k))
+	}
+	e.kinds = append(e.kinds, k)
+}
+
+func (e *Explorer) newActor(k *kind) *actor {
+	id := actors.ActorID{Kind: k.name}
+	if len(k.keys) > 0 {
+		id.Key, k.keys = k.keys[0], k.keys[1:]
+		return e.actor(id)
+	}
+	if hinted := e.Hints.keys[k.name]; len(hinted) > 0 && e.oneIn(4) {
+		if id.Key = oneOf(e.Rand, hinted); e.actor(id).requests < e.RequestsMax {
+			return e.actor(id)
+		}
+	}
+	id.Key = "a" + strconv.Itoa(k.created)
+	k.created++
+	return e.actor(id)
+}
+
+func (e *Explorer) actor(id actors.ActorID) *actor {
+	a := e.actors[id]
+	if a == nil {
+		a = &actor{id: id, small: e.oneIn(2), avoids: map[*method]bool{}}
+		e.actors[id] = a
+	}
+	return a
+}
+
+// pick chooses the actor for a request. It prefers kinds with many methods, and actors that
+// recently reached something new.
+func (e *Explorer) pick() (*kind, *actor) {
+	var chosen *kind
+	slot, total := 0, 0
+	for _, k := range e.kinds {
+		methods := len(e.behaviors[k.name].Methods())
+		for i, a := range k.active {
+			weight := methods * (1 + a.energy)
+			if a == e.promising && a.idle < 2 && a.energy > 0 {
+				weight *= len(k.active)
+			}
+			if total += weight; e.Rand.IntN(total) < weight {
+				chosen, slot = k, i
+			}
+		}
+	}
+	a := chosen.active[slot]
+	if a.requests >= e.RequestsMax || a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn)) {
+		a = e.newActor(chosen)
+		chosen.active[slot] = a
+	}
+	a.requests++
+	a.energy = max(0, a.energy-1)
+	return chosen, a
+}
+
+// methods returns the methods to try next. An actor that makes no progress avoids none.
+func (a *actor) methods(k *kind) []*method {
+	list := slices.DeleteFunc(slices.Clone(k.methods), func(m *method) bool { return a.avoids[m] })
+	if len(list) == 0 || a.idle > 0 && a.idle%2 == 0 {
+		return k.methods
+	}
+	return list
+}
+
+// key returns the key of an active actor, preferably one that exists.
+func (e *Explorer) key(k *kind) string {
+	a := oneOf(e.Rand, k.active)
+	for tries := 0; !a.exists && tries < 2; tries++ {
+		a = oneOf(e.Rand, k.active)
+	}
+	return a.id.Key
+}
+
+// Committed learns from a committed turn. It must get the turns of an actor in order.
+func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
+	if e.behaviors[id.Kind] == nil {
+		return
+	}
+	a := e.actor(id)
+	a.state.Apply(t)
+	a.exists, a.current = a.exists || t.GetState() != nil, false
+	for _, s := range t.GetSends() {
+		k := e.kind(s.GetKind())
+		if k == nil {
+			continue
+		}
+		named := false
+		for _, v := range a.given.texts {
+			if f := e.fields[v.path]; f != nil && v.value == s.GetKey() {
+				f.kind, named = k, true
+			}
+		}
+		// Only a send reveals a key that the program chose itself.
+		to := e.actor(actors.ActorID{Kind: k.name, Key: s.GetKey()})
+		if (!named && to.requests == 0 || e.oneIn(16)) && to.requests < e.RequestsMax && !slices.Contains(k.active, to) {
+			to.idle = 0
+			k.active[e.Rand.IntN(len(k.active))] = to
+		}
+	}
+}
+
+// refresh collects the values of the actor's state and the keys of its buckets.
+func (a *actor) refresh(b *actors.Behavior) {
+	if a.current {
+		return
+	}
+	a.stored, a.current = memory{}, true
+	walk(decode(b.State(), a.state.State), "", func(l leaf) { a.stored.add(nil, l) })
+	a.state.Buckets(func(_ string, key, _ []byte) {
+		switch {
+		case len(key) == 8 && key[0] == 0:
+			a.stored.numbers.add(nil, "", int64(actors.KeyNumber(string(key))))
+		case utf8.Valid(key):
+			a.stored.texts.add(nil, "", string(key))
+		}
+	})
+}

@@ -1,0 +1,194 @@
+// Package explore generates requests that reach deep into a program, from its behaviors alone.
+//
+// For each request, it draws several candidates and runs their handlers on copies of the
+// committed states. It picks the candidate with the rarest result: an outcome, an effect or a
+// stage of a state. Candidates take their values from what the run has revealed so far. All
+// choices follow from one source of random numbers.
+package explore
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+)
+
+// Config configures an Explorer.
+type Config struct {
+	Behaviors []*actors.Behavior
+	Rand      *rand.Rand
+	// Actors of each kind are in use at a time. Each gets at most RequestsMax requests.
+	Actors, RequestsMax int
+	// Keys are used before generated ones, by kind.
+	Keys  map[string][]string
+	Hints Hints
+	// Coverage receives the sends and timers that handlers turn out to have.
+	Coverage *coverage.Report
+}
+
+// Request is a call for a client to make.
+type Request struct {
+	Actor   actors.ActorID
+	Method  *actors.Method
+	Payload []byte
+}
+
+// Explorer generates the requests of one run.
+type Explorer struct {
+	Config
+	behaviors map[string]*actors.Behavior
+	kinds     []*kind
+	actors    map[actors.ActorID]*actor
+	// fields are the fields of requests, by paths such as order.Place.lines.item.
+	fields map[string]*field
+	// replies has values that clients received.
+	replies memory
+	// reached counts the requests that reached each feature.
+	reached map[feature]int
+	// promising is the actor that reached a rare feature last.
+	promising *actor
+	now       time.Time
+}
+
+// method is what the run has revealed about a method that clients can call.
+type method struct {
+	*actors.Method
+	// corpus has one request for each outcome, in the order of their discovery.
+	corpus   []protoreflect.Message
+	outcomes map[feature]bool
+	// quoted has the words and numbers of its rejections.
+	quoted   memory
+	trials   int
+	accepted bool
+}
+
+// New returns an Explorer.
+func New(cfg Config) *Explorer {
+	e := &Explorer{
+		Config: cfg, behaviors: map[string]*actors.Behavior{}, actors: map[actors.ActorID]*actor{},
+		fields: map[string]*field{}, reached: map[feature]int{},
+	}
+	for _, b := range cfg.Behaviors {
+		e.behaviors[b.Kind()] = b
+		e.addKind(b)
+	}
+	return e
+}
+
+const (
+	// candidates is the usual number of candidates for a request.
+	candidates = 4
+	// changeCandidates more are tried if none of them changes the actor.
+	changeCandidates = 16
+	// A method that has never accepted a request gets searchCandidates more, until it has had
+	// searchTrials.
+	searchCandidates, searchTrials = 24, 5000
+)
+
+// Next returns the next request, or false if clients can call no method. now is the time that
+// handlers see.
+func (e *Explorer) Next(now time.Time) (Request, bool) {
+	if len(e.kinds) == 0 {
+		return Request{}, false
+	}
+	e.now = now
+	k, a := e.pick()
+	if a.last.Method != nil && e.oneIn(20) {
+		return a.last, true // users submit forms twice
+	}
+	a.refresh(e.behaviors[a.id.Kind])
+	methods := a.methods(k)
+	m := oneOf(e.Rand, methods)
+	best := e.try(a, m, e.candidate(a, m))
+	changes := best.changed
+	consider := func(m *method) {
+		t := e.try(a, m, e.candidate(a, m))
+		if changes = changes || t.changed; t.score > best.score {
+			best = t
+		}
+	}
+	for i := 0; i < searchCandidates && !m.accepted && m.trials < searchTrials; i++ {
+		consider(m)
+	}
+	if !e.oneIn(5) { // some requests stay random, because features don't show everything
+		for range candidates - 1 {
+			consider(oneOf(e.Rand, methods))
+		}
+		for i := 0; i < changeCandidates && !changes && a.idle < 3; i++ {
+			if m := oneOf(e.Rand, methods); !m.Query {
+				consider(m)
+			}
+		}
+	}
+	e.findLimits(a, best)
+	e.choose(a, best)
+	return a.last, true
+}
+
+// candidate returns a new request, or one of the corpus with one field changed. The latter
+// passes a handler's validations one by one.
+func (e *Explorer) candidate(a *actor, m *method) protoreflect.Message {
+	g := generator{e, a, m}
+	fields := m.Request.Descriptor().Fields()
+	if len(m.corpus) == 0 || fields.Len() < 2 || e.oneIn(2) {
+		request := m.Request.New()
+		g.fill(request, m.String(), 0)
+		return request
+	}
+	recent := max(e.Rand.IntN(len(m.corpus)), e.Rand.IntN(len(m.corpus)))
+	request := proto.Clone(m.corpus[recent].Interface()).ProtoReflect()
+	g.set(request, fields.Get(e.Rand.IntN(fields.Len())), m.String(), 0)
+	return request
+}
+
+// choose makes a trial the actor's next request.
+func (e *Explorer) choose(a *actor, t *trial) {
+	a.last = Request{a.id, t.method.Method, t.payload}
+	for _, f := range t.features {
+		if e.reached[f]++; e.reached[f] <= rareMax && t.changed {
+			a.energy, e.promising = energyMax, a
+		}
+	}
+	if a.idle++; t.changed {
+		a.idle = 0
+		if _, drawn := a.avoids[t.method]; !drawn {
+			a.avoids[t.method] = e.oneIn(3)
+		}
+	}
+	if t.accepted {
+		walk(t.request, t.method.String(), func(l leaf) {
+			f := e.field(l.path)
+			f.accepted.add(e.Rand, l)
+			if t.changed {
+				f.from = cmp.Or(a.stored.pathOf(l), f.from)
+				a.given.add(e.Rand, l)
+			}
+		})
+	}
+}
+
+// Replied learns the values of a reply.
+func (e *Explorer) Replied(r Request, reply []byte) {
+	a := e.actor(r.Actor)
+	walk(decode(r.Method.Reply, reply), "", func(l leaf) {
+		a.given.add(e.Rand, l)
+		e.replies.add(e.Rand, l)
+	})
+}
+
+func (e *Explorer) kind(name string) *kind {
+	if i := slices.IndexFunc(e.kinds, func(k *kind) bool { return k.name == name }); i >= 0 {
+		return e.kinds[i]
+	}
+	return nil
+}
+
+func (e *Explorer) oneIn(n int) bool { return e.Rand.IntN(n) == 0 }
+
+func oneOf[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }

@@ -1,0 +1,117 @@
+package explore
+
+import (
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+)
+
+// trial is a candidate for a request, and what it would reach.
+type trial struct {
+	method  *method
+	request protoreflect.Message
+	payload []byte
+	seed    uint64
+
+	accepted, changed bool
+	features          []feature
+	// score is higher for rarer features.
+	score float64
+}
+
+func (t *trial) input(e *Explorer, payload []byte) actors.Input {
+	return actors.Input{Method: t.method.Method, Payload: payload, Now: e.now, Seed: t.seed}
+}
+
+const (
+	// sendsFollowed limits the sends of a candidate whose receivers run, too.
+	sendsFollowed = 4
+	// corpusMax limits the corpus of a method.
+	corpusMax = 32
+	// changeBonus favors requests that change something, because only they lead further.
+	changeBonus = 4
+)
+
+// try runs a candidate and the receivers of its sends, without changing any actor.
+func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial {
+	t := &trial{method: m, request: request, payload: encode(request), seed: e.Rand.Uint64()}
+	s := e.run(a.id, &a.state, t.input(e, t.payload))
+	t.accepted, t.changed = s.accepted(), s.changed()
+	t.features = s.features()
+	outcome := t.features[0]
+	for _, send := range s.Sends[:min(len(s.Sends), sendsFollowed)] {
+		to := e.actor(actors.ActorID{Kind: send.GetKind(), Key: send.GetKey()})
+		if handler, ok := e.behaviors[to.id.Kind].Method(send.GetMethod()); ok {
+			in := actors.Input{Method: handler, Payload: send.GetPayload(), Now: e.now, Seed: t.seed, From: a.id, CorrelationID: send.GetCorrelationId()}
+			t.features = append(t.features, outcome.with(uint64(e.run(to.id, &to.state, in).outcome())))
+		}
+	}
+	for _, f := range t.features {
+		t.score = max(t.score, 1/(0.1+float64(e.reached[f])))
+	}
+	if t.changed {
+		t.score *= changeBonus
+	}
+	m.trials++
+	m.accepted = m.accepted || t.accepted
+	// Validations often share a code, and differ in their text.
+	if outcome = outcome.withText(wording(s.Rejection.GetMessage())); !m.outcomes[outcome] && (len(m.corpus) < corpusMax || t.accepted) {
+		m.outcomes[outcome] = true
+		m.corpus = append(m.corpus, request)
+		m.quoted.addWords(e.Rand, s.Rejection.GetMessage())
+	}
+	return t
+}
+
+// step is one run of a handler.
+type step struct {
+	actors.Effects
+	behavior *actors.Behavior
+	method   *actors.Method
+	before   []byte
+	// failed: it returned an error or panicked.
+	failed, panicked bool
+}
+
+// run runs a handler on a copy of a state.
+func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in actors.Input) (s step) {
+	b := e.behaviors[id.Kind]
+	s = step{behavior: b, method: in.Method, before: state.State, failed: true}
+	defer func() { s.panicked = recover() != nil }()
+	a, err := b.Activate(id, actors.Stored{State: state.State, Version: b.Version(), Timers: state.Timers}, state)
+	if err != nil {
+		return s
+	}
+	a.Among(e.behaviors, true)
+	handle := a.Command
+	if in.Method.Query {
+		handle = a.Query
+	}
+	s.Effects, err = handle(in)
+	s.failed = err != nil
+	for _, send := range s.Sends {
+		e.Coverage.Expect(coverage.Send(id.Kind, in.Method.Name, send))
+	}
+	for _, change := range s.Timers {
+		if t := change.GetTimer(); t != nil {
+			e.Coverage.Expect(coverage.Timer(id.Kind, t.GetMethod()))
+		}
+	}
+	return s
+}
+
+func (s step) accepted() bool { return !s.failed && s.Rejection == nil }
+
+func (s step) changed() bool { return s.Changed || s.Deleted || s.effects() > 0 }
+
+func (s step) effects() int {
+	return len(s.Buckets) + len(s.Sends) + len(s.Timers) + len(s.Works) + len(s.Events)
+}
+
+// size estimates the bytes that the handler produced.
+func (s step) size() int {
+	const effectBytes = 16
+	return max(len(s.State), len(s.before)) + len(s.Reply) + effectBytes*s.effects()
+}

@@ -1,0 +1,48 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+)
+
+// fewerRequests repeats the failing run from a script of its requests, and omits as many as
+// possible.
+func (s *shrinker) fewerRequests() {
+	cfg, best := s.cfg, s.best
+	if s.reduceScript(); s.cfg.script == nil {
+		s.cfg, s.best = cfg, best
+	}
+	s.cfg.unscripted = cfg.repeat()
+}
+
+func (s *shrinker) reduceScript() {
+	own := slices.ContainsFunc(s.best.script, func(step script.Step) bool { return step.Number > 0 })
+	if own {
+		stable := s.cfg
+		if stable.stableChoices = true; !s.fails(stable) {
+			return
+		}
+	}
+	steps, culprit, involved := s.best.script, s.best.culprit, s.best.involved()
+	fails := func(steps []script.Step) bool {
+		c := s.cfg
+		c.script = steps
+		return s.failsOnce(c)
+	}
+	if fails([]script.Step{}) {
+		if own { // the test's own checks don't tolerate refused requests
+			s.cfg.script = nil
+		}
+		return
+	}
+	for _, unneeded := range []func(script.Step) bool{
+		func(step script.Step) bool { return step.At > culprit.at },
+		func(step script.Step) bool { return step.Jump == 0 && !slices.Contains(involved, step.Actor()) },
+	} {
+		if rest := slices.DeleteFunc(slices.Clone(steps), unneeded); len(rest) > 0 && len(rest) < len(steps) && fails(rest) {
+			steps = rest
+		}
+	}
+	script.Reduce(steps, fails)
+}

@@ -1,0 +1,39 @@
+package cmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+)
+
+// strictFlag adds --strict to a command that verifies a program.
+func strictFlag(c *cobra.Command, strict *bool) {
+	c.Flags().BoolVar(strict, "strict", false, "exit with 9 if something never ran or was not checked")
+}
+
+// requireComplete returns the error of --strict.
+func requireComplete(strict bool, missing []string) error {
+	if !strict || len(missing) == 0 {
+		return nil
+	}
+	if len(missing) == 1 {
+		return exitf(ExitIncomplete, "the coverage is incomplete: %s", missing[0])
+	}
+	return exitf(ExitIncomplete, "the coverage is incomplete: %s, and %d more", missing[0], len(missing)-1)
+}
+
+// coverageText prints the outcomes of each method, and what is missing.
+func coverageText(p *page, r *coverage.Report) {
+	paragraph(p, r.Table())
+	paragraph(p, r.Findings())
+}
+
+// paragraph prints indented lines after an empty one.
+func paragraph(p *page, lines []string) {
+	if len(lines) > 0 {
+		p.linef("")
+	}
+	for _, line := range lines {
+		p.linef("  %s", line)
+	}
+}
