@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench fuzz sim plants reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -146,6 +146,9 @@ sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
 
 plants: ## check that simulations find planted defects; PLANTS=a,b selects some
 	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS)
+
+mistakes: ## check that simulations find mistakes planted in behaviors; MISTAKES=pattern selects some
+	cd internal/mistakes && $(GO) test -timeout 6h -run '^TestEverywhere$$' -mistakes='$(or $(MISTAKES),.)'
 
 reach: ## simulate until every known hazard and fault point is reached, for REACH at most
 	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '^TestEverythingIsReached$$' -args -sim.long=$(REACH)

@@ -3,6 +3,7 @@ modules:
   - path: messages
   - path: examples
   - path: cluster/sim/testdata
+  - path: internal/mistakes/testdata
 lint:
   use:
     - STANDARD

@@ -101,6 +101,8 @@ var importRules = []importRule{
 	// Uses the exported API of the last release, which must keep compiling.
 	{"internal/released", []string{"..."}},
 	{"internal/released/generate", nil},
+	// Only tests: they plant mistakes in programs.
+	{"internal/mistakes", []string{"..."}},
 	{"internal/cputime", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},
