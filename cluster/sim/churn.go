@@ -147,7 +147,7 @@ func (s *churn) add() string {
 		return ""
 	}
 	n := s.w.AddNode()
-	if s.rng.IntN(2) == 0 {
+	if s.rng.IntN(2) == 0 && s.w.cfg.Expect > 1 { // a node that expects only itself would form another cluster
 		s.w.hosts[n].expect = s.w.cfg.Expect // like the others
 	}
 	return fmt.Sprintf("node %d", n)
