@@ -48,9 +48,13 @@ func (l *Log) markNondeterministic(kind string) {
 }
 
 // repeats is how often a handler runs again. The order of a small map seldom changes, so the
-// first turns of each method run many times.
+// first turns of each method run many times, above all in shrunk runs.
 func (l *Log) repeats(m *actors.Method) int {
-	const most = 64
+	const shortRun = 100
+	most := 8
+	if len(l.ordered) < shortRun {
+		most = 64
+	}
 	l.repeated[m]++
 	return max(1, most/l.repeated[m])
 }
