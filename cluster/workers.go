@@ -3,19 +3,19 @@ package cluster
 import (
 	"maps"
 	"runtime"
+	"runtime/metrics"
 	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/cputime"
 )
 
 // workers runs slow handlers outside the node's loop. It implements turns.Workers.
 //
 // At most slots handlers run at a time, so that handlers which compute leave time for the
-// loop. A handler that waits (for a lock, a lookup) needs no processor: if the process has
-// processor time left, handlers that have held a slot for a while lose it, and others
+// loop. A handler that waits (for a lock, a lookup) needs no processor: while one is
+// idle, handlers that have held a slot for a while lose it, and others
 // start. Kinds take turns, so one kind with slow handlers does not delay the others.
 type workers struct {
 	off   bool
@@ -23,8 +23,8 @@ type workers struct {
 	// most limits the handlers that run or wait for something, mostPerKind those of one
 	// kind, queueMost the batches of one kind that wait for a worker.
 	most, mostPerKind, queueMost int
-	// processor returns the processor time that the process has used.
-	processor func() time.Duration
+	// idle reports whether a processor has nothing to run.
+	idle func() bool
 
 	mu    sync.Mutex
 	kinds map[string]*workerKind
@@ -38,6 +38,8 @@ type workers struct {
 	// waited and started measure the time that jobs wait for a worker.
 	waited  time.Duration
 	started uint64
+	// recentWait is the mean of that time over the last hundred jobs or so.
+	recentWait time.Duration
 }
 
 type workerKind struct {
@@ -60,15 +62,14 @@ const (
 	// workersQueued is how many batches of a kind wait for a worker before more are
 	// rejected.
 	workersQueued = 8192
-	// slotTime is how long a handler keeps its slot while the process has processor time
-	// left.
+	// slotTime is how long a handler keeps its slot while a processor is idle.
 	slotTime = 2 * time.Millisecond
 )
 
 func newWorkers() *workers {
 	return &workers{
 		slots: runtime.GOMAXPROCS(0), most: workersMax, mostPerKind: workersPerKind, queueMost: workersQueued,
-		processor: cputime.Used, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
+		idle: processorIdle, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
 	}
 }
 
@@ -117,6 +118,7 @@ func (w *workers) startLocked(extra int) {
 		now := time.Now()
 		w.started++
 		w.waited += now.Sub(next.since)
+		w.recentWait += (now.Sub(next.since) - w.recentWait) / time.Duration(min(w.started, 64))
 		w.running++
 		k.running++
 		if len(w.holders) < w.slots {
@@ -150,11 +152,17 @@ func (w *workers) status() api.WorkersStatus {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := api.WorkersStatus{Busy: w.running}
-	for _, k := range w.kinds {
+	for _, k := range w.order {
 		s.Waiting += len(k.queue)
+	}
+	if s.Waiting > 0 {
+		s.WaitMillis = w.recentWait.Seconds() * 1000
 	}
 	return s
 }
+
+// Backlog implements turns.Workers.
+func (w *workers) Backlog() int { return w.status().Waiting }
 
 // waits returns how many batches workers have started, and how long these waited altogether.
 func (w *workers) waits() (started uint64, waited time.Duration) {
@@ -167,13 +175,9 @@ func (w *workers) waits() (started uint64, waited time.Duration) {
 func (w *workers) watch() {
 	ticker := time.NewTicker(slotTime)
 	defer ticker.Stop()
-	last, used := time.Now(), w.processor()
 	for extra := 1; ; {
 		now := <-ticker.C
-		u := w.processor()
-		idle := now.Sub(last)*time.Duration(w.slots) - (u - used)
-		free := idle > now.Sub(last)/4 // a quarter of one processor
-		last, used = now, u
+		free := w.idle()
 
 		w.mu.Lock()
 		if len(w.order) == 0 {
@@ -186,8 +190,18 @@ func (w *workers) watch() {
 			w.startLocked(extra)
 			extra = min(2*extra, w.most) // until the processors are busy
 		} else {
-			extra = 1
+			extra = max(extra/2, 1)
 		}
 		w.mu.Unlock()
 	}
+}
+
+// processorIdle reports whether the other goroutines leave a processor idle. CPU time can't
+// tell: a process that shares its machine gets less of it, although its handlers compute.
+func processorIdle() bool {
+	s := []metrics.Sample{
+		{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/gomaxprocs:threads"},
+	}
+	metrics.Read(s)
+	return s[0].Value.Uint64()+s[1].Value.Uint64() <= s[2].Value.Uint64()
 }

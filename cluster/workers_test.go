@@ -2,10 +2,11 @@ package cluster
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
@@ -26,7 +27,7 @@ func (w *workers) start(t *testing.T, kind string, run func()) <-chan struct{} {
 // Handlers that wait for each other all run, however few processors there are.
 func TestWaitingHandlersRunTogether(t *testing.T) {
 	w := newWorkers()
-	w.slots, w.processor = 1, func() time.Duration { return 0 }
+	w.slots, w.idle = 1, func() bool { return true }
 	var all sync.WaitGroup
 	all.Add(300)
 	var done []<-chan struct{}
@@ -41,8 +42,7 @@ func TestWaitingHandlersRunTogether(t *testing.T) {
 // While the processors are busy, no more handlers run than there are processors.
 func TestBusyProcessorsRunNoMoreHandlers(t *testing.T) {
 	w := newWorkers()
-	began := time.Now()
-	w.slots, w.processor = 2, func() time.Duration { return 2 * time.Since(began) }
+	w.slots, w.idle = 2, func() bool { return false }
 	var mu sync.Mutex
 	running, most := 0, 0
 	count := func(change int) {
@@ -66,8 +66,7 @@ func TestBusyProcessorsRunNoMoreHandlers(t *testing.T) {
 // A kind with many slow handlers does not delay another kind by more than one of them.
 func TestKindsTakeTurns(t *testing.T) {
 	w := newWorkers()
-	began := time.Now()
-	w.slots, w.processor = 1, func() time.Duration { return time.Since(began) }
+	w.slots, w.idle = 1, func() bool { return false }
 	gate := make(chan struct{})
 	var mu sync.Mutex
 	var order []string
@@ -148,5 +147,30 @@ func TestHandlersThatWait(t *testing.T) {
 	}
 	if after := terms(); !slices.Equal(before, after) {
 		t.Errorf("partitions changed their master: terms %v, then %v", before, after)
+	}
+}
+
+// Goroutines that compute keep the processors busy, however little CPU time they get.
+func TestComputingHandlersLeaveNoProcessorIdle(t *testing.T) {
+	var stop atomic.Bool
+	var computing sync.WaitGroup
+	for range 4 * runtime.GOMAXPROCS(0) {
+		computing.Go(func() {
+			for !stop.Load() {
+				runtime.Gosched()
+			}
+		})
+	}
+	// The runtime's counts are approximate.
+	idle := 0
+	for range 100 {
+		if processorIdle() {
+			idle++
+		}
+	}
+	stop.Store(true)
+	computing.Wait()
+	if idle > 50 {
+		t.Errorf("a processor counted as idle in %d of 100 samples", idle)
 	}
 }

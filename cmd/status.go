@@ -97,19 +97,22 @@ func (o *overview) text(p *page) {
 func (o *overview) handlersText(p *page) {
 	var slow []string
 	for _, h := range o.Handlers[:min(3, len(o.Handlers))] {
-		if h.MeanMillis >= slowHandlerMillis {
+		if h.MeanMillis >= slowHandlerMillis || o.Workers.Waiting > 0 && h.MeanMillis >= 0.1 {
 			slow = append(slow, fmt.Sprintf("%s.%s (%.1f ms)", h.Kind, h.Method, h.MeanMillis))
 		}
 	}
 	if len(slow) > 0 {
 		p.linef("  slow handlers, mean time: %s", strings.Join(slow, ", "))
 	}
-	if o.Workers.Waiting > 0 {
-		p.linef("  %s running, %s waiting for a worker", quantity(o.Workers.Busy, "slow handler"), quantity(o.Workers.Waiting, "actor"))
+	switch w := o.Workers; {
+	case w.Waiting > 0:
+		p.linef("  workers: %d in use, %s waiting, mean wait %.1f ms", w.Busy, quantity(w.Waiting, "actor"), w.WaitMillis)
+	case w.Busy > 0 && len(slow) > 0:
+		p.linef("  workers: %d in use, no actor waiting", w.Busy)
 	}
 }
 
-// slowHandlerMillis is the mean time from which status names a handler.
+// slowHandlerMillis is the mean time from which status names a handler while no actor waits.
 const slowHandlerMillis = 5
 
 // ownerTimeout limits how long status waits for the ring owner. Status works without it.

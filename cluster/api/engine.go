@@ -204,6 +204,9 @@ type WorkersStatus struct {
 	// Busy counts the handlers that run, Waiting the actors that wait for a worker.
 	Busy    int `json:"busy"`
 	Waiting int `json:"waiting"`
+	// WaitMillis is how long recent turns waited for a worker, on average; 0 while no actor
+	// waits. For a cluster, it is that of the slowest node.
+	WaitMillis float64 `json:"wait_ms"`
 }
 
 // SupervisedStatus is an engine actor that failed.

@@ -194,6 +194,7 @@ func (c *ClusterStatus) addMasters(v *api.Status) {
 func (c *ClusterStatus) addHandlers(v *api.Status) {
 	c.Workers.Busy += v.Workers.Busy
 	c.Workers.Waiting += v.Workers.Waiting
+	c.Workers.WaitMillis = max(c.Workers.WaitMillis, v.Workers.WaitMillis)
 	for _, h := range v.Handlers {
 		i := slices.IndexFunc(c.Handlers, func(o api.HandlerStatus) bool { return o.Kind == h.Kind && o.Method == h.Method })
 		if i < 0 {
