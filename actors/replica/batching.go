@@ -2,54 +2,26 @@ package replica
 
 import "time"
 
-// batching decides when the open batch is proposed.
-//
-// Most of what a round costs does not depend on how many turns it carries, so a loaded
-// partition is faster with few large rounds. While a round is in flight, the turns of the
-// next one collect. When it is committed, its callers have just been answered and soon send
-// again: a loaded partition waits for them, at most as long as commits take. A partition
-// that is not loaded never waits.
-type batching struct {
-	// latency is the recent mean time to commit, in nanoseconds.
-	latency int64
-	// concurrency is how many requests were recently in flight at a time.
-	concurrency int
-}
-
-// settled records a round that took d nanoseconds.
-func (g *batching) settled(d int64, requests int) {
-	d = min(max(d, 0), int64(time.Second))
-	g.latency += (d - g.latency) / 8
-	g.concurrency = max(requests, g.concurrency-g.concurrency/8-1)
-}
-
 // due reports whether the open batch is to be proposed now.
 func (m *master) due() bool {
-	n := len(m.open.entry.GetTurns())
-	limits := &m.r.host.cfg.Limits
+	b, h := m.open, m.r.host
+	n := len(b.entry.GetTurns())
 	switch {
-	case len(m.inFlight) >= limits.RoundsInFlight:
+	case len(m.inFlight) >= h.cfg.Limits.RoundsInFlight:
 		return false
 	case m.pause != nil:
 		return n > 0 // no other requests arrive
 	case n == 0:
 		return m.outbox.overdue()
-	case m.r.host.cfg.After == nil || limits.GatherAbove < 0 || m.batching.latency < int64(limits.GatherAbove):
-		return true
-	case n >= m.batching.concurrency:
-		return true // all recent callers are back
-	case len(m.inFlight) > 0:
-		return false
-	}
-	wait := min(m.batching.latency, int64(limits.GatherMax))
-	now := m.r.host.cfg.Steady()
-	if m.open.since == 0 {
-		m.open.since = now
-	}
-	if now-m.open.since >= wait {
+	case b.released, h.cfg.After == nil, h.cfg.Limits.GatherAbove < 0:
 		return true
 	}
-	m.r.host.nudgeLater(m.r)
+	if b.collected == 0 {
+		h.waitingBatches = append(h.waitingBatches, waitingBatch{m.r, b})
+	}
+	h.rounds.collect(n-b.collected, b.urgent, h.cfg.Steady())
+	b.collected = n
+	h.checkRound()
 	return false
 }
 
@@ -67,29 +39,49 @@ func (m *master) newest() *batch {
 	}
 }
 
-// nudge wakes the replicas whose batches wait for more turns.
-type nudge struct{}
+// waitingBatch is a batch that waits for the node's next round.
+type waitingBatch struct {
+	r *Replica
+	b *batch
+}
 
-// nudgeEvery is the interval at which waiting batches are checked.
-const nudgeEvery = time.Millisecond
+// roundCheck makes the host start the next round if it is due; roundTimer does so at a time.
+type (
+	roundCheck struct{}
+	roundTimer struct{ at int64 }
+)
 
-func (h *Host) nudgeLater(r *Replica) {
-	if r.inbox.nudged {
-		return
-	}
-	r.inbox.nudged = true
-	h.waitingBatches = append(h.waitingBatches, r)
-	if len(h.waitingBatches) == 1 {
-		root, inbox := h.cfg.System.Root, h.inbox
-		h.cfg.After(nudgeEvery, func() { root.Send(inbox, &nudge{}) })
+// checkRound schedules a roundCheck behind the replicas that have work now, so that their
+// turns join the round.
+func (h *Host) checkRound() {
+	if !h.checksRound && len(h.waitingBatches) > 0 {
+		h.checksRound = true
+		h.cfg.System.Root.Send(h.inbox, &roundCheck{})
 	}
 }
 
-func (h *Host) nudge() {
-	waiting := h.waitingBatches
-	h.waitingBatches = nil
-	for _, r := range waiting {
-		r.inbox.nudged = false
-		r.wake()
+// startRound releases the waiting batches if their round is due, and otherwise sets a timer.
+func (h *Host) startRound() {
+	if len(h.waitingBatches) == 0 {
+		return
 	}
+	backlog := 0
+	if h.cfg.Workers != nil {
+		backlog = h.cfg.Workers.Backlog()
+	}
+	if at, now := h.rounds.startsAt(backlog), h.cfg.Steady(); at > now {
+		if h.roundTimer == nil || at < h.roundTimer.at {
+			root, inbox, timer := h.cfg.System.Root, h.inbox, &roundTimer{at}
+			h.roundTimer = timer
+			h.cfg.After(max(time.Duration(at-now), time.Microsecond), func() { root.Send(inbox, timer) })
+		}
+		return
+	}
+	h.rounds.start()
+	for _, w := range h.waitingBatches {
+		w.b.released = true
+		w.r.wake()
+	}
+	clear(h.waitingBatches)
+	h.waitingBatches = h.waitingBatches[:0]
 }

@@ -97,12 +97,13 @@ type Limits struct {
 	// further turns collect for the next one. Default 2: more rounds only make smaller
 	// ones.
 	RoundsInFlight int
-	// GatherAbove is the time to commit from which a partition counts as loaded: then it
-	// waits for the next requests of the callers it just answered, so that one round serves
+	// GatherAbove is the time to commit from which a node counts as loaded: then its masters
+	// wait for the next requests of the callers they just answered, so that one round serves
 	// them all. Default 1 ms; a quiet cluster on a good disk commits in less. Negative:
 	// never.
 	GatherAbove time.Duration
-	// GatherMax limits that wait, which is the time to commit. Default 4 ms.
+	// GatherMax limits that wait, which is the time to commit. Results of slow handlers wait
+	// up to eight times as long while more of them are queued for a worker. Default 4 ms.
 	GatherMax time.Duration
 	// EntryBytes is the size at which a log entry is closed and the next one opened.
 	// Default 512 KiB.

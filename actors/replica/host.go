@@ -48,8 +48,12 @@ type Host struct {
 	idle, ticked bool
 	// heardAt is the steady clock's time when the newest frame arrived.
 	heardAt int64
-	// waitingBatches are the replicas whose open batch waits for more turns.
-	waitingBatches []*Replica
+
+	rounds         rounds
+	waitingBatches []waitingBatch
+	// checksRound: a roundCheck is on its way. roundTimer is the next timer; nil: none.
+	checksRound bool
+	roundTimer  *roundTimer
 }
 
 // peer is the outgoing frame to one node.
@@ -97,6 +101,7 @@ func NewHost(cfg Config) *Host {
 		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
 	}
 	h := &Host{cfg: cfg, replicas: map[uint64]*Replica{}, present: map[uint64]*Replica{}, generations: map[uint64]uint32{}}
+	h.rounds.limits = &h.cfg.Limits
 	h.turns = turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(h.nodesWith(kind)) > 0 }, Replies: h.replies,
@@ -117,13 +122,20 @@ func (h *Host) Costs() *turns.Costs { return h.turns.Costs }
 func (h *Host) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		h.inbox = ctx.Self()
+		h.inbox, h.checksRound, h.roundTimer = ctx.Self(), false, nil
+		h.checkRound() // a predecessor may have lost the message
 	case *messages.RaftBatch:
 		if !h.stale(ctx.Sender(), m) {
 			h.batch(m, senderOf(ctx))
 		}
-	case *nudge:
-		h.nudge()
+	case *roundCheck:
+		h.checksRound = false
+		h.startRound()
+	case *roundTimer:
+		if h.roundTimer == m {
+			h.roundTimer = nil
+			h.startRound()
+		}
 	case *passDone:
 		h.durable(m)
 	case *messages.SnapshotChunk:

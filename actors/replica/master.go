@@ -58,7 +58,6 @@ type master struct {
 	queue    []*batch
 	inFlight []*batch
 	settled  []*batch
-	batching batching
 
 	reads reads
 	// outcomes are the questions for outcomes that are not known yet.
@@ -91,7 +90,6 @@ type liveRow struct {
 // batch is the effects of many turns that become one entry.
 type batch struct {
 	index   uint64 // 0 until proposed
-	since   int64  // when it started to wait for more turns; 0: it does not
 	began   int64  // when it was proposed
 	bytes   int
 	entry   *messages.Entry
@@ -101,6 +99,11 @@ type batch struct {
 	actors  []actors.ActorID
 	// more: it has sends, timers, tasks or events.
 	more bool
+	// urgent: a query or the turn of a fast handler waits for it.
+	urgent bool
+	// collected counts its turns in the node's next round; released: that round has started.
+	collected int
+	released  bool
 }
 
 // gated is a reply that waits for a commit.
@@ -248,6 +251,8 @@ func (m *master) reset(unrun messages.Code) {
 		code := messages.Code_CODE_OUTCOME_UNKNOWN
 		if b.index == 0 {
 			code = unrun
+		} else {
+			m.r.host.rounds.inFlight -= len(b.entry.GetTurns())
 		}
 		for _, g := range b.replies {
 			m.answer(g.req, &messages.Reply{Code: code, MasterNode: m.hint()})
@@ -391,6 +396,7 @@ func (m *master) proposeBatch(b *batch) bool {
 		a.index = b.index
 	}
 	m.inFlight = append(m.inFlight, b)
+	r.host.rounds.inFlight += len(b.entry.GetTurns())
 	r.observe(EventPropose, b.index, "", "")
 	r.ready()
 	invariant(r.master != m || r.lastIndex >= b.index, "entry %d was proposed, but the log ends at %d", b.index, r.lastIndex)
@@ -427,7 +433,6 @@ func (m *master) settle(b *batch) {
 	m.r.observe(EventCommit, b.index, "", "")
 	fault.Here(m.r.host.cfg.Faults, "replica.committed")
 	m.turns += uint64(len(b.entry.GetTurns()))
-	requests := m.requests
 	for _, a := range b.answers {
 		a.batch = nil
 	}
@@ -441,7 +446,8 @@ func (m *master) settle(b *batch) {
 		m.begin(b)
 	}
 	m.settled = append(m.settled, b)
-	m.batching.settled(m.r.host.cfg.Steady()-b.began, requests)
+	m.r.host.rounds.committed(len(b.entry.GetTurns()), m.r.host.cfg.Steady()-b.began)
+	m.r.host.checkRound()
 }
 
 // begin starts the sends, timers and tasks of a committed entry.

@@ -66,6 +66,9 @@ func (rs *reads) arriveQuestion(req *call.Request, ask func()) {
 // executed takes the reply of a query that ran.
 func (rs *reads) executed(rd *read, g gated) {
 	rd.executed, rd.gated, rd.saw = true, g, rs.m.newest()
+	if rd.saw != nil {
+		rd.saw.urgent = true
+	}
 	if fault.Planted(rs.m.r.host.cfg.Faults, "stale-read") {
 		rd.confirmed, rd.saw = true, nil
 	}

@@ -156,7 +156,7 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 	}
 	b.entry.Turns = append(b.entry.Turns, e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + 96 + moreBytes(e)
-	b.more = b.more || hasMore(e)
+	b.more, b.urgent = b.more || hasMore(e), b.urgent || !t.slow
 	if fault.Planted(m.r.host.cfg.Faults, "ungated-reply") {
 		m.answer(t.req, reply)
 	} else {

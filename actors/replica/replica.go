@@ -83,7 +83,6 @@ type inbox struct {
 	messages []*pb.Message
 	written  []*appended
 	woken    bool // a wake-up is on its way
-	nudged   bool // the host will wake the replica; see Host.nudgeLater
 }
 
 // wakeup makes a replica handle its inbox.

@@ -21,6 +21,7 @@ type turn struct {
 	again   []*call.Request // the same request, repeated while it runs
 	read    *read           // for queries
 	took    time.Duration
+	slow    bool // it ran on a worker
 }
 
 func newTurn(req *call.Request) *turn {
@@ -159,6 +160,7 @@ func (r *Replica) turnsDone(run *turnRun) {
 			m.panicked(a, t, done.Panic)
 			failed = append(failed, t)
 		default:
+			t.slow = run.OnWorker
 			m.effects(a, t, done)
 			if !t.Query() && done.Err == nil && fault.Planted(r.host.cfg.Faults, "turns-repeated") {
 				m.record(a, t, &done.Effects, &messages.Reply{})

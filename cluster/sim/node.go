@@ -42,7 +42,7 @@ func launchNode(h *host, l *life) (program, error) {
 		System: newSystem(h, l), Loop: l.loop, Self: self, Store: l.store, Identities: who, Behaviors: h.w.observed,
 		Clock: h.clock, Steady: h.steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.index, l.boot)),
 		After: func(d time.Duration, f func()) { l.after(h, d, f) },
-		Work:  func(f func()) { l.work(h, f) }, Workers: workers{h, l},
+		Work:  func(f func()) { l.work(h, f) }, Workers: &workers{h: h, l: l},
 		Synced: func() uint64 { return h.disk.number }, SyncedAtStart: h.disk.found,
 		TickInterval: cfg.Tick, Expect: uint32(h.expect), Partitions: uint32(cfg.Partitions), Replication: uint32(cfg.Replicas),
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits, Manual: cfg.Manual, Faults: l.points, Logger: h.logger(), Observer: h.observer(l),

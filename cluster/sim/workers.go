@@ -11,14 +11,19 @@ import (
 type workers struct {
 	h *host
 	l *life
+	// queued counts the jobs that have not run yet.
+	queued int
 }
 
 // Wants implements turns.Workers. Handlers take no virtual time, so the measurements don't
 // matter.
-func (w workers) Wants(bool) bool { return w.h.w.rng.workers.IntN(5) == 0 }
+func (w *workers) Wants(bool) bool { return w.h.w.rng.workers.IntN(5) == 0 }
+
+// Backlog implements turns.Workers.
+func (w *workers) Backlog() int { return w.queued }
 
 // Start implements turns.Workers.
-func (w workers) Start(j *turns.Job) bool {
+func (w *workers) Start(j *turns.Job) bool {
 	r := w.h.w.rng.workers
 	slow := w.h.w.cfg.Faults.Swarm // handlers that wait are a fault, too
 	if slow && r.IntN(1000) == 0 {
@@ -29,7 +34,9 @@ func (w workers) Start(j *turns.Job) bool {
 	if slow && r.IntN(50) == 0 {
 		most = 400 * time.Millisecond // the turn waits for a worker, or its handler waits
 	}
+	w.queued++
 	w.l.after(w.h, between(r, 0, most), func() {
+		w.queued--
 		j.Run()
 		w.l.after(w.h, between(r, 0, most), func() {
 			w.h.w.probe(probeWorkerTurn)

@@ -105,6 +105,7 @@ func (a *runnerActor) Receive(ctx actor.Context) {
 // job returns a batch as a job for a worker.
 func (a *runnerActor) job(m Message) *Job {
 	a.working.Store(true)
+	m.batch().OnWorker = true
 	return &Job{
 		Kind: a.runner.ID.Kind,
 		Run: func() {

@@ -14,6 +14,8 @@ import (
 type fullWorkers struct{ full bool }
 
 func (w *fullWorkers) Wants(bool) bool { return w.full }
+
+func (*fullWorkers) Backlog() int      { return 0 }
 func (w *fullWorkers) Start(*Job) bool { return false }
 
 // An actor whose batch was rejected by the workers is still passivated.

@@ -80,6 +80,8 @@ type Batch struct {
 	// NotActivated is set when activation failed; every turn has the error.
 	// The activation cannot be used again after either.
 	Detached, NotActivated bool
+	// OnWorker is set when the batch was passed to a worker.
+	OnWorker bool
 
 	begun   atomic.Bool
 	current atomic.Int32

@@ -9,6 +9,8 @@ type Workers interface {
 	// Start runs a job on another goroutine, at once or when a worker is free. It returns
 	// false if too many handlers wait. It is called on the loop.
 	Start(j *Job) bool
+	// Backlog returns the number of jobs that wait for a worker. It is called on the loop.
+	Backlog() int
 }
 
 // Job is a batch for a worker. Run executes its handlers, Done returns the results. Both
