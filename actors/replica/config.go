@@ -138,14 +138,14 @@ type Limits struct {
 	BusyFlushTicks uint64
 	// FlushBytes of committed entries cause an earlier write of rows. Default 8 MiB.
 	FlushBytes int
-	// LogBytes is how much log a partition keeps for lagging slaves. Default 1 MiB.
+	// LogBytes is how much log a partition keeps in memory. Default 1 MiB.
 	LogBytes int
-	// LogBytesMax is the most it keeps while a slave is away; one that needs more gets a
-	// snapshot. Default 16 MiB.
+	// LogBytesMax is the most it keeps on disk for a slave that lags or is away; one that
+	// needs more gets a snapshot. Default 16 MiB.
 	LogBytesMax int
 	// KeptLogBytes is how much of its cut-off log a partition keeps in the store, on each
-	// node: 'ringmaster audit' can then prove older receipts by their entries. It has no
-	// other use. Default 0: fewer writes to the disk.
+	// node: 'ringmaster audit' can then prove older receipts by their entries.
+	// Default 0: fewer writes to the disk.
 	KeptLogBytes int
 	// StoredReplyBytes limits the replies stored for retries; a retry of a request with a
 	// larger one learns that it was done, without the reply. Default 4 KiB.
@@ -199,9 +199,9 @@ type Limits struct {
 	// restarting node. Default 600, half a minute: a restart takes seconds, and until then
 	// the sender's disk keeps the old rows.
 	SnapshotAwayTicks uint64
-	// SnapshotLogBytes is the most log that a partition keeps for slaves that receive a
+	// SnapshotLogBytes is the most log that a partition keeps on disk for slaves that receive a
 	// snapshot or catch up after one; without it, the slaves of a busy partition would
-	// never catch up. Default 128 MiB.
+	// never catch up. Default 1 GiB.
 	SnapshotLogBytes int
 	// PanicsBeforeBackoff is how many panics and timeouts of an actor within a minute cause
 	// no pause; after that the actor backs off. Default 3.
@@ -286,7 +286,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.SnapshotRepeatTicks, 20)
 	set(&l.SnapshotStallTicks, 100)
 	set(&l.SnapshotAwayTicks, 600)
-	set(&l.SnapshotLogBytes, 128<<20)
+	set(&l.SnapshotLogBytes, 1<<30)
 	set(&l.PanicsBeforeBackoff, 3)
 	set(&l.SendsWaiting, 1024)
 	set(&l.SendWindow, 1024)

@@ -52,7 +52,7 @@ func (r *Replica) startRaft() error {
 	limits := r.host.cfg.Limits
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID: r.id, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
-		Storage: r.log, Applied: r.applied, AsyncStorageWrites: true,
+		Storage: storedLog{r.log, r}, Applied: r.applied, AsyncStorageWrites: true,
 		MaxSizePerMsg: 1 << 20, MaxCommittedSizePerReady: 4 << 20,
 		MaxInflightMsgs: 256, MaxInflightBytes: 16 << 20,
 		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
@@ -100,7 +100,7 @@ func (r *Replica) loadLog(truncated *messages.TruncatedRow) error {
 		r.log.append(entries)
 		r.conf.noteChanges(entries)
 	}
-	return nil
+	return storedLog{r.log, r}.findFloor(entryID{truncated.GetIndex(), truncated.GetTerm()})
 }
 
 // setWritten records up to where the store has the rows.

@@ -13,16 +13,17 @@ import (
 )
 
 // logTail is the part of a replica's log that was not cut off, in memory; the store has the
-// same. It is raft's Storage. In memory raft reads it without waiting for the disk;
-// Limits.LogBytes limits it.
+// same. Raft reads it without waiting for the disk. Limits.LogBytes limits it.
 type logTail struct {
 	*raft.MemoryStorage
 
 	// term and vote are what the store holds, or soon will.
 	term, vote uint64
 	bytes      int
-	// kept is what was cut off and remains in the store; see Limits.KeptLogBytes.
-	kept []*messages.KeptLog
+	// kept is what was cut off and remains in the store; see cutLog. floor is the entry
+	// after which storedLog has them all.
+	kept  []*messages.KeptLog
+	floor entryID
 	// meta describes a snapshot taken now: the rows that are written.
 	meta *pb.SnapshotMetadata
 }

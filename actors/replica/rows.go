@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -230,45 +229,6 @@ func (w *rowWriter) written(index uint64) {
 	}
 	r.observe(EventFlush, index, "", "")
 	r.cutLog()
-}
-
-// cutLog removes the part of the log that is no longer needed: the rows have it and, as far
-// as the limits allow, every slave.
-func (r *Replica) cutLog() {
-	limits := r.host.cfg.Limits
-	if r.log.bytes <= limits.LogBytes {
-		return
-	}
-	limit := r.log.meta.GetIndex()
-	if r.role == raft.StateLeader && r.log.bytes <= limits.LogBytesMax {
-		for id, p := range r.rn.Status().Progress {
-			if id != r.id {
-				limit = min(limit, p.Match)
-			}
-		}
-	}
-	cut := r.log.cutFor(limits.LogBytes/2, r.snapshots.neededFrom(limit))
-	if cut == 0 {
-		return
-	}
-	if r.role == raft.StateLeader {
-		progress := r.rn.Status().Progress
-		if slices.ContainsFunc(r.conf.voters(), func(id uint64) bool { return id != r.id && progress[id].Match < cut }) {
-			r.reached("a log was cut that a slave still needed")
-		}
-	}
-	first, _ := r.log.FirstIndex()
-	term, err := r.log.Term(cut)
-	invariant(err == nil, "term of entry %d: %v", cut, err)
-	before := r.log.bytes
-	r.log.cut(cut)
-	from, gone := r.log.keep(limits.KeptLogBytes, first, cut, before-r.log.bytes)
-	ops := []rows.Op{rows.PutMessage(rows.MetaKey(r.partition, rows.MetaTruncated), &messages.TruncatedRow{Index: cut, Term: term, Kept: r.log.kept})}
-	if gone >= from {
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.partition, from), Value: rows.LogKey(r.partition, gone+1)})
-	}
-	r.host.add(ops, false, nil)
-	r.at("replica.logCut")
 }
 
 // storedActor reads an actor's row.

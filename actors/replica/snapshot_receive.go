@@ -266,7 +266,7 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	err := r.log.ApplySnapshot(s)
 	invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
 	r.log.measure()
-	r.log.kept = nil
+	r.log.kept, r.log.floor = nil, entryID{meta.GetIndex(), meta.GetTerm()}
 	r.lastIndex, r.applied = meta.GetIndex(), meta.GetIndex()
 	r.rows, r.effectsAt = newRowWriter(r, base), r.host.cfg.Steady()
 	r.configureFrom(base, meta.GetConfState())

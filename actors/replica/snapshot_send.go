@@ -310,17 +310,17 @@ func (sn *snapshots) trailed(id uint64) {
 	}
 }
 
-// neededFrom returns the index up to which the log may be cut, at most limit: snapshots in
-// progress and slaves that just got one need what follows.
-func (sn *snapshots) neededFrom(limit uint64) uint64 {
-	if sn.r.log.bytes > sn.r.host.cfg.Limits.SnapshotLogBytes {
-		return limit
-	}
+// need reports whether a slave that is getting a snapshot, or just got one, needs an entry.
+func (sn *snapshots) need(index uint64) bool {
 	for _, o := range sn.outgoing {
-		limit = min(limit, o.index())
+		if o.index() < index {
+			return true
+		}
 	}
 	for _, t := range sn.trailing {
-		limit = min(limit, t.match)
+		if t.match < index {
+			return true
+		}
 	}
-	return limit
+	return false
 }

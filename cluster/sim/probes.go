@@ -25,6 +25,7 @@ var probes = []Probe{
 	{"a former member came back", false},
 	{"a frame of an earlier process was dropped", false},
 	{"a log was cut that a slave still needed", true},
+	{"a slave got entries from its master's disk", true},
 	{"a majority was asked again", true},
 	{"a mastership ended with effects that were not proposed", false},
 	{"a mastership ended with pending proposals", true},
