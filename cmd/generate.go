@@ -106,16 +106,20 @@ func generatedFiles(top, root string, files []protogo.File) map[string][]byte {
 
 // writeGenerated returns the files that differ. Unless check is set, it updates them.
 func (a *app) writeGenerated(contents map[string][]byte, check bool) (stale []string, err error) {
+	var differing []string
 	for _, name := range slices.Sorted(maps.Keys(contents)) {
 		have, err := os.ReadFile(name)
 		if err == nil && bytes.Equal(have, contents[name]) {
 			continue
 		}
-		shown := fromHere(name)
 		if changes := protogo.Renumbered(have, contents[name]); len(changes) > 0 {
 			return nil, exitf(ExitCheck, "the proto files renumber %s, so stored data would be misread. Restore the numbers or, if no data exists yet, delete %s",
-				strings.Join(changes, ", "), shown)
+				strings.Join(changes, ", "), fromHere(name))
 		}
+		differing = append(differing, name)
+	}
+	for _, name := range differing {
+		shown := fromHere(name)
 		stale = append(stale, shown)
 		if check {
 			continue
