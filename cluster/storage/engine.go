@@ -88,6 +88,8 @@ func (e *Engine) start() (err error) {
 }
 
 func (e *Engine) options() *pebble.Options {
+	// Pebble deducts its memtables from the cache: the current one, and one kept for reuse.
+	reserved := 2 * e.cfg.MemTableBytes
 	opts := &pebble.Options{
 		FS:                          newBreaker(e.failure.fs, &e.failure),
 		Lock:                        e.lock,
@@ -96,7 +98,7 @@ func (e *Engine) options() *pebble.Options {
 		FormatMajorVersion:          engineFormats[0], // newer ones follow when the identity is known
 		MemTableSize:                uint64(e.cfg.MemTableBytes),
 		MemTableStopWritesThreshold: 4,
-		CacheSize:                   int64(e.cfg.CacheBytes),
+		CacheSize:                   int64(e.cfg.CacheBytes + reserved),
 		DisableAutomaticCompactions: e.cfg.DisableCompactions,
 		DisableTableStats:           e.cfg.DisableCompactions,
 	}
