@@ -3,6 +3,7 @@ package replica
 import (
 	"flag"
 	"os"
+	"runtime/debug"
 	"testing"
 )
 
@@ -16,5 +17,6 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
+	debug.SetGCPercent(800) // each start of a node allocates megabytes, and little stays alive
 	os.Exit(m.Run())
 }
