@@ -79,12 +79,12 @@ func (st *committedState) collect(ask *messages.FindActors, matching *index.Rang
 
 // declaredIndex returns the status of an index that this program declares.
 func (st *committedState) declaredIndex(kind string, x *index.Index) (*messages.IndexStatus, error) {
-	stored, err := st.indexRows(rows.IndexKey(kind, x.ID))
+	stored, err := st.indexRow(kind, x.ID)
 	if err != nil {
 		return nil, err
 	}
-	if len(stored) > 0 {
-		status := indexStatus(x.ID, stored[0])
+	if stored != nil {
+		status := indexStatus(x.ID, stored)
 		status.Name, status.Declared = x.Name, true
 		return status, nil
 	}
@@ -92,6 +92,27 @@ func (st *committedState) declaredIndex(kind string, x *index.Index) (*messages.
 	first, err := st.listActors(&messages.ListActors{Kind: kind, Limit: 1})
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
 	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !st.r.writesLevel2()}, err
+}
+
+// indexRow returns the committed row of an index; nil: there is none.
+func (st *committedState) indexRow(kind string, id uint64) (*messages.IndexRow, error) {
+	live := &liveIndex{}
+	if m := st.r.master; m != nil {
+		if i := slices.IndexFunc(m.indexes.all, func(x *liveIndex) bool { return x.id == id && x.row.GetKind() == kind }); i >= 0 {
+			live = m.indexes.all[i]
+		}
+	}
+	if live.complete != nil {
+		return live.complete, nil
+	}
+	stored, err := st.indexRows(rows.IndexKey(kind, id))
+	if err != nil || len(stored) == 0 {
+		return nil, err
+	}
+	if stored[0].GetReady() {
+		live.complete = stored[0]
+	}
+	return stored[0], nil
 }
 
 func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {

@@ -34,6 +34,8 @@ type liveIndex struct {
 	row *messages.IndexRow
 	// unused: this program serves the kind but does not declare the index.
 	unused bool
+	// complete is the committed row once a lookup has found it ready. It changes no more.
+	complete *messages.IndexRow
 }
 
 // load reads the committed indexes and compares them with the declared ones.
