@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients nats upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -52,7 +52,6 @@ image: ## build the image ringmaster:latest with podman or docker
 deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes from it
 	cd deploy/check && $(GO) vet . && $(GO) test -count=1 . -update
 
-.PHONY: nats
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
 
