@@ -15,7 +15,9 @@ const (
 	scheduleRuns   = 4
 	schedulePeriod = 1000
 	// schedulesOpen limits the schedules that run at a time.
-	schedulesOpen = 64
+	schedulesOpen = 32
+	// scheduleChecks is how often a completed schedule is read: it must not run again.
+	scheduleChecks = 16
 )
 
 // schedules starts schedules with every policy for missed runs. Each must complete its runs,
@@ -33,6 +35,7 @@ type schedule struct {
 	missed    string
 	missedMax sim64
 	outcome   consistency.Outcome
+	checks    int
 }
 
 type scheduleRun struct {
@@ -56,7 +59,9 @@ func (w *schedules) step(c *caller, rng *rand.Rand) {
 	}
 	// Some schedules are read right after their start, others only later.
 	if rng.IntN(4) > 0 && w.pending(c, s) == "" {
-		s = nil
+		if s.checks++; s.checks == scheduleChecks {
+			s = nil
+		}
 	}
 	w.places <- s
 }

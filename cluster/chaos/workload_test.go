@@ -92,7 +92,11 @@ func trial(t *testing.T, name string, client actors.Client) []string {
 	for i := range 500 {
 		w.step(callers[i%2], rng)
 	}
-	w.finish(callers[0], time.Now().Add(300*time.Millisecond))
+	patience := 300 * time.Millisecond // what a liar has lost never arrives
+	if l, ok := client.(*liar); ok && l.lie == "" {
+		patience = time.Minute
+	}
+	w.finish(callers[0], time.Now().Add(patience))
 	j.end()
 	return append(j.violations, j.undecided...)
 }
