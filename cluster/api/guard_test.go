@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
@@ -25,6 +26,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Dashboard, c.Masterships = struct{ api.Dashboard }{}, func() []api.MastershipChange { return nil }
 		c.Timeline = (&timeline.Reader{}).Events
 		maps.Copy(c.Routes, timeline.Routes(nil))
+		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }
