@@ -42,8 +42,9 @@ func (a *app) actorsCommand() *cobra.Command {
 		Long: `Lists the actors of a kind by key, one page at a time. Without a kind, counts
 the actors of every kind. This activates no actor.
 
---where selects actors by indexed fields (see 'ringmaster indexes'). It compares
-with =, <, <=, >, >= or "starts with", and joins conditions with "and".`,
+--where selects actors by indexed fields (see 'ringmaster indexes'). It
+compares with =, <, <=, >, >= or "starts with", and joins conditions with
+"and".`,
 		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'",
 		Args:    between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -19,7 +19,7 @@ func (a *app) indexesCommand() *cobra.Command {
 		Use:   "indexes [KIND]",
 		Short: "List indexes and the progress of their builds",
 		Long: `Lists the indexes of one kind or of all kinds. Behaviors declare them with
-actors.Index. Once an index is ready, 'ringmaster actors KIND --where' uses it.`,
+actors.Index. 'ringmaster actors KIND --where' uses those that are ready.`,
 		Example: "  ringmaster indexes\n  ringmaster indexes user -w",
 		Args:    between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {

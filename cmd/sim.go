@@ -52,8 +52,8 @@ The verdict is SOUND only if every method succeeded and every send, timer and
 task happened. Otherwise it is INCOMPLETE, with a list of what is missing.
 
 The first failing seed is reduced to the faults and requests that matter, and
-reported with a timeline, a picture and a command that repeats it. Exits with 8
-then. Tasks (actors.Do) do not run: the simulation makes up their results.`,
+reported with a timeline, a picture and a command that repeats it. Exits with
+8 then. Tasks (actors.Do) do not run: the simulation makes up their results.`,
 		Example: `  ringmaster sim
   ringmaster sim --seeds 1000 --kind counter
   ringmaster sim --seed 17 --faults crash,split
