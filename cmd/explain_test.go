@@ -38,6 +38,7 @@ func TestEveryErrorIsExplained(t *testing.T) {
 		see(number, errorIDOf(&actors.Error{Code: messages.Code(number)}, ExitFailed))
 	}
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
+	see("index", errorIDOf(&problemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
 	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden} {
 		see(code, errorIDOf(&problemError{Problem: api.Problem{Code: code}}, ExitFailed))
 	}
