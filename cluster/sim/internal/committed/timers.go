@@ -150,9 +150,10 @@ func (l *Log) Waits(now int64, limit time.Duration, periodic bool) []time.Durati
 		for _, set := range timers {
 			t, wait := set.change.GetTimer(), time.Duration(set.due()-now)
 			if t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL {
-				most = min(most, min(limit, wait)+missedMax*min(limit, time.Duration(t.GetEvery())))
+				period := time.Duration(stepOf(t)(t.GetDue()) - t.GetDue())
+				most = min(most, min(limit, wait)+missedMax*min(limit, period))
 			}
-			if wait > 0 && (periodic || t.GetEvery() == 0) {
+			if wait > 0 && (periodic || !repeats(t)) {
 				waits = append(waits, wait)
 			}
 		}
