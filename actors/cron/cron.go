@@ -91,7 +91,7 @@ func loadZone(name string) (*time.Location, error) {
 	}
 	if portable {
 		if zone, err := time.LoadLocation(name); err == nil {
-			zones.Store(name, zone)
+			zones.Store(name, zone) //ringmaster:allow a cache of constants
 			return zone, nil
 		}
 	}
