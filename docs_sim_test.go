@@ -12,10 +12,9 @@ import (
 // All behaviors in the documentation and the examples run on simulated clusters with faults.
 
 // simulated runs a program's behaviors on a few clusters.
-func simulated(t *testing.T, program string, flags ...string) {
+func simulated(t *testing.T, program string) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), program, "sim", "--seeds", "2", "--duration", "15s", "--quiet", "--report", t.TempDir())
-	c.Args = append(c.Args, flags...)
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -42,7 +41,7 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 			if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, file).CombinedOutput(); err != nil {
 				t.Fatalf("%s:%d: %v\n%s", page, line, err, out)
 			}
-			simulated(t, program, "--allow-overflow") // short examples don't limit numbers
+			simulated(t, program)
 		}
 	}
 	if found == 0 {
