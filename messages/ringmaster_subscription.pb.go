@@ -5,7 +5,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: subscription.proto
+// source: ringmaster_subscription.proto
 
 package messages
 
@@ -43,7 +43,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_subscription_proto_msgTypes[0]
+	mi := &file_ringmaster_subscription_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -55,7 +55,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[0]
+	mi := &file_ringmaster_subscription_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -68,7 +68,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{0}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Subscription) GetName() string {
@@ -124,7 +124,7 @@ type SubscriptionState struct {
 
 func (x *SubscriptionState) Reset() {
 	*x = SubscriptionState{}
-	mi := &file_subscription_proto_msgTypes[1]
+	mi := &file_ringmaster_subscription_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -136,7 +136,7 @@ func (x *SubscriptionState) String() string {
 func (*SubscriptionState) ProtoMessage() {}
 
 func (x *SubscriptionState) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[1]
+	mi := &file_ringmaster_subscription_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -149,7 +149,7 @@ func (x *SubscriptionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionState.ProtoReflect.Descriptor instead.
 func (*SubscriptionState) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{1}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SubscriptionState) GetCatalog() *SubscriptionCatalog {
@@ -178,7 +178,7 @@ type SubscriptionCatalog struct {
 
 func (x *SubscriptionCatalog) Reset() {
 	*x = SubscriptionCatalog{}
-	mi := &file_subscription_proto_msgTypes[2]
+	mi := &file_ringmaster_subscription_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -190,7 +190,7 @@ func (x *SubscriptionCatalog) String() string {
 func (*SubscriptionCatalog) ProtoMessage() {}
 
 func (x *SubscriptionCatalog) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[2]
+	mi := &file_ringmaster_subscription_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -203,7 +203,7 @@ func (x *SubscriptionCatalog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionCatalog.ProtoReflect.Descriptor instead.
 func (*SubscriptionCatalog) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{2}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SubscriptionCatalog) GetSubscriptions() []*Subscription {
@@ -253,7 +253,7 @@ type SubscriptionCursor struct {
 
 func (x *SubscriptionCursor) Reset() {
 	*x = SubscriptionCursor{}
-	mi := &file_subscription_proto_msgTypes[3]
+	mi := &file_ringmaster_subscription_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +265,7 @@ func (x *SubscriptionCursor) String() string {
 func (*SubscriptionCursor) ProtoMessage() {}
 
 func (x *SubscriptionCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[3]
+	mi := &file_ringmaster_subscription_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +278,7 @@ func (x *SubscriptionCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionCursor.ProtoReflect.Descriptor instead.
 func (*SubscriptionCursor) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{3}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SubscriptionCursor) GetSubscription() *Subscription {
@@ -384,7 +384,7 @@ type EventQueue struct {
 
 func (x *EventQueue) Reset() {
 	*x = EventQueue{}
-	mi := &file_subscription_proto_msgTypes[4]
+	mi := &file_ringmaster_subscription_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +396,7 @@ func (x *EventQueue) String() string {
 func (*EventQueue) ProtoMessage() {}
 
 func (x *EventQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[4]
+	mi := &file_ringmaster_subscription_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +409,7 @@ func (x *EventQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventQueue.ProtoReflect.Descriptor instead.
 func (*EventQueue) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EventQueue) GetKey() string {
@@ -472,7 +472,7 @@ type OutboundEvent struct {
 
 func (x *OutboundEvent) Reset() {
 	*x = OutboundEvent{}
-	mi := &file_subscription_proto_msgTypes[5]
+	mi := &file_ringmaster_subscription_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +484,7 @@ func (x *OutboundEvent) String() string {
 func (*OutboundEvent) ProtoMessage() {}
 
 func (x *OutboundEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[5]
+	mi := &file_ringmaster_subscription_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +497,7 @@ func (x *OutboundEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboundEvent.ProtoReflect.Descriptor instead.
 func (*OutboundEvent) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OutboundEvent) GetId() string {
@@ -526,7 +526,7 @@ type CreateSubscription struct {
 
 func (x *CreateSubscription) Reset() {
 	*x = CreateSubscription{}
-	mi := &file_subscription_proto_msgTypes[6]
+	mi := &file_ringmaster_subscription_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +538,7 @@ func (x *CreateSubscription) String() string {
 func (*CreateSubscription) ProtoMessage() {}
 
 func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[6]
+	mi := &file_ringmaster_subscription_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +551,7 @@ func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSubscription.ProtoReflect.Descriptor instead.
 func (*CreateSubscription) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateSubscription) GetSubscription() *Subscription {
@@ -581,7 +581,7 @@ type UpdateSubscription struct {
 
 func (x *UpdateSubscription) Reset() {
 	*x = UpdateSubscription{}
-	mi := &file_subscription_proto_msgTypes[7]
+	mi := &file_ringmaster_subscription_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +593,7 @@ func (x *UpdateSubscription) String() string {
 func (*UpdateSubscription) ProtoMessage() {}
 
 func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[7]
+	mi := &file_ringmaster_subscription_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +606,7 @@ func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSubscription.ProtoReflect.Descriptor instead.
 func (*UpdateSubscription) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *UpdateSubscription) GetName() string {
@@ -649,7 +649,7 @@ type ConfigureCursor struct {
 
 func (x *ConfigureCursor) Reset() {
 	*x = ConfigureCursor{}
-	mi := &file_subscription_proto_msgTypes[8]
+	mi := &file_ringmaster_subscription_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +661,7 @@ func (x *ConfigureCursor) String() string {
 func (*ConfigureCursor) ProtoMessage() {}
 
 func (x *ConfigureCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[8]
+	mi := &file_ringmaster_subscription_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +674,7 @@ func (x *ConfigureCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureCursor.ProtoReflect.Descriptor instead.
 func (*ConfigureCursor) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{8}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ConfigureCursor) GetSubscription() *Subscription {
@@ -706,7 +706,7 @@ type DueEvents struct {
 
 func (x *DueEvents) Reset() {
 	*x = DueEvents{}
-	mi := &file_subscription_proto_msgTypes[9]
+	mi := &file_ringmaster_subscription_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +718,7 @@ func (x *DueEvents) String() string {
 func (*DueEvents) ProtoMessage() {}
 
 func (x *DueEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[9]
+	mi := &file_ringmaster_subscription_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +731,7 @@ func (x *DueEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueEvents.ProtoReflect.Descriptor instead.
 func (*DueEvents) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{9}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DueEvents) GetCursor() *SubscriptionCursor {
@@ -771,7 +771,7 @@ type DeliveryRound struct {
 
 func (x *DeliveryRound) Reset() {
 	*x = DeliveryRound{}
-	mi := &file_subscription_proto_msgTypes[10]
+	mi := &file_ringmaster_subscription_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -783,7 +783,7 @@ func (x *DeliveryRound) String() string {
 func (*DeliveryRound) ProtoMessage() {}
 
 func (x *DeliveryRound) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[10]
+	mi := &file_ringmaster_subscription_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -796,7 +796,7 @@ func (x *DeliveryRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRound.ProtoReflect.Descriptor instead.
 func (*DeliveryRound) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{10}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeliveryRound) GetSubscriptionId() uint64 {
@@ -858,7 +858,7 @@ type QueueChange struct {
 
 func (x *QueueChange) Reset() {
 	*x = QueueChange{}
-	mi := &file_subscription_proto_msgTypes[11]
+	mi := &file_ringmaster_subscription_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +870,7 @@ func (x *QueueChange) String() string {
 func (*QueueChange) ProtoMessage() {}
 
 func (x *QueueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[11]
+	mi := &file_ringmaster_subscription_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +883,7 @@ func (x *QueueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueChange.ProtoReflect.Descriptor instead.
 func (*QueueChange) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{11}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *QueueChange) GetKey() string {
@@ -931,7 +931,7 @@ type UndeliveredEvents struct {
 
 func (x *UndeliveredEvents) Reset() {
 	*x = UndeliveredEvents{}
-	mi := &file_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +943,7 @@ func (x *UndeliveredEvents) String() string {
 func (*UndeliveredEvents) ProtoMessage() {}
 
 func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +956,7 @@ func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvents.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvents) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{12}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UndeliveredEvents) GetEvents() []*UndeliveredEvent {
@@ -979,7 +979,7 @@ type UndeliveredEvent struct {
 
 func (x *UndeliveredEvent) Reset() {
 	*x = UndeliveredEvent{}
-	mi := &file_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +991,7 @@ func (x *UndeliveredEvent) String() string {
 func (*UndeliveredEvent) ProtoMessage() {}
 
 func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1004,7 @@ func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvent.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvent) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{13}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UndeliveredEvent) GetEvent() *OutboundEvent {
@@ -1040,7 +1040,7 @@ type SelectEvents struct {
 
 func (x *SelectEvents) Reset() {
 	*x = SelectEvents{}
-	mi := &file_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1052,7 @@ func (x *SelectEvents) String() string {
 func (*SelectEvents) ProtoMessage() {}
 
 func (x *SelectEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1065,7 @@ func (x *SelectEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectEvents.ProtoReflect.Descriptor instead.
 func (*SelectEvents) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SelectEvents) GetId() string {
@@ -1099,7 +1099,7 @@ type SelectedEvents struct {
 
 func (x *SelectedEvents) Reset() {
 	*x = SelectedEvents{}
-	mi := &file_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1111,7 @@ func (x *SelectedEvents) String() string {
 func (*SelectedEvents) ProtoMessage() {}
 
 func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1124,7 @@ func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectedEvents.ProtoReflect.Descriptor instead.
 func (*SelectedEvents) Descriptor() ([]byte, []int) {
-	return file_subscription_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SelectedEvents) GetCount() uint64 {
@@ -1134,11 +1134,11 @@ func (x *SelectedEvents) GetCount() uint64 {
 	return 0
 }
 
-var File_subscription_proto protoreflect.FileDescriptor
+var File_ringmaster_subscription_proto protoreflect.FileDescriptor
 
-const file_subscription_proto_rawDesc = "" +
+const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x12subscription.proto\x12\n" +
+	"\x1dringmaster_subscription.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
 	"wire.proto\"\x8f\x01\n" +
 	"\fSubscription\x12\x12\n" +
@@ -1229,19 +1229,19 @@ const file_subscription_proto_rawDesc = "" +
 	"\x05count\x18\x01 \x01(\x04R\x05countB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
-	file_subscription_proto_rawDescOnce sync.Once
-	file_subscription_proto_rawDescData []byte
+	file_ringmaster_subscription_proto_rawDescOnce sync.Once
+	file_ringmaster_subscription_proto_rawDescData []byte
 )
 
-func file_subscription_proto_rawDescGZIP() []byte {
-	file_subscription_proto_rawDescOnce.Do(func() {
-		file_subscription_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_subscription_proto_rawDesc), len(file_subscription_proto_rawDesc)))
+func file_ringmaster_subscription_proto_rawDescGZIP() []byte {
+	file_ringmaster_subscription_proto_rawDescOnce.Do(func() {
+		file_ringmaster_subscription_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_ringmaster_subscription_proto_rawDesc), len(file_ringmaster_subscription_proto_rawDesc)))
 	})
-	return file_subscription_proto_rawDescData
+	return file_ringmaster_subscription_proto_rawDescData
 }
 
-var file_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-var file_subscription_proto_goTypes = []any{
+var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_ringmaster_subscription_proto_goTypes = []any{
 	(*Subscription)(nil),        // 0: ringmaster.Subscription
 	(*SubscriptionState)(nil),   // 1: ringmaster.SubscriptionState
 	(*SubscriptionCatalog)(nil), // 2: ringmaster.SubscriptionCatalog
@@ -1261,7 +1261,7 @@ var file_subscription_proto_goTypes = []any{
 	(*EventPosition)(nil),       // 16: ringmaster.EventPosition
 	(*EventRow)(nil),            // 17: ringmaster.EventRow
 }
-var file_subscription_proto_depIdxs = []int32{
+var file_ringmaster_subscription_proto_depIdxs = []int32{
 	2,  // 0: ringmaster.SubscriptionState.catalog:type_name -> ringmaster.SubscriptionCatalog
 	3,  // 1: ringmaster.SubscriptionState.cursor:type_name -> ringmaster.SubscriptionCursor
 	0,  // 2: ringmaster.SubscriptionCatalog.subscriptions:type_name -> ringmaster.Subscription
@@ -1288,29 +1288,29 @@ var file_subscription_proto_depIdxs = []int32{
 	0,  // [0:19] is the sub-list for field type_name
 }
 
-func init() { file_subscription_proto_init() }
-func file_subscription_proto_init() {
-	if File_subscription_proto != nil {
+func init() { file_ringmaster_subscription_proto_init() }
+func file_ringmaster_subscription_proto_init() {
+	if File_ringmaster_subscription_proto != nil {
 		return
 	}
 	file_log_proto_init()
 	file_wire_proto_init()
-	file_subscription_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ringmaster_subscription_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_subscription_proto_rawDesc), len(file_subscription_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_subscription_proto_rawDesc), len(file_ringmaster_subscription_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_subscription_proto_goTypes,
-		DependencyIndexes: file_subscription_proto_depIdxs,
-		MessageInfos:      file_subscription_proto_msgTypes,
+		GoTypes:           file_ringmaster_subscription_proto_goTypes,
+		DependencyIndexes: file_ringmaster_subscription_proto_depIdxs,
+		MessageInfos:      file_ringmaster_subscription_proto_msgTypes,
 	}.Build()
-	File_subscription_proto = out.File
-	file_subscription_proto_goTypes = nil
-	file_subscription_proto_depIdxs = nil
+	File_ringmaster_subscription_proto = out.File
+	file_ringmaster_subscription_proto_goTypes = nil
+	file_ringmaster_subscription_proto_depIdxs = nil
 }
