@@ -88,3 +88,12 @@ func (l *Local) setLevel(name string, level *uint32) {
 		}
 	}
 }
+
+// The first calls of a new cluster may use every feature.
+func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
+	for _, n := range startLocal(t, 3, testConfig(t)).Nodes() {
+		if got := n.engine.Table().GetLevel(); got != n.level() {
+			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.level())
+		}
+	}
+}

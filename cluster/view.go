@@ -85,6 +85,9 @@ func (n *Node) status(s *node.Status) *api.Status {
 		Coordinators: s.Coordinators, Supervised: n.stats.failures(), Former: []api.FormerStatus{}, Approved: api.ApprovedOf(table),
 		Handlers: n.handlers(), Workers: n.workers.status(), MissingReplicas: s.Missing, Lacks: s.Lacks, Health: api.HealthOf(s.Health, table),
 	}
+	if status.Lacks == "" && n.awaitsLevel(s, table) {
+		status.Lacks = "the nodes are preparing their stores"
+	}
 	for _, f := range table.GetFormer() {
 		status.Former = append(status.Former, api.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
 	}
@@ -97,6 +100,21 @@ func (n *Node) status(s *node.Status) *api.Status {
 	status.OpenStates = api.OpenStates(table, status.Partitions)
 	status.Members = n.memberList(s, table, status.Partitions)
 	return status
+}
+
+// awaitsLevel reports whether a new node waits for the cluster to reach its feature level.
+// Until then, calls that use schedules, indexes or replies to sends fail. It does not wait for
+// members that are down.
+func (n *Node) awaitsLevel(s *node.Status, table *messages.Table) bool {
+	select {
+	case <-n.ready:
+		return false
+	default:
+	}
+	down := func(m *messages.Member) bool {
+		return m.GetNodeId() != n.ID() && !slices.Contains(s.Reachable, m.GetNodeId())
+	}
+	return !ring.Allows(table, ring.LevelNeeded(table)) && !slices.ContainsFunc(table.GetMembers(), down) && n.store.Identity().GetBoot() == 1
 }
 
 // partitions returns what the node knows about each partition, in the order of their IDs.
