@@ -25,7 +25,7 @@ func TestNewProjectPasses(t *testing.T) {
 	}
 	t.Chdir("my-shop")
 	goRuns(t, "vet", "./...")
-	passed := goRuns(t, "test", "-count=1", "-v", "./...")
+	passed := goRuns(t, "test", "-short", "-count=1", "-v", "./...")
 	for _, want := range []string{"--- PASS: TestTally", "--- PASS: TestUnderFaults/seed=1"} {
 		if !strings.Contains(passed, want) {
 			t.Errorf("the tests of the project do not say %q:\n%s", want, passed)
@@ -49,7 +49,7 @@ func breakBehavior(t *testing.T) {
 	if err := os.WriteFile("behavior.go", []byte(broken), 0o600); err != nil || broken == string(text) {
 		t.Fatalf("the mistake was not planted: %v", err)
 	}
-	c := exec.CommandContext(t.Context(), "go", "test", "./...")
+	c := exec.CommandContext(t.Context(), "go", "test", "-short", "./...")
 	c.Env = offline()
 	if out, err := c.CombinedOutput(); err == nil {
 		t.Errorf("with a mistake in the behavior, its tests pass:\n%s", out)

@@ -86,11 +86,7 @@ func addUp(sum, more map[string]int) {
 // A seed runs twice in this process and once in another one, with equal traces: one seed on
 // the simulated store, one on the real one.
 func TestSeedsRepeat(t *testing.T) {
-	list := []uint64{1, 5}
-	if testFlags.Seed != 0 {
-		list = []uint64{testFlags.Seed}
-	}
-	for _, seed := range list {
+	for _, seed := range seeds(t, 4) {
 		a, b := Run(swarm(seed), nil), Run(swarm(seed), nil)
 		if a.Trace != b.Trace {
 			t.Errorf("seed %d: %d events with hash %016x, then %d with %016x", seed, a.Events, a.Trace, b.Events, b.Trace)
