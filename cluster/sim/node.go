@@ -26,9 +26,6 @@ func Run(cfg Config, body func(w *World)) *Result {
 // launchNode starts the real engine on a host.
 func launchNode(h *host, l *life) (program, error) {
 	cfg := h.w.cfg
-	if h.w.program != nil {
-		cfg.Behaviors = h.w.program
-	}
 	who, err := h.identities(l)
 	if err != nil {
 		return nil, err

@@ -40,9 +40,9 @@ func indexTrial() trial {
 func redeploying(c *Client) {
 	w := c.w
 	w.cfg.Limits.ScanRows, w.cfg.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
-	w.program = profiles(0)
+	w.deploy(profiles(0))
 	for c.Sleep(5 * time.Second); w.now < int64(w.cfg.Duration); c.Sleep(between(c.rng, time.Second, 6*time.Second)) {
-		w.program = profiles(min(c.rng.IntN(6), 3))
+		w.deploy(profiles(min(c.rng.IntN(6), 3)))
 		if node := c.rng.IntN(len(w.hosts)); w.Running(node) {
 			w.Crash(node)
 			w.Start(node)

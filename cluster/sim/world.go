@@ -34,8 +34,6 @@ type World struct {
 	clients []*Client
 	procs   []*process
 	faults  *injection
-	// program, if set, replaces Config.Behaviors on nodes that start from now on.
-	program []*actors.Behavior
 	// director runs the test's body, and then the second phase.
 	director *process
 	verdicts []consistency.Verdict
@@ -124,9 +122,7 @@ func newWorld(cfg Config, launch launcher) *World {
 	w.committed = committed.New(committed.Config{
 		World: auditedWorld{w}, History: &w.history, Behaviors: cfg.Behaviors, Partitions: cfg.Partitions, Unchecked: cfg.Unjudged,
 	})
-	for _, b := range cfg.Behaviors {
-		w.observed = append(w.observed, b.Observed(w.executed))
-	}
+	w.deploy(cfg.Behaviors)
 	w.ring = newRingAudit(w)
 	for i := range cfg.Nodes {
 		w.hosts = append(w.hosts, newHost(w, i, launch))
@@ -135,6 +131,15 @@ func newWorld(cfg Config, launch launcher) *World {
 	w.gossip = newGossip(w, cfg.Nodes)
 	w.faults = newInjector(w, cfg.Faults)
 	return w
+}
+
+// deploy sets the behaviors of the nodes that start from now on. Their handlers must do the
+// same as those of Config.Behaviors.
+func (w *World) deploy(behaviors []*actors.Behavior) {
+	w.observed = nil
+	for _, b := range behaviors {
+		w.observed = append(w.observed, b.Observed(w.executed))
+	}
 }
 
 // auditedWorld shows a World to the log of committed entries.

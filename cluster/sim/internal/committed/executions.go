@@ -46,6 +46,7 @@ func (l *Log) Executed(x *actors.Execution) {
 	}
 	e := &execution{l.World.Now(), x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
 	e.input.Payload, e.input.Span = bytes.Clone(e.input.Payload), nil
+	e.input.Method = l.method(x.Actor.Kind, x.Input.Method.Name) // the node may run another program
 	key := executionKey{x.Actor, x.Input.Method.Name}
 	l.executions[key] = append(l.executions[key], e)
 }
