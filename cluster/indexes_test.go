@@ -199,6 +199,10 @@ func TestBackupAndAuditIncludeIndexes(t *testing.T) {
 		to.change()
 		to.await(name)
 	}
+	// Rows are written without an fsync: after a kill, only the log might have the entries.
+	if err := p.Stop(within(t, patience), "n1"); err != nil {
+		t.Fatal(err)
+	}
 	dirs, violations := p.audit()
 	if len(violations) > 0 {
 		t.Fatal(violations)
