@@ -43,7 +43,7 @@ func (g *Gossip) rivalOf(h *messages.GossipHello) *messages.Member {
 func (g *Gossip) checkRival(rival *messages.Member) error {
 	select {
 	case <-g.introduced:
-		return nil
+		return g.copied // a rejected copy must not join through another address
 	default:
 	}
 	self := g.record()
