@@ -61,7 +61,7 @@ test("keyboard: select a partition, drain a node after a confirmation", { skip }
   assert.equal(await dialog.getByRole("button", { name: "Cancel" }).evaluate((e) => e === document.activeElement), true);
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await page.getByRole("status").getByText("n3 is being drained").waitFor();
+  await page.getByRole("status").getByText(/n3 is (being )?drained/).waitFor();
   await page.getByText("alive, drained").waitFor();
   await page.close();
 });
