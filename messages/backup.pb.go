@@ -886,7 +886,9 @@ type CopyReport struct {
 	Failure string `protobuf:"bytes,15,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The epoch of the table that determined the configuration. If it is newer than the
 	// node's table, a recovery wrote it without updating the table yet.
-	TableEpoch    uint64 `protobuf:"varint,16,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
+	TableEpoch uint64 `protobuf:"varint,16,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
+	// How many of the following partitions share the replica's log.
+	Others        uint32 `protobuf:"varint,17,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1033,6 +1035,13 @@ func (x *CopyReport) GetTableEpoch() uint64 {
 	return 0
 }
 
+func (x *CopyReport) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
 // CopyReports is one node's report on all its replicas.
 type CopyReports struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1132,7 +1141,10 @@ type RecoverCopy struct {
 	Term uint64 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`
 	// The replica follows the ring's table again from this epoch on, which is higher than
 	// every known one.
-	Epoch         uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Epoch uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// How many of the following partitions are recovered with it. A replica that has missed a
+	// split may have more, and deletes those. Absent: all that it has.
+	Others        *uint32 `protobuf:"varint,8,opt,name=others,proto3,oneof" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1212,6 +1224,13 @@ func (x *RecoverCopy) GetTerm() uint64 {
 func (x *RecoverCopy) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
+	}
+	return 0
+}
+
+func (x *RecoverCopy) GetOthers() uint32 {
+	if x != nil && x.Others != nil {
+		return *x.Others
 	}
 	return 0
 }
@@ -1346,7 +1365,7 @@ const file_backup_proto_rawDesc = "" +
 	"\arefused\x18\x04 \x01(\tR\arefused\x12\x18\n" +
 	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x12\n" +
 	"\x04shut\x18\x06 \x01(\tR\x04shut\x12\x14\n" +
-	"\x05holds\x18\a \x01(\tR\x05holds\"\xf0\x03\n" +
+	"\x05holds\x18\a \x01(\tR\x05holds\"\x88\x04\n" +
 	"\n" +
 	"CopyReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
@@ -1368,7 +1387,8 @@ const file_backup_proto_rawDesc = "" +
 	"\x06master\x18\x0e \x01(\x04R\x06master\x12\x18\n" +
 	"\afailure\x18\x0f \x01(\tR\afailure\x12\x1f\n" +
 	"\vtable_epoch\x18\x10 \x01(\x04R\n" +
-	"tableEpoch\"\xd0\x01\n" +
+	"tableEpoch\x12\x16\n" +
+	"\x06others\x18\x11 \x01(\rR\x06others\"\xd0\x01\n" +
 	"\vCopyReports\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
@@ -1376,7 +1396,7 @@ const file_backup_proto_rawDesc = "" +
 	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12'\n" +
 	"\x05table\x18\x04 \x01(\v2\x11.ringmaster.TableR\x05table\x12.\n" +
 	"\x06copies\x18\x05 \x03(\v2\x16.ringmaster.CopyReportR\x06copies\x12\x1c\n" +
-	"\treachable\x18\x06 \x03(\tR\treachable\"\xcf\x01\n" +
+	"\treachable\x18\x06 \x03(\tR\treachable\"\xf7\x01\n" +
 	"\vRecoverCopy\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1c\n" +
@@ -1387,7 +1407,9 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"last_index\x18\x05 \x01(\x04R\tlastIndex\x12\x12\n" +
 	"\x04term\x18\x06 \x01(\x04R\x04term\x12\x14\n" +
-	"\x05epoch\x18\a \x01(\x04R\x05epoch\"'\n" +
+	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x1b\n" +
+	"\x06others\x18\b \x01(\rH\x00R\x06others\x88\x01\x01B\t\n" +
+	"\a_others\"'\n" +
 	"\vRecoverDone\x12\x18\n" +
 	"\aproblem\x18\x01 \x01(\tR\aproblemB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
@@ -1456,6 +1478,7 @@ func file_backup_proto_init() {
 	}
 	file_log_proto_init()
 	file_wire_proto_init()
+	file_backup_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -359,7 +359,10 @@ type Entry struct {
 	Restore *RestoreStep `protobuf:"bytes,5,opt,name=restore,proto3" json:"restore,omitempty"`
 	// The difference between time and the elapsed time since the previous entry, in
 	// nanoseconds, after a clock jumped or nobody measured it. Sessions do not age by it.
-	Leap          int64 `protobuf:"varint,6,opt,name=leap,proto3" json:"leap,omitempty"`
+	Leap int64 `protobuf:"varint,6,opt,name=leap,proto3" json:"leap,omitempty"`
+	// The log splits after this entry, which has no other effects: each of these partitions
+	// becomes the first of a new group. Sorted. Written from level 2 on.
+	Split         []uint64 `protobuf:"varint,7,rep,packed,name=split,proto3" json:"split,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -441,6 +444,13 @@ func (x *Entry) GetLeap() int64 {
 		return x.Leap
 	}
 	return 0
+}
+
+func (x *Entry) GetSplit() []uint64 {
+	if x != nil {
+		return x.Split
+	}
+	return nil
 }
 
 // RestoreStep adds the next rows of a backup to a partition. The first step closes the
@@ -759,8 +769,10 @@ type Turn struct {
 	Content uint64 `protobuf:"varint,28,opt,name=content,proto3" json:"content,omitempty"`
 	// For the history of an actor, written from level 2 on: how long the handler ran, in
 	// microseconds, and the name of the client that called it, if clients have names.
-	DurationUs    uint32 `protobuf:"varint,29,opt,name=duration_us,json=durationUs,proto3" json:"duration_us,omitempty"`
-	Caller        string `protobuf:"bytes,30,opt,name=caller,proto3" json:"caller,omitempty"`
+	DurationUs uint32 `protobuf:"varint,29,opt,name=duration_us,json=durationUs,proto3" json:"duration_us,omitempty"`
+	Caller     string `protobuf:"bytes,30,opt,name=caller,proto3" json:"caller,omitempty"`
+	// The turn's partition, counted from the first one of the log's group.
+	Offset        uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -933,6 +945,13 @@ func (x *Turn) GetCaller() string {
 		return x.Caller
 	}
 	return ""
+}
+
+func (x *Turn) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
 }
 
 // Cause is why a turn ran without a client's request.
@@ -1990,7 +2009,9 @@ type Delivered struct {
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Sequence  uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// In an Entry: the first number that no earlier entry reported.
-	From          uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	From uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	// In an Entry: the sending partition; see Turn.offset.
+	Offset        uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2042,6 +2063,13 @@ func (x *Delivered) GetSequence() uint64 {
 func (x *Delivered) GetFrom() uint64 {
 	if x != nil {
 		return x.From
+	}
+	return 0
+}
+
+func (x *Delivered) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
 	}
 	return 0
 }
@@ -2479,7 +2507,12 @@ type AppliedRow struct {
 	// The sum of all leaps of the applied entries.
 	Leaps int64 `protobuf:"varint,20,opt,name=leaps,proto3" json:"leaps,omitempty"`
 	// The highest value of time without leaps: the time that masters measured.
-	Measured      int64 `protobuf:"varint,21,opt,name=measured,proto3" json:"measured,omitempty"`
+	Measured int64 `protobuf:"varint,21,opt,name=measured,proto3" json:"measured,omitempty"`
+	// One encoded AppliedRow for each further partition of the group. It has only the fields
+	// that differ between partitions: turns, tasks, sends, events and restore.
+	Others [][]byte `protobuf:"bytes,22,rep,name=others,proto3" json:"others,omitempty"`
+	// The entries of this log that split it.
+	Splits        []*LogSplit `protobuf:"bytes,23,rep,name=splits,proto3" json:"splits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2661,6 +2694,90 @@ func (x *AppliedRow) GetMeasured() int64 {
 	return 0
 }
 
+func (x *AppliedRow) GetOthers() [][]byte {
+	if x != nil {
+		return x.Others
+	}
+	return nil
+}
+
+func (x *AppliedRow) GetSplits() []*LogSplit {
+	if x != nil {
+		return x.Splits
+	}
+	return nil
+}
+
+// LogSplit is an entry after which some partitions continue in other logs.
+type LogSplit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Term  uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// The first and the last of these partitions.
+	First         uint64 `protobuf:"varint,3,opt,name=first,proto3" json:"first,omitempty"`
+	Last          uint64 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogSplit) Reset() {
+	*x = LogSplit{}
+	mi := &file_log_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogSplit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogSplit) ProtoMessage() {}
+
+func (x *LogSplit) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
+func (*LogSplit) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *LogSplit) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LogSplit) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LogSplit) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *LogSplit) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // KindVersion is the version of one behavior.
 type KindVersion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2672,7 +2789,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2801,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2814,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -2727,7 +2844,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2856,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2869,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -2789,7 +2906,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2918,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2931,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -2837,14 +2954,16 @@ type ReplicaRow struct {
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	ReplicaId uint64                 `protobuf:"varint,2,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
 	// The replica's peers at creation.
-	Peers         []*ReplicaAddress `protobuf:"bytes,3,rep,name=peers,proto3" json:"peers,omitempty"`
+	Peers []*ReplicaAddress `protobuf:"bytes,3,rep,name=peers,proto3" json:"peers,omitempty"`
+	// How many of the following partitions share the replica's log.
+	Others        uint32 `protobuf:"varint,4,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2975,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2988,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -2893,6 +3012,13 @@ func (x *ReplicaRow) GetPeers() []*ReplicaAddress {
 	return nil
 }
 
+func (x *ReplicaRow) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
 // IncomingRow is the progress of a snapshot that is not installed yet. It is written in
 // the same batch as each chunk, so that the stream can continue after a restart.
 type IncomingRow struct {
@@ -2914,7 +3040,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2926,7 +3052,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2939,7 +3065,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -3009,7 +3135,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3147,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3160,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -3057,7 +3183,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3195,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3208,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -3110,7 +3236,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3248,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3261,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -3177,7 +3303,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3315,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3328,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -3272,7 +3398,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3284,7 +3410,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3297,7 +3423,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -3324,7 +3450,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3462,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3475,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -3402,7 +3528,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3540,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3553,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -3501,7 +3627,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3639,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3652,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Table) GetClusterId() string {
@@ -3656,7 +3782,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3794,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3807,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -3713,7 +3839,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3725,7 +3851,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3738,7 +3864,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -3782,7 +3908,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3794,7 +3920,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3807,7 +3933,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -3851,7 +3977,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3863,7 +3989,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3876,7 +4002,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -3931,7 +4057,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +4069,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +4082,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Member) GetNodeId() string {
@@ -4063,14 +4189,19 @@ type Assignment struct {
 	// The reason of the move, for humans.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// When the move was decided, nanoseconds since 1970.
-	Since         int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	Since int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	// The partition is in the group of the previous one: they share a log, and all other
+	// fields are equal. Written from level 2 on.
+	Shared bool `protobuf:"varint,6,opt,name=shared,proto3" json:"shared,omitempty"`
+	// The group results from a split that is not complete. It cannot move until then.
+	Splitting     bool `protobuf:"varint,7,opt,name=splitting,proto3" json:"splitting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4082,7 +4213,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4095,7 +4226,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -4133,6 +4264,20 @@ func (x *Assignment) GetSince() int64 {
 	return 0
 }
 
+func (x *Assignment) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
+func (x *Assignment) GetSplitting() bool {
+	if x != nil {
+		return x.Splitting
+	}
+	return false
+}
+
 var File_log_proto protoreflect.FileDescriptor
 
 const file_log_proto_rawDesc = "" +
@@ -4151,7 +4296,7 @@ const file_log_proto_rawDesc = "" +
 	"\x04hops\x18\x05 \x01(\rR\x04hops\"9\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\x86\x02\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"\x9c\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
@@ -4159,7 +4304,8 @@ const file_log_proto_rawDesc = "" +
 	"\aindexes\x18< \x03(\v2\x17.ringmaster.IndexChangeR\aindexes\x123\n" +
 	"\tdelivered\x18\x04 \x03(\v2\x15.ringmaster.DeliveredR\tdelivered\x121\n" +
 	"\arestore\x18\x05 \x01(\v2\x17.ringmaster.RestoreStepR\arestore\x12\x12\n" +
-	"\x04leap\x18\x06 \x01(\x03R\x04leap\"\xcb\x01\n" +
+	"\x04leap\x18\x06 \x01(\x03R\x04leap\x12\x14\n" +
+	"\x05split\x18\a \x03(\x04R\x05split\"\xcb\x01\n" +
 	"\vRestoreStep\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -4181,7 +4327,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xc7\x05\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xdf\x05\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -4203,7 +4349,8 @@ const file_log_proto_rawDesc = "" +
 	"\acontent\x18\x1c \x01(\x04R\acontent\x12\x1f\n" +
 	"\vduration_us\x18\x1d \x01(\rR\n" +
 	"durationUs\x12\x16\n" +
-	"\x06caller\x18\x1e \x01(\tR\x06callerJ\x04\b\n" +
+	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
+	"\x06offset\x18\x1f \x01(\rR\x06offsetJ\x04\b\n" +
 	"\x10\x14\"\x9b\x01\n" +
 	"\x05Cause\x122\n" +
 	"\bdelivery\x18\x01 \x01(\v2\x14.ringmaster.DeliveryH\x00R\bdelivery\x12)\n" +
@@ -4287,11 +4434,12 @@ const file_log_proto_rawDesc = "" +
 	"\x04time\x18\x05 \x01(\x03R\x04time\x12\x1a\n" +
 	"\bmeasured\x18\x06 \x01(\x03R\bmeasured\x12!\n" +
 	"\forigin_index\x187 \x01(\x04R\voriginIndex\x12#\n" +
-	"\rorigin_number\x188 \x01(\rR\foriginNumber\"Y\n" +
+	"\rorigin_number\x188 \x01(\rR\foriginNumber\"q\n" +
 	"\tDelivered\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
-	"\x04from\x18\x03 \x01(\x04R\x04from\"\x81\x01\n" +
+	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\rR\x06offset\"\x81\x01\n" +
 	"\vStateChange\x12\x16\n" +
 	"\x05whole\x18\x01 \x01(\fH\x00R\x05whole\x12\x1a\n" +
 	"\adeleted\x18\x02 \x01(\bH\x00R\adeleted\x12.\n" +
@@ -4321,7 +4469,7 @@ const file_log_proto_rawDesc = "" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12#\n" +
 	"\rreply_dropped\x18\x06 \x01(\bR\freplyDropped\x12\x16\n" +
 	"\x06fenced\x18\a \x01(\bR\x06fenced\x12\x18\n" +
-	"\acontent\x18\b \x01(\x04R\acontent\"\xcd\x05\n" +
+	"\acontent\x18\b \x01(\x04R\acontent\"\x93\x06\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -4350,7 +4498,14 @@ const file_log_proto_rawDesc = "" +
 	"\vtable_epoch\x18\x13 \x01(\x04R\n" +
 	"tableEpoch\x12\x14\n" +
 	"\x05leaps\x18\x14 \x01(\x03R\x05leaps\x12\x1a\n" +
-	"\bmeasured\x18\x15 \x01(\x03R\bmeasured\";\n" +
+	"\bmeasured\x18\x15 \x01(\x03R\bmeasured\x12\x16\n" +
+	"\x06others\x18\x16 \x03(\fR\x06others\x12,\n" +
+	"\x06splits\x18\x17 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\"^\n" +
+	"\bLogSplit\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05first\x18\x03 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x04 \x01(\x04R\x04last\";\n" +
 	"\vKindVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\"a\n" +
@@ -4360,13 +4515,14 @@ const file_log_proto_rawDesc = "" +
 	"\x04kept\x18\x03 \x03(\v2\x13.ringmaster.KeptLogR\x04kept\"/\n" +
 	"\aKeptLog\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\x04R\x02to\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"{\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"\x93\x01\n" +
 	"\n" +
 	"ReplicaRow\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x02 \x01(\x04R\treplicaId\x120\n" +
-	"\x05peers\x18\x03 \x03(\v2\x1a.ringmaster.ReplicaAddressR\x05peers\"\xd8\x01\n" +
+	"\x05peers\x18\x03 \x03(\v2\x1a.ringmaster.ReplicaAddressR\x05peers\x12\x16\n" +
+	"\x06others\x18\x04 \x01(\rR\x06others\"\xd8\x01\n" +
 	"\vIncomingRow\x12!\n" +
 	"\ffrom_replica\x18\x01 \x01(\x04R\vfromReplica\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
@@ -4463,14 +4619,16 @@ const file_log_proto_rawDesc = "" +
 	" \x01(\rR\x05level\x12\x19\n" +
 	"\bstore_id\x18\v \x01(\tR\astoreId\x12\x12\n" +
 	"\x04life\x18\f \x01(\x06R\x04life\x12!\n" +
-	"\fnewest_level\x18\r \x01(\rR\vnewestLevel\"\xc4\x01\n" +
+	"\fnewest_level\x18\r \x01(\rR\vnewestLevel\"\xfa\x01\n" +
 	"\n" +
 	"Assignment\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x126\n" +
 	"\breplicas\x18\x02 \x03(\v2\x1a.ringmaster.ReplicaAddressR\breplicas\x122\n" +
 	"\x06target\x18\x03 \x03(\v2\x1a.ringmaster.ReplicaAddressR\x06target\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05since\x18\x05 \x01(\x03R\x05since*b\n" +
+	"\x05since\x18\x05 \x01(\x03R\x05since\x12\x16\n" +
+	"\x06shared\x18\x06 \x01(\bR\x06shared\x12\x1c\n" +
+	"\tsplitting\x18\a \x01(\bR\tsplitting*b\n" +
 	"\vTimerPolicy\x12&\n" +
 	"\"TIMER_POLICY_FIRE_ONCE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TIMER_POLICY_SKIP\x10\x01\x12\x14\n" +
@@ -4495,7 +4653,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -4526,30 +4684,31 @@ var file_log_proto_goTypes = []any{
 	(*SessionRow)(nil),      // 26: ringmaster.SessionRow
 	(*Answer)(nil),          // 27: ringmaster.Answer
 	(*AppliedRow)(nil),      // 28: ringmaster.AppliedRow
-	(*KindVersion)(nil),     // 29: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 30: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 31: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 32: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 33: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 34: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 35: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 36: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 37: ringmaster.Identity
-	(*Acquaintances)(nil),   // 38: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 39: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 40: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 41: ringmaster.Table
-	(*Upgrade)(nil),         // 42: ringmaster.Upgrade
-	(*Standing)(nil),        // 43: ringmaster.Standing
-	(*FormerMember)(nil),    // 44: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 45: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 46: ringmaster.Member
-	(*Assignment)(nil),      // 47: ringmaster.Assignment
-	(*IndexChange)(nil),     // 48: ringmaster.IndexChange
+	(*LogSplit)(nil),        // 29: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 30: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 31: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 32: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 33: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 34: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 35: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 36: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 37: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 38: ringmaster.Identity
+	(*Acquaintances)(nil),   // 39: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 40: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 41: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 42: ringmaster.Table
+	(*Upgrade)(nil),         // 43: ringmaster.Upgrade
+	(*Standing)(nil),        // 44: ringmaster.Standing
+	(*FormerMember)(nil),    // 45: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 46: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 47: ringmaster.Member
+	(*Assignment)(nil),      // 48: ringmaster.Assignment
+	(*IndexChange)(nil),     // 49: ringmaster.IndexChange
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	48, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	49, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
 	22, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
@@ -4577,30 +4736,31 @@ var file_log_proto_depIdxs = []int32{
 	27, // 26: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
 	4,  // 27: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
 	22, // 28: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	29, // 29: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	36, // 30: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	30, // 29: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	37, // 30: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
 	7,  // 31: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	31, // 32: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	36, // 33: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	36, // 34: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	40, // 35: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	39, // 36: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	41, // 37: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	46, // 38: ringmaster.Table.members:type_name -> ringmaster.Member
-	47, // 39: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	43, // 40: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	44, // 41: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	45, // 42: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	42, // 43: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 44: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	47, // 45: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	36, // 46: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	36, // 47: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	48, // [48:48] is the sub-list for method output_type
-	48, // [48:48] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	29, // 32: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	32, // 33: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	37, // 34: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	37, // 35: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	41, // 36: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	40, // 37: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	42, // 38: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	47, // 39: ringmaster.Table.members:type_name -> ringmaster.Member
+	48, // 40: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	44, // 41: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	45, // 42: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	46, // 43: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	43, // 44: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	1,  // 45: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	48, // 46: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	37, // 47: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	37, // 48: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -4625,7 +4785,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

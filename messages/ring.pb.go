@@ -225,6 +225,78 @@ func (x *SettleRequest) GetAssignments() []*Assignment {
 	return nil
 }
 
+// SplitRequest starts or completes the split of groups. It is rejected unless epoch is the
+// current one.
+type SplitRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Epoch uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The partitions that become the first of a new group.
+	Starts []uint64 `protobuf:"varint,2,rep,packed,name=starts,proto3" json:"starts,omitempty"`
+	Reason string   `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The groups whose split is complete.
+	Complete      []uint64 `protobuf:"varint,4,rep,packed,name=complete,proto3" json:"complete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SplitRequest) Reset() {
+	*x = SplitRequest{}
+	mi := &file_ring_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SplitRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SplitRequest) ProtoMessage() {}
+
+func (x *SplitRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ring_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
+func (*SplitRequest) Descriptor() ([]byte, []int) {
+	return file_ring_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SplitRequest) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *SplitRequest) GetStarts() []uint64 {
+	if x != nil {
+		return x.Starts
+	}
+	return nil
+}
+
+func (x *SplitRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *SplitRequest) GetComplete() []uint64 {
+	if x != nil {
+		return x.Complete
+	}
+	return nil
+}
+
 // StandRequest changes the state of a member; STANDING_STATE_UNSPECIFIED returns it to
 // service. node is its ID or its name.
 type StandRequest struct {
@@ -238,7 +310,7 @@ type StandRequest struct {
 
 func (x *StandRequest) Reset() {
 	*x = StandRequest{}
-	mi := &file_ring_proto_msgTypes[4]
+	mi := &file_ring_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -250,7 +322,7 @@ func (x *StandRequest) String() string {
 func (*StandRequest) ProtoMessage() {}
 
 func (x *StandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[4]
+	mi := &file_ring_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -263,7 +335,7 @@ func (x *StandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandRequest.ProtoReflect.Descriptor instead.
 func (*StandRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{4}
+	return file_ring_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StandRequest) GetNode() string {
@@ -298,7 +370,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_ring_proto_msgTypes[5]
+	mi := &file_ring_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -310,7 +382,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[5]
+	mi := &file_ring_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -323,7 +395,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{5}
+	return file_ring_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -352,7 +424,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_ring_proto_msgTypes[6]
+	mi := &file_ring_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +436,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[6]
+	mi := &file_ring_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +449,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{6}
+	return file_ring_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ApproveRequest) GetEpoch() uint64 {
@@ -404,7 +476,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_ring_proto_msgTypes[7]
+	mi := &file_ring_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -416,7 +488,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[7]
+	mi := &file_ring_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -429,7 +501,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{7}
+	return file_ring_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -452,7 +524,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_ring_proto_msgTypes[8]
+	mi := &file_ring_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +536,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[8]
+	mi := &file_ring_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +549,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{8}
+	return file_ring_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FinalizeUpgradeRequest) GetLevel() uint32 {
@@ -505,7 +577,7 @@ type AwaitUpgradeRequest struct {
 
 func (x *AwaitUpgradeRequest) Reset() {
 	*x = AwaitUpgradeRequest{}
-	mi := &file_ring_proto_msgTypes[9]
+	mi := &file_ring_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +589,7 @@ func (x *AwaitUpgradeRequest) String() string {
 func (*AwaitUpgradeRequest) ProtoMessage() {}
 
 func (x *AwaitUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[9]
+	mi := &file_ring_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +602,7 @@ func (x *AwaitUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{9}
+	return file_ring_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AwaitUpgradeRequest) GetWaited() int64 {
@@ -555,7 +627,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_ring_proto_msgTypes[10]
+	mi := &file_ring_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +639,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[10]
+	mi := &file_ring_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +652,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{10}
+	return file_ring_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RestoreRequest) GetBackup() string {
@@ -626,7 +698,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_ring_proto_msgTypes[11]
+	mi := &file_ring_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -638,7 +710,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[11]
+	mi := &file_ring_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -651,7 +723,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{11}
+	return file_ring_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecoverRequest) GetAssignments() []*Assignment {
@@ -717,7 +789,7 @@ type RingEvent struct {
 
 func (x *RingEvent) Reset() {
 	*x = RingEvent{}
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +801,7 @@ func (x *RingEvent) String() string {
 func (*RingEvent) ProtoMessage() {}
 
 func (x *RingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +814,7 @@ func (x *RingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingEvent.ProtoReflect.Descriptor instead.
 func (*RingEvent) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{12}
+	return file_ring_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RingEvent) GetKind() string {
@@ -798,7 +870,7 @@ type RingChange struct {
 
 func (x *RingChange) Reset() {
 	*x = RingChange{}
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +882,7 @@ func (x *RingChange) String() string {
 func (*RingChange) ProtoMessage() {}
 
 func (x *RingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -823,7 +895,7 @@ func (x *RingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingChange.ProtoReflect.Descriptor instead.
 func (*RingChange) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{13}
+	return file_ring_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RingChange) GetEpoch() uint64 {
@@ -849,7 +921,12 @@ const file_ring_proto_rawDesc = "" +
 	"\vassignments\x18\x02 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\x12&\n" +
 	"\x0fnext_replica_id\x18\x03 \x01(\x04R\rnextReplicaId\"I\n" +
 	"\rSettleRequest\x128\n" +
-	"\vassignments\x18\x01 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"k\n" +
+	"\vassignments\x18\x01 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"p\n" +
+	"\fSplitRequest\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06starts\x18\x02 \x03(\x04R\x06starts\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bcomplete\x18\x04 \x03(\x04R\bcomplete\"k\n" +
 	"\fStandRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.ringmaster.StandingStateR\x05state\x12\x16\n" +
@@ -903,36 +980,37 @@ func file_ring_proto_rawDescGZIP() []byte {
 	return file_ring_proto_rawDescData
 }
 
-var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_ring_proto_goTypes = []any{
 	(*RegisterMemberRequest)(nil),  // 0: ringmaster.RegisterMemberRequest
 	(*GetTableRequest)(nil),        // 1: ringmaster.GetTableRequest
 	(*MoveRequest)(nil),            // 2: ringmaster.MoveRequest
 	(*SettleRequest)(nil),          // 3: ringmaster.SettleRequest
-	(*StandRequest)(nil),           // 4: ringmaster.StandRequest
-	(*RemoveRequest)(nil),          // 5: ringmaster.RemoveRequest
-	(*ApproveRequest)(nil),         // 6: ringmaster.ApproveRequest
-	(*RaiseLevelRequest)(nil),      // 7: ringmaster.RaiseLevelRequest
-	(*FinalizeUpgradeRequest)(nil), // 8: ringmaster.FinalizeUpgradeRequest
-	(*AwaitUpgradeRequest)(nil),    // 9: ringmaster.AwaitUpgradeRequest
-	(*RestoreRequest)(nil),         // 10: ringmaster.RestoreRequest
-	(*RecoverRequest)(nil),         // 11: ringmaster.RecoverRequest
-	(*RingEvent)(nil),              // 12: ringmaster.RingEvent
-	(*RingChange)(nil),             // 13: ringmaster.RingChange
-	(*Member)(nil),                 // 14: ringmaster.Member
-	(*Assignment)(nil),             // 15: ringmaster.Assignment
-	(StandingState)(0),             // 16: ringmaster.StandingState
-	(*ApprovedPlan)(nil),           // 17: ringmaster.ApprovedPlan
-	(*Table)(nil),                  // 18: ringmaster.Table
+	(*SplitRequest)(nil),           // 4: ringmaster.SplitRequest
+	(*StandRequest)(nil),           // 5: ringmaster.StandRequest
+	(*RemoveRequest)(nil),          // 6: ringmaster.RemoveRequest
+	(*ApproveRequest)(nil),         // 7: ringmaster.ApproveRequest
+	(*RaiseLevelRequest)(nil),      // 8: ringmaster.RaiseLevelRequest
+	(*FinalizeUpgradeRequest)(nil), // 9: ringmaster.FinalizeUpgradeRequest
+	(*AwaitUpgradeRequest)(nil),    // 10: ringmaster.AwaitUpgradeRequest
+	(*RestoreRequest)(nil),         // 11: ringmaster.RestoreRequest
+	(*RecoverRequest)(nil),         // 12: ringmaster.RecoverRequest
+	(*RingEvent)(nil),              // 13: ringmaster.RingEvent
+	(*RingChange)(nil),             // 14: ringmaster.RingChange
+	(*Member)(nil),                 // 15: ringmaster.Member
+	(*Assignment)(nil),             // 16: ringmaster.Assignment
+	(StandingState)(0),             // 17: ringmaster.StandingState
+	(*ApprovedPlan)(nil),           // 18: ringmaster.ApprovedPlan
+	(*Table)(nil),                  // 19: ringmaster.Table
 }
 var file_ring_proto_depIdxs = []int32{
-	14, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
-	15, // 1: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
-	15, // 2: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
-	16, // 3: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
-	17, // 4: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
-	15, // 5: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
-	18, // 6: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
+	15, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
+	16, // 1: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
+	16, // 2: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
+	17, // 3: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
+	18, // 4: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
+	16, // 5: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
+	19, // 6: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
 	7,  // [7:7] is the sub-list for method output_type
 	7,  // [7:7] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
@@ -946,14 +1024,14 @@ func file_ring_proto_init() {
 		return
 	}
 	file_log_proto_init()
-	file_ring_proto_msgTypes[12].OneofWrappers = []any{}
+	file_ring_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ring_proto_rawDesc), len(file_ring_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

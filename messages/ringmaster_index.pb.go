@@ -81,8 +81,10 @@ type IndexChange struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Operation IndexOperation         `protobuf:"varint,1,opt,name=operation,proto3,enum=ringmaster.IndexOperation" json:"operation,omitempty"`
 	// The row's key, without the prefix that names the partition.
-	Key           []byte `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	Value         []byte `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	Key   []byte `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Value []byte `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// The partition, counted from the first one of the log's group.
+	Offset        uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -136,6 +138,13 @@ func (x *IndexChange) GetValue() []byte {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *IndexChange) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
 }
 
 // IndexRow defines an index of a partition, and records the progress of its build. With
@@ -588,11 +597,12 @@ var File_ringmaster_index_proto protoreflect.FileDescriptor
 const file_ringmaster_index_proto_rawDesc = "" +
 	"\n" +
 	"\x16ringmaster_index.proto\x12\n" +
-	"ringmaster\"o\n" +
+	"ringmaster\"\x87\x01\n" +
 	"\vIndexChange\x128\n" +
 	"\toperation\x18\x01 \x01(\x0e2\x1a.ringmaster.IndexOperationR\toperation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\fR\x05value\"\xf8\x01\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\rR\x06offset\"\xf8\x01\n" +
 	"\bIndexRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12.\n" +

@@ -2109,6 +2109,11 @@ type SnapshotChunk struct {
 	// chunk's checksum, both big-endian.
 	TotalRows     uint64 `protobuf:"varint,13,opt,name=total_rows,json=totalRows,proto3" json:"total_rows,omitempty"`
 	TotalChecksum uint64 `protobuf:"fixed64,14,opt,name=total_checksum,json=totalChecksum,proto3" json:"total_checksum,omitempty"`
+	// How many of the following partitions the snapshot includes. If any, each key starts
+	// with its partition, in six bytes.
+	Others uint32 `protobuf:"varint,15,opt,name=others,proto3" json:"others,omitempty"`
+	// Only in the first chunk: AppliedRow.splits.
+	Splits        []*LogSplit `protobuf:"bytes,16,rep,name=splits,proto3" json:"splits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2239,6 +2244,20 @@ func (x *SnapshotChunk) GetTotalChecksum() uint64 {
 		return x.TotalChecksum
 	}
 	return 0
+}
+
+func (x *SnapshotChunk) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
+func (x *SnapshotChunk) GetSplits() []*LogSplit {
+	if x != nil {
+		return x.Splits
+	}
+	return nil
 }
 
 // Row is one key and value of a partition's rows. The key lacks the prefix with the
@@ -2514,7 +2533,13 @@ type ReplicaReport struct {
 	Current []uint64 `protobuf:"varint,30,rep,packed,name=current,proto3" json:"current,omitempty"`
 	// On the master only: an operator made this replica the only voter, and the ring's
 	// table does not have this yet.
-	Recovered     bool `protobuf:"varint,40,opt,name=recovered,proto3" json:"recovered,omitempty"`
+	Recovered bool `protobuf:"varint,40,opt,name=recovered,proto3" json:"recovered,omitempty"`
+	// How many of the following partitions share the replica's log. The report covers all of
+	// them, and figures has the share of each, starting with the first.
+	Others  uint32              `protobuf:"varint,41,opt,name=others,proto3" json:"others,omitempty"`
+	Figures []*PartitionFigures `protobuf:"bytes,42,rep,name=figures,proto3" json:"figures,omitempty"`
+	// On the master only: it has committed an entry of its term.
+	Established   bool `protobuf:"varint,43,opt,name=established,proto3" json:"established,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2717,6 +2742,112 @@ func (x *ReplicaReport) GetRecovered() bool {
 	return false
 }
 
+func (x *ReplicaReport) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
+}
+
+func (x *ReplicaReport) GetFigures() []*PartitionFigures {
+	if x != nil {
+		return x.Figures
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetEstablished() bool {
+	if x != nil {
+		return x.Established
+	}
+	return false
+}
+
+// PartitionFigures is one partition's share of a ReplicaReport.
+type PartitionFigures struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LiveActors    uint64                 `protobuf:"varint,1,opt,name=live_actors,json=liveActors,proto3" json:"live_actors,omitempty"`
+	SendsWaiting  uint64                 `protobuf:"varint,2,opt,name=sends_waiting,json=sendsWaiting,proto3" json:"sends_waiting,omitempty"`
+	WorksOpen     uint64                 `protobuf:"varint,3,opt,name=works_open,json=worksOpen,proto3" json:"works_open,omitempty"`
+	Turns         uint64                 `protobuf:"varint,4,opt,name=turns,proto3" json:"turns,omitempty"`
+	Reads         uint64                 `protobuf:"varint,5,opt,name=reads,proto3" json:"reads,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,6,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartitionFigures) Reset() {
+	*x = PartitionFigures{}
+	mi := &file_wire_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionFigures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionFigures) ProtoMessage() {}
+
+func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
+func (*PartitionFigures) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *PartitionFigures) GetLiveActors() uint64 {
+	if x != nil {
+		return x.LiveActors
+	}
+	return 0
+}
+
+func (x *PartitionFigures) GetSendsWaiting() uint64 {
+	if x != nil {
+		return x.SendsWaiting
+	}
+	return 0
+}
+
+func (x *PartitionFigures) GetWorksOpen() uint64 {
+	if x != nil {
+		return x.WorksOpen
+	}
+	return 0
+}
+
+func (x *PartitionFigures) GetTurns() uint64 {
+	if x != nil {
+		return x.Turns
+	}
+	return 0
+}
+
+func (x *PartitionFigures) GetReads() uint64 {
+	if x != nil {
+		return x.Reads
+	}
+	return 0
+}
+
+func (x *PartitionFigures) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // CopyProgress is the progress of a replica that is being built.
 type CopyProgress struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -2735,7 +2866,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +2878,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +2891,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -2825,7 +2956,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2968,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2981,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -2901,7 +3032,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +3044,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3057,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -2965,7 +3096,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3108,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3121,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3036,7 +3167,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3048,7 +3179,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3061,7 +3192,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -3136,7 +3267,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3279,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3292,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3216,7 +3347,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3359,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3372,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -3351,7 +3482,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3494,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3507,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -3433,7 +3564,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3576,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3589,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -3525,7 +3656,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3668,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3681,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -3620,7 +3751,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3763,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3776,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -3717,7 +3848,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3729,7 +3860,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3742,7 +3873,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -3821,7 +3952,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +3964,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +3977,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -3915,7 +4046,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3927,7 +4058,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3940,7 +4071,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -3960,7 +4091,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3972,7 +4103,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3985,7 +4116,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4006,7 +4137,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4018,7 +4149,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4031,7 +4162,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4058,7 +4189,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4070,7 +4201,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4083,7 +4214,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -4112,7 +4243,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4255,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4268,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4195,7 +4326,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4207,7 +4338,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4220,7 +4351,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4256,7 +4387,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4399,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4412,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -4301,7 +4432,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4444,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4457,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -4350,7 +4481,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4493,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4506,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -4403,7 +4534,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4415,7 +4546,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4428,7 +4559,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -4603,7 +4734,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06frames\x18\x01 \x01(\fR\x06frames\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x16\n" +
 	"\x06synced\x18\x03 \x01(\x04R\x06synced\x12\x12\n" +
-	"\x04life\x18\x04 \x01(\x06R\x04life\"\xbb\x03\n" +
+	"\x04life\x18\x04 \x01(\x06R\x04life\"\x81\x04\n" +
 	"\rSnapshotChunk\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12!\n" +
 	"\ffrom_replica\x18\x02 \x01(\x04R\vfromReplica\x12\x1d\n" +
@@ -4621,7 +4752,9 @@ const file_wire_proto_rawDesc = "" +
 	"\bchecksum\x18\f \x01(\x06R\bchecksum\x12\x1d\n" +
 	"\n" +
 	"total_rows\x18\r \x01(\x04R\ttotalRows\x12%\n" +
-	"\x0etotal_checksum\x18\x0e \x01(\x06R\rtotalChecksum\"-\n" +
+	"\x0etotal_checksum\x18\x0e \x01(\x06R\rtotalChecksum\x12\x16\n" +
+	"\x06others\x18\x0f \x01(\rR\x06others\x12,\n" +
+	"\x06splits\x18\x10 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\"-\n" +
 	"\x03Row\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\"\xc4\x01\n" +
@@ -4641,7 +4774,7 @@ const file_wire_proto_rawDesc = "" +
 	"\breplicas\x18\x03 \x03(\v2\x19.ringmaster.ReplicaReportR\breplicas\x12\x1a\n" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12 \n" +
 	"\vunreachable\x18\n" +
-	" \x03(\tR\vunreachable\"\xca\x05\n" +
+	" \x03(\tR\vunreachable\"\xbc\x06\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
@@ -4671,7 +4804,19 @@ const file_wire_proto_rawDesc = "" +
 	"\vtable_epoch\x18\x16 \x01(\x04R\n" +
 	"tableEpoch\x12\x18\n" +
 	"\acurrent\x18\x1e \x03(\x04R\acurrent\x12\x1c\n" +
-	"\trecovered\x18( \x01(\bR\trecovered\"\xb7\x01\n" +
+	"\trecovered\x18( \x01(\bR\trecovered\x12\x16\n" +
+	"\x06others\x18) \x01(\rR\x06others\x126\n" +
+	"\afigures\x18* \x03(\v2\x1c.ringmaster.PartitionFiguresR\afigures\x12 \n" +
+	"\vestablished\x18+ \x01(\bR\vestablished\"\xb9\x01\n" +
+	"\x10PartitionFigures\x12\x1f\n" +
+	"\vlive_actors\x18\x01 \x01(\x04R\n" +
+	"liveActors\x12#\n" +
+	"\rsends_waiting\x18\x02 \x01(\x04R\fsendsWaiting\x12\x1d\n" +
+	"\n" +
+	"works_open\x18\x03 \x01(\x04R\tworksOpen\x12\x14\n" +
+	"\x05turns\x18\x04 \x01(\x04R\x05turns\x12\x14\n" +
+	"\x05reads\x18\x05 \x01(\x04R\x05reads\x12\x14\n" +
+	"\x05bytes\x18\x06 \x01(\x04R\x05bytes\"\xb7\x01\n" +
 	"\fCopyProgress\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x01 \x01(\x04R\treplicaId\x12\x14\n" +
@@ -4846,7 +4991,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -4878,62 +5023,64 @@ var file_wire_proto_goTypes = []any{
 	(*SnapshotAck)(nil),        // 27: ringmaster.SnapshotAck
 	(*NodeReport)(nil),         // 28: ringmaster.NodeReport
 	(*ReplicaReport)(nil),      // 29: ringmaster.ReplicaReport
-	(*CopyProgress)(nil),       // 30: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 31: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 32: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 33: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 34: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 35: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 36: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 37: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 38: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 39: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 40: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 41: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 42: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 43: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 44: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 45: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 46: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 47: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 48: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 49: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 50: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 51: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 52: ringmaster.Mastership
-	(*RequestID)(nil),          // 53: ringmaster.RequestID
-	(*Cause)(nil),              // 54: ringmaster.Cause
-	(*TraceContext)(nil),       // 55: ringmaster.TraceContext
-	(*FindActors)(nil),         // 56: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 57: ringmaster.ListIndexes
-	(*IndexStatus)(nil),        // 58: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 59: ringmaster.TimerChange
-	(*EventRow)(nil),           // 60: ringmaster.EventRow
-	(*Rejection)(nil),          // 61: ringmaster.Rejection
-	(*Member)(nil),             // 62: ringmaster.Member
-	(*AppliedRow)(nil),         // 63: ringmaster.AppliedRow
-	(*Assignment)(nil),         // 64: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 65: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 66: ringmaster.StandingState
-	(*Table)(nil),              // 67: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 68: ringmaster.BootstrapPlan
+	(*PartitionFigures)(nil),   // 30: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 31: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 32: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 33: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 34: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 35: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 36: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 37: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 38: ringmaster.ClusterHealth
+	(*PartitionHealth)(nil),    // 39: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 40: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 41: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 42: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 43: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 44: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 45: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 46: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 47: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 48: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 49: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 50: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 51: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 52: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 53: ringmaster.Mastership
+	(*RequestID)(nil),          // 54: ringmaster.RequestID
+	(*Cause)(nil),              // 55: ringmaster.Cause
+	(*TraceContext)(nil),       // 56: ringmaster.TraceContext
+	(*FindActors)(nil),         // 57: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 58: ringmaster.ListIndexes
+	(*IndexStatus)(nil),        // 59: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 60: ringmaster.TimerChange
+	(*EventRow)(nil),           // 61: ringmaster.EventRow
+	(*Rejection)(nil),          // 62: ringmaster.Rejection
+	(*Member)(nil),             // 63: ringmaster.Member
+	(*AppliedRow)(nil),         // 64: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 65: ringmaster.LogSplit
+	(*Assignment)(nil),         // 66: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 67: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 68: ringmaster.StandingState
+	(*Table)(nil),              // 69: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 70: ringmaster.BootstrapPlan
 }
 var file_wire_proto_depIdxs = []int32{
-	53, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	54, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	54, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	55, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	3,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	55, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	56, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	56, // 5: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	57, // 6: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	57, // 5: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	58, // 6: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
 	9,  // 7: ringmaster.Question.read:type_name -> ringmaster.ReadActor
 	14, // 8: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
 	18, // 9: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
 	6,  // 10: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	58, // 11: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	59, // 11: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
 	8,  // 12: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
 	6,  // 13: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	59, // 14: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	60, // 14: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
 	13, // 15: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
 	11, // 16: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
 	12, // 17: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
@@ -4941,41 +5088,43 @@ var file_wire_proto_depIdxs = []int32{
 	17, // 19: ringmaster.EventList.events:type_name -> ringmaster.Event
 	15, // 20: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
 	15, // 21: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	60, // 22: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	53, // 23: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	61, // 22: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	54, // 23: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
 	0,  // 24: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	61, // 25: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	62, // 25: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
 	1,  // 26: ringmaster.Reply.code:type_name -> ringmaster.Code
-	61, // 27: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	62, // 27: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
 	2,  // 28: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
 	20, // 29: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
 	23, // 30: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	62, // 31: ringmaster.Route.members:type_name -> ringmaster.Member
+	63, // 31: ringmaster.Route.members:type_name -> ringmaster.Member
 	26, // 32: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	63, // 33: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	62, // 34: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	29, // 35: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	42, // 36: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	30, // 37: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	40, // 38: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	41, // 39: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	64, // 40: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	37, // 41: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	38, // 42: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	39, // 43: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	65, // 44: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	65, // 45: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	30, // 46: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	66, // 47: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	67, // 48: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	68, // 49: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	68, // 50: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	52, // 51: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	64, // 33: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	65, // 34: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	63, // 35: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	29, // 36: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	43, // 37: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	31, // 38: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	30, // 39: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	41, // 40: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	42, // 41: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	66, // 42: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	38, // 43: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	39, // 44: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	40, // 45: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	67, // 46: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	67, // 47: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	31, // 48: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	68, // 49: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	69, // 50: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	70, // 51: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	70, // 52: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	53, // 53: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -4999,7 +5148,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   51,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
