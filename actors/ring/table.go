@@ -34,11 +34,32 @@ func NewTable(clusterID string, members []*messages.Member, partitions, replicat
 // PlanOf returns a plan for a table, with all of its members or only those that may hold
 // replicas.
 func PlanOf(table *messages.Table, members []*messages.Member) PlanResult {
-	return Plan(PlanInput{
-		Members:       members,
-		Present:       table.GetAssignments(),
-		Partitions:    table.GetPartitionCount(),
-		Replication:   table.GetReplicationFactor(),
-		NextReplicaID: table.GetNextReplicaId(),
-	})
+	return PlanFrom(table, members, (*messages.Assignment).GetReplicas)
+}
+
+// PlanFrom is PlanOf, with the replicas that present returns for each group. A group is placed
+// like a single partition.
+func PlanFrom(table *messages.Table, members []*messages.Member, present func(*messages.Assignment) []*messages.ReplicaAddress) PlanResult {
+	in := PlanInput{
+		Members: members, Partitions: table.GetPartitionCount(), Replication: table.GetReplicationFactor(), NextReplicaID: table.GetNextReplicaId(),
+	}
+	groups := Groups(table)
+	for _, a := range groups {
+		in.Present = append(in.Present, &messages.Assignment{Partition: a.GetPartition(), Replicas: present(a)})
+	}
+	if !SharesLogs(table) {
+		return Plan(in)
+	}
+	in.Partitions = uint32(len(groups) - 1)
+	for i, a := range in.Present {
+		a.Partition = uint64(i)
+	}
+	plan := Plan(in)
+	placed := plan.Assignments
+	plan.Assignments = nil
+	for i, a := range placed {
+		a.Partition = groups[i].GetPartition()
+		plan.Assignments = append(plan.Assignments, Spread(table, a)...)
+	}
+	return plan
 }

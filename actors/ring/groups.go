@@ -1,0 +1,126 @@
+package ring
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A group is a run of consecutive partitions that share a log and its replicas. It has the
+// number of its first partition. The system partition is always alone.
+
+// GroupSizeMax limits the partitions of a group. Its applied row has a counter for each
+// stream of sends from one of them, and must fit into one message.
+const GroupSizeMax = 256
+
+// GroupOf returns the group of a partition.
+func GroupOf(table *messages.Table, partition uint64) uint64 {
+	for partition > 0 && AssignmentOf(table, partition).GetShared() {
+		partition--
+	}
+	return partition
+}
+
+// Group returns the assignments from a partition to the end of its group.
+func Group(table *messages.Table, first uint64) []*messages.Assignment {
+	all := table.GetAssignments()
+	if first >= uint64(len(all)) {
+		return nil
+	}
+	end := first + 1
+	for end < uint64(len(all)) && all[end].GetShared() {
+		end++
+	}
+	return all[first:end]
+}
+
+// Groups returns the first assignment of each group, starting with the system partition.
+func Groups(table *messages.Table) []*messages.Assignment {
+	var firsts []*messages.Assignment
+	for _, a := range table.GetAssignments() {
+		if !a.GetShared() {
+			firsts = append(firsts, a)
+		}
+	}
+	return firsts
+}
+
+// SharesLogs reports whether any group has several partitions.
+func SharesLogs(table *messages.Table) bool {
+	return slices.ContainsFunc(table.GetAssignments(), (*messages.Assignment).GetShared)
+}
+
+// Spread returns a copy of a group's assignment for each of its partitions.
+func Spread(table *messages.Table, a *messages.Assignment) []*messages.Assignment {
+	all := make([]*messages.Assignment, len(Group(table, a.GetPartition())))
+	for i := range all {
+		all[i] = proto.CloneOf(a)
+		all[i].Partition, all[i].Shared = a.GetPartition()+uint64(i), i > 0
+	}
+	return all
+}
+
+// Describe names the partitions of a group: "partition 3" or "the group of partitions 3-7".
+func Describe(table *messages.Table, group uint64) string {
+	if n := uint64(len(Group(table, group))); n > 1 {
+		return fmt.Sprintf("the group of partitions %d-%d", group, group+n-1)
+	}
+	return fmt.Sprintf("partition %d", group)
+}
+
+// NewSharedTable is NewTable with as few groups as balance the members.
+func NewSharedTable(clusterID string, members []*messages.Member, partitions, replication uint32) *messages.Table {
+	table := NewTable(clusterID, members, 0, replication)
+	table.PartitionCount, table.NextReplicaId, table.Assignments = partitions, 1, nil
+	for p := range uint64(partitions) + 1 {
+		table.Assignments = append(table.Assignments, &messages.Assignment{Partition: p, Shared: p > 1})
+	}
+	for _, p := range Splits(table, members) {
+		table.Assignments[p].Shared = false
+	}
+	plan := PlanOf(table, members)
+	table.Assignments, table.NextReplicaId = plan.Assignments, plan.NextReplicaID
+	return table
+}
+
+// Splits returns the partitions that must start new groups, so that each member can master its
+// share. All groups split into the same number of pieces and stay about equal in size.
+func Splits(table *messages.Table, members []*messages.Member) []uint64 {
+	if !SharesLogs(table) {
+		return nil
+	}
+	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
+	pieces := 1
+	for n := len(groups); n < partitions && (n*GroupSizeMax < partitions || !balances(n, members)); n += len(groups) {
+		pieces++
+	}
+	var starts []uint64
+	for _, g := range groups {
+		size := len(Group(table, g.GetPartition()))
+		n := min(pieces, size)
+		if 2*pieces*len(groups) > partitions {
+			n = size // groups of one and of two partitions would differ too much
+		}
+		for i := 1; i < n; i++ {
+			starts = append(starts, g.GetPartition()+uint64(i*size/n))
+		}
+	}
+	return starts
+}
+
+// balances reports whether so many groups give each member its share, to within a quarter of
+// the mean.
+func balances(groups int, members []*messages.Member) bool {
+	total := 0.0
+	for _, m := range members {
+		total += float64(weightOf(m))
+	}
+	return !slices.ContainsFunc(members, func(m *messages.Member) bool {
+		share := float64(groups) * float64(weightOf(m)) / total
+		return max(math.Ceil(share)-share, share-math.Floor(share)) > float64(groups)/float64(len(members))/4+1e-9
+	})
+}
