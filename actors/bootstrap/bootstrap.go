@@ -202,10 +202,14 @@ func (b *bootstrap) propose() {
 		members = append(members, founder(b.seen[id].Member))
 	}
 	id := b.cfg.Ports.NewClusterID()
+	newTable := ring.NewTable
+	if b.cfg.SharedLogs && ring.CommonLevel(members) >= ring.Level2 {
+		newTable = ring.NewSharedTable
+	}
 	plan := &messages.BootstrapPlan{
 		ClusterId: id,
 		Proposer:  b.self,
-		Table:     ring.NewTable(id, members, b.cfg.Partitions, b.cfg.Replication),
+		Table:     newTable(id, members, b.cfg.Partitions, b.cfg.Replication),
 		Time:      b.now,
 	}
 	// A new cluster has no data that an older program might have to read.

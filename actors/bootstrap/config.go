@@ -82,6 +82,8 @@ type Config struct {
 	// enough to cost nothing when idle and enough for some twenty nodes, and 3, the
 	// smallest number that survives the loss of any one node.
 	Partitions, Replication uint32
+	// SharedLogs puts the partitions into a few groups, if all N nodes support that.
+	SharedLogs bool
 	// Settle is how long the N lowest nodes must have been stable before the lowest one
 	// proposes. It avoids plans that would be withdrawn when more than N nodes start
 	// together. Default: 200 ms; an Expect of 1 does not wait.

@@ -38,6 +38,9 @@ type Config struct {
 	// Missing returns the names of unreachable nodes that hold a replica of the
 	// partition, for the message of CODE_UNAVAILABLE. nil: not known.
 	Missing func(partition uint64) []string
+	// GroupOf returns the group whose replica on this node has the partition. nil: the
+	// partition is its own group.
+	GroupOf func(partition uint64) uint64
 	// Faults may be nil.
 	Faults fault.Points
 	// Observe receives the coordinator's events, in its mailbox. It must not block. It

@@ -19,6 +19,7 @@ type coordinator struct {
 	generations *uint64
 
 	ctx     actor.Context
+	group   uint64
 	replica *actor.PID
 	calls   map[string]*actor.PID
 	// redirect is the Request.Redirect of every request that goes to the replica.
@@ -62,6 +63,7 @@ func Producer(cfg Config) actor.Producer {
 			cfg:         cfg,
 			generations: generations,
 			calls:       make(map[string]*actor.PID),
+			group:       cfg.Partition,
 			replica:     actor.NewPID(cfg.Self, ReplicaName(cfg.Partition)),
 			route:       newRoute(cfg.Self),
 			inFlight:    newInFlight(cfg.Self),
@@ -126,7 +128,7 @@ func (c *coordinator) onRequest(r *call.Request) {
 	fault.Here(c.cfg.Faults, "coordinator.take")
 	c.number++
 	r.Trail = call.Trail{Number: c.number}
-	r.Redirect = c.redirect
+	r.Partition, r.Redirect = c.cfg.Partition, c.redirect
 	if needsNumber(r.Call) {
 		c.session.number(r)
 	}
@@ -209,6 +211,7 @@ func (c *coordinator) send(r *call.Request, node string) {
 		}
 		return
 	}
+	c.findReplica()
 	if !c.watching {
 		// If the replica ends, its requests are queued again: see onTerminated.
 		c.watching = true
@@ -217,6 +220,16 @@ func (c *coordinator) send(r *call.Request, node string) {
 	endSpan(r, nil)
 	c.inFlight.addLocal(r)
 	c.ctx.Send(c.replica, r)
+}
+
+// findReplica follows the partition into another group.
+func (c *coordinator) findReplica() {
+	if c.cfg.GroupOf == nil {
+		return
+	}
+	if group := c.cfg.GroupOf(c.cfg.Partition); group != c.group {
+		c.group, c.replica, c.watching = group, actor.NewPID(c.cfg.Self, ReplicaName(group)), false
+	}
 }
 
 func (c *coordinator) callsOf(node string) *actor.PID {

@@ -89,8 +89,10 @@ func Masters(reports map[string]*messages.NodeReport) map[uint64]Master {
 	for node, report := range reports {
 		for _, r := range report.GetReplicas() {
 			claims := r.GetMaster() != 0 && r.GetMaster() == r.GetReplicaId()
-			if claims && r.GetTerm() >= found[r.GetPartition()].Report.GetTerm() {
-				found[r.GetPartition()] = Master{node, r}
+			for p := r.GetPartition(); claims && p <= r.GetPartition()+uint64(r.GetOthers()); p++ {
+				if r.GetTerm() >= found[p].Report.GetTerm() {
+					found[p] = Master{node, r}
+				}
 			}
 		}
 	}

@@ -10,15 +10,15 @@ import (
 // directed is a message for one replica of this node. absent is called, on the loop, if
 // there is none.
 type directed struct {
-	partition             uint64
-	message               any
-	missingReplicaReports func()
+	partition uint64
+	message   any
+	absent    func()
 }
 
 func (t *root) onDirected(ctx actor.Context, m *directed) {
-	pid, ok := t.PID(replica.Name(m.partition))
+	pid, ok := t.PID(replica.Name(t.groupOf(m.partition)))
 	if !ok {
-		m.missingReplicaReports()
+		m.absent()
 		return
 	}
 	ctx.Send(pid, m.message)
@@ -30,14 +30,18 @@ const noReplica = "this node has no replica of it"
 // Hold pauses the master of a partition for a backup, if it is on this node. The hold's
 // Reply is called once, on the loop, unless the replica restarts at that moment.
 func (n *Node) Hold(partition uint64, h *replica.Hold) {
-	n.root.Send(n.pid, &directed{partition, h, func() {
+	own := *h
+	own.Partition = partition
+	n.root.Send(n.pid, &directed{partition, &own, func() {
 		h.Reply(&messages.HeldPartition{Partition: partition, Problem: noReplica}, nil)
 	}})
 }
 
 // Release ends a hold. Its Reply is called like that of Hold.
 func (n *Node) Release(partition uint64, u *replica.Release) {
-	n.root.Send(n.pid, &directed{partition, u, func() {
+	own := *u
+	own.Partition = partition
+	n.root.Send(n.pid, &directed{partition, &own, func() {
 		u.Reply(&messages.HeldPartition{Partition: partition, Problem: noReplica})
 	}})
 }
@@ -45,7 +49,9 @@ func (n *Node) Release(partition uint64, u *replica.Release) {
 // Restore passes a chunk of a backup to the master of a partition, if it is on this node.
 // Its Reply is called like that of Hold.
 func (n *Node) Restore(partition uint64, s *replica.Restore) {
-	n.root.Send(n.pid, &directed{partition, s, func() {
+	own := *s
+	own.Partition = partition
+	n.root.Send(n.pid, &directed{partition, &own, func() {
 		s.Reply(&messages.RestoreState{Partition: partition, Elsewhere: true})
 	}})
 }

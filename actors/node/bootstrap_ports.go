@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,6 +40,9 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 	}
 	p.t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) {
 		id.ClusterId, id.Plan = plan.GetClusterId(), proto.CloneOf(plan)
+		if ring.SharesLogs(plan.GetTable()) {
+			id.Level = max(id.GetLevel(), ring.Level2) // older programs would misread the rows
+		}
 	}, p.then(plan.GetClusterId(), done), ops...)
 }
 

@@ -33,7 +33,8 @@ func (c *calls) Receive(ctx actor.Context) {
 		c.t.n.Submit(m, req.Done)
 		return
 	}
-	if pid, ok := c.t.PID(replica.Name(p)); ok && c.t.table != nil {
+	if pid, ok := c.t.PID(replica.Name(c.t.groupOf(p))); ok && c.t.table != nil {
+		req.Partition = p
 		ctx.Send(pid, req)
 		return
 	}

@@ -79,6 +79,8 @@ type Config struct {
 	Expect uint32
 	// Partitions and Replication are those of a new cluster. Defaults: 64 and 3.
 	Partitions, Replication uint32
+	// SharedLogs starts a new cluster with a few groups instead of one log per partition.
+	SharedLogs bool
 	// ReplicaLimits, CoordinatorLimits, OwnerLimits and Supervision are the limits of the
 	// respective packages; zero values mean the defaults.
 	ReplicaLimits     replica.Limits

@@ -43,7 +43,7 @@ func (t *root) newCoordinator(ctx actor.Context, p uint64) *actor.PID {
 	binary.BigEndian.PutUint64(client[8:], t.rng.Uint64())
 	pid := t.spawn(ctx, coordinator.Name(p), t.props(coordinator.Producer(coordinator.Config{
 		Partition: p, Self: t.self(), ClientID: client, Limits: t.cfg.CoordinatorLimits,
-		Names: t.nameOf, Missing: t.missing, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Coordinator, Tracer: t.cfg.Tracer,
+		Names: t.nameOf, Missing: t.missing, GroupOf: t.groupOf, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Coordinator, Tracer: t.cfg.Tracer,
 	})))
 	if pid != nil {
 		ctx.Send(pid, &call.Tick{Now: t.now, Number: t.number})

@@ -19,12 +19,14 @@ type routing struct {
 // onMaster handles news from a replica of this node about its master. It announces this
 // node's own masterships to other nodes.
 func (t *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
-	before := t.masterOf(m.Partition)
-	if !t.learnMaster(ctx, m) {
-		return
+	a := &messages.MasterAnnounce{}
+	for p := m.Partition; p <= m.Partition+uint64(m.Others); p++ {
+		before := t.masterOf(p)
+		if t.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == t.self() && before.node != t.self() {
+			a.Masters = append(a.Masters, &messages.Mastership{Partition: p, Term: m.Term})
+		}
 	}
-	if m.Node == t.self() && before.node != t.self() {
-		a := &messages.MasterAnnounce{Masters: []*messages.Mastership{{Partition: m.Partition, Term: m.Term}}}
+	if len(a.GetMasters()) > 0 {
 		for _, node := range t.others() {
 			ctx.Request(actor.NewPID(node, ringowner.NodeName), a)
 		}

@@ -217,6 +217,7 @@ type Status struct {
 	// Draining is set if the node must not have masterships, because it is shutting down
 	// or because of its member state.
 	Draining bool
+	// Replicas has a report for each partition, also if it shares its log.
 	Replicas []*messages.ReplicaReport
 	// Terms has the term of each partition's last known master.
 	Terms []uint64
@@ -261,8 +262,11 @@ func FormWrite(plan *messages.BootstrapPlan, nodeID string) ([]rows.Op, error) {
 	}
 	var ops []rows.Op
 	for _, p := range ring.PartitionsOn(table, nodeID) {
+		if ring.AssignmentOf(table, p).GetShared() {
+			continue
+		}
 		id, _ := ring.ReplicaOn(table, p, nodeID)
-		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p)}
+		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, p)}
 		var system []*messages.Row
 		if p == ring.SystemPartition {
 			system = append(system, rows.ActorStateRow(ring.SystemKind, ring.TableKey, state))

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
@@ -72,6 +73,10 @@ func (t *root) onRecordRequest(ctx actor.Context, m *messages.MemoryAsk) {
 		return
 	}
 	node := from.GetAddress()
+	if t.ending[node] {
+		// It has restarted so fast that its link never counted as broken.
+		t.onPeer(ctx, &call.PeerChanged{Node: node, Up: true})
+	}
 	entry := ring.MemberByID(t.table, node)
 	a := &messages.MemoryAnswer{
 		StoreId: m.GetStoreId(), Epoch: t.table.GetEpoch(), RegisteredBoot: entry.GetBoot(), RegisteredLife: entry.GetLife(),

@@ -17,8 +17,8 @@ import (
 
 // holdings are the replicas of this node.
 //
-// The node creates a replica when the newest table lists it here, no other replica of the
-// partition is here, and its ID is higher than that of every replica that was removed
+// The node creates a replica when the newest table lists it here, no other replica of its
+// partitions is here, and its ID is higher than that of every replica that was removed
 // from here. It removes a replica only after a master of a newer term has confirmed that
 // the group continues without it. The table alone is not enough, because the group may
 // not have followed it yet. A replica asks for this when the table no longer lists it.
@@ -26,12 +26,11 @@ import (
 // Both are one synced write. The node may crash before, between or after the steps: it
 // compares its rows with the table, and continues.
 type holdings struct {
-	held []uint64 // partitions with a replica here, sorted
-	// rows has the replicas on disk, by partition.
+	held []uint64 // groups with a replica here, sorted
+	// rows has the replicas on disk, by group.
 	rows map[uint64]*messages.ReplicaRow
-	// making and leaving have the IDs of replicas that are being created or removed, by
-	// partition.
-	making  map[uint64]uint64
+	// making has the replicas that are being created, leaving the IDs of those being removed.
+	making  map[uint64]*messages.ReplicaRow
 	leaving map[uint64]uint64
 	// removedIDs has the highest ID of removed replicas, by partition, as far as it has been
 	// read.
@@ -44,7 +43,7 @@ type holdings struct {
 
 func newHoldings() holdings {
 	return holdings{
-		rows: map[uint64]*messages.ReplicaRow{}, making: map[uint64]uint64{}, leaving: map[uint64]uint64{}, removedIDs: map[uint64]uint64{},
+		rows: map[uint64]*messages.ReplicaRow{}, making: map[uint64]*messages.ReplicaRow{}, leaving: map[uint64]uint64{}, removedIDs: map[uint64]uint64{},
 		failures: map[uint64]string{}, recoveries: map[uint64]*recovery{},
 	}
 }
@@ -103,9 +102,9 @@ func (t *root) createMissingReplicas() {
 	if t.clusterID == "" || t.checking() || t.identityRejected {
 		return
 	}
-	for _, a := range t.table.GetAssignments() {
+	for _, a := range ring.Groups(t.table) {
 		p, wanted := a.GetPartition(), t.assignedID(a)
-		if wanted == 0 || t.rows[p] != nil || t.making[p] != 0 {
+		if wanted == 0 || t.overlaps(p) {
 			continue
 		}
 		if buried, ok := t.highestRemovedID(p); ok && wanted > buried {
@@ -131,8 +130,8 @@ func (t *root) highestRemovedID(p uint64) (uint64, bool) {
 
 // createReplica writes an empty replica, which then waits for its master.
 func (t *root) createReplica(a *messages.Assignment, id uint64) {
-	row := &messages.ReplicaRow{Partition: a.GetPartition(), ReplicaId: id, Peers: addresses(a)}
-	t.making[row.GetPartition()] = id
+	row := &messages.ReplicaRow{Partition: a.GetPartition(), ReplicaId: id, Peers: addresses(a), Others: othersOf(t.table, a.GetPartition())}
+	t.making[row.GetPartition()] = row
 	fault.Here(t.cfg.Faults, "node.makeCopy")
 	w := replica.CreateLearner(row)
 	w.Done = func(err error) {
@@ -201,15 +200,15 @@ func (t *root) hasChild(name string) bool {
 // here yet or any longer.
 func (t *root) missingReplicaReports() []*messages.ReplicaReport {
 	var list []*messages.ReplicaReport
-	for _, a := range t.table.GetAssignments() {
+	for _, a := range ring.Groups(t.table) {
 		p, wanted := a.GetPartition(), t.assignedID(a)
 		switch {
 		case wanted == 0 || t.rows[p].GetReplicaId() >= wanted:
 		case t.rows[p] != nil:
-			list = append(list, &messages.ReplicaReport{Partition: p, ReplicaId: wanted, Role: RoleWaiting})
+			list = append(list, &messages.ReplicaReport{Partition: p, Others: othersOf(t.table, p), ReplicaId: wanted, Role: RoleWaiting})
 		case t.removedIDs[p] >= wanted:
 			list = append(list, &messages.ReplicaReport{
-				Partition: p, ReplicaId: wanted, Role: RoleRemoved,
+				Partition: p, Others: othersOf(t.table, p), ReplicaId: wanted, Role: RoleRemoved,
 				Failure: fmt.Sprintf("replica %d of partition %d was removed from this node; a new one needs a new ID", wanted, p),
 			})
 		}

@@ -6,7 +6,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica"
 )
 
@@ -49,14 +48,12 @@ func (t *root) removeRows(p uint64) {
 func (t *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
 	p := m.row.GetPartition()
 	t.removedIDs[p] = max(t.removedIDs[p], m.row.GetReplicaId())
+	t.forgetMasters(ctx, t.rows[p])
 	delete(t.leaving, p)
 	delete(t.rows, p)
 	delete(t.failures, p)
 	if at, found := slices.BinarySearch(t.held, p); found {
 		t.held = slices.Delete(t.held, at, at+1)
-	}
-	if now := t.masterOf(p); now.node == t.self() {
-		t.learnMaster(ctx, &call.MasterChanged{Partition: p, Term: now.term})
 	}
 	t.createMissingReplicas()
 }

@@ -34,14 +34,14 @@ func (t *root) gather(ctx actor.Context, then func([]*messages.ReplicaReport)) {
 	*r = reporting{round: t.number, asked: r.asked}
 	r.reports = t.missingReplicaReports()
 	for _, p := range t.held {
-		id := t.rows[p].GetReplicaId()
+		id, others := t.rows[p].GetReplicaId(), t.rows[p].GetOthers()
 		if why, failed := t.failures[p]; failed {
-			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, ReplicaId: id, Role: RoleStopped, Failure: why})
+			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
 			continue
 		}
 		pid, ok := t.PID(replica.Name(p))
 		if !ok {
-			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, ReplicaId: id, Role: RoleRestarting})
+			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, Others: others, ReplicaId: id, Role: RoleRestarting})
 			continue
 		}
 		r.waiting++

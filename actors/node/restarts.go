@@ -18,7 +18,7 @@ func (t *root) onGivenUp(ctx actor.Context, r *supervisor.Report) {
 	for _, p := range t.held {
 		if replica.Name(p) == r.Name {
 			t.failures[p] = fmt.Sprint(r.Reason)
-			t.onMaster(ctx, &call.MasterChanged{Partition: p, Term: t.masters[p].term})
+			t.forgetMasters(ctx, t.rows[p])
 		}
 	}
 }

@@ -27,7 +27,7 @@ import (
 //	├── calls           inbox of requests that other nodes forward
 //	├── bootstrap       forms the cluster, or joins one
 //	├── ringowner       decides placement where partition 0 has its master
-//	├── replica/P       one for each partition with a replica here; see holdings
+//	├── replica/P       one for each group with a replica here; see holdings
 //	└── coordinator/P   one for each partition in use here
 type root struct {
 	supervisor.Children
@@ -118,6 +118,8 @@ func (t *root) Receive(ctx actor.Context) {
 		t.toReplica(ctx, m.GetPartition(), m)
 	case *replica.Removable:
 		t.onRemovable(ctx, m)
+	case *replica.Resized:
+		t.onResized(ctx, m)
 	case *replicaCreated:
 		t.onCreated(ctx, m)
 	case *replicaRemoved:
@@ -193,7 +195,7 @@ func (t *root) start(ctx actor.Context) {
 	}
 	t.spawn(ctx, bootstrap.Name, t.props(bootstrap.Producer(bootstrap.Config{
 		Self: t.cfg.Self, Ports: ports{t, ctx.Self()}, Expect: t.cfg.Expect, Partitions: t.cfg.Partitions,
-		Replication: t.cfg.Replication, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Bootstrap, Logger: t.cfg.Logger,
+		Replication: t.cfg.Replication, SharedLogs: t.cfg.SharedLogs, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Bootstrap, Logger: t.cfg.Logger,
 	})))
 }
 

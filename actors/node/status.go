@@ -17,7 +17,7 @@ func (t *root) onStatus(ctx actor.Context, m *statusRequest) {
 func (t *root) answerStatus(ctx actor.Context, m *statusRequest) {
 	t.gather(ctx, func(reports []*messages.ReplicaReport) {
 		s := &Status{
-			ClusterID: t.clusterID, Draining: t.avoidsMasterships(), Replicas: reports, Waiting: t.waiting(),
+			ClusterID: t.clusterID, Draining: t.avoidsMasterships(), Replicas: t.perPartition(reports), Waiting: t.waiting(),
 			Standing: ring.MemberState(t.table, t.self()), Former: t.former,
 			Health: t.newestHealth(),
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -62,6 +63,9 @@ func (t *root) useTable(ctx actor.Context, table *messages.Table) {
 	}
 	before := t.table
 	t.table = table
+	if ring.SharesLogs(table) {
+		t.busyUntil = t.number + 2*t.ticksPerSecond()
+	}
 	t.prepare(ctx)
 	t.n.table.Store(table)
 	partitions := int(table.GetPartitionCount()) + 1

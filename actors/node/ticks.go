@@ -13,8 +13,13 @@ import (
 type ticking struct {
 	number   uint64 // of the newest tick
 	calledAt uint64 // number of the tick after the newest call
-	now      int64  // by Config.Steady
+	// busyUntil is the tick until which the node reports more often, because the table has
+	// changed. Reports of a few groups are cheap.
+	busyUntil uint64
+	now       int64 // by Config.Steady
 }
+
+const busyReportTicks = 4
 
 // catchUp ends idle mode for messages that may need the next tick, so that no actor uses
 // an old time.
@@ -52,6 +57,9 @@ func (t *root) onTick(ctx actor.Context) {
 		t.updateRestarted(ctx)
 		t.continueCheck(ctx)
 		t.onSecond(ctx)
+		if t.number < t.busyUntil && t.number%busyReportTicks == 1 && !t.checking() {
+			t.startReport(ctx)
+		}
 		t.continueDrain()
 		t.expireHealth()
 	}

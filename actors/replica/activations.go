@@ -15,6 +15,7 @@ import (
 // activation is the master's record of one active actor.
 type activation struct {
 	turns.Activation
+	pt *partition
 	// warm: the actor is activated, and continues from its own state.
 	warm    bool
 	version uint64
@@ -33,11 +34,12 @@ type activation struct {
 const activationOverhead = 3 << 10
 
 // activation returns the record of an actor that is about to run.
-func (m *master) activation(id actors.ActorID, b *actors.Behavior) *activation {
+func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior) *activation {
 	a := m.active.Get(id)
 	if a == nil {
 		m.makeRoom()
-		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}}
+		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
+		m.parts[pt.offset].active++
 		m.active.Add(a)
 	}
 	m.active.Use(a)
@@ -46,7 +48,7 @@ func (m *master) activation(id actors.ActorID, b *actors.Behavior) *activation {
 
 // makeRoom passivates the least recently used idle actors when there are too many.
 func (m *master) makeRoom() {
-	for m.active.Len() >= m.r.host.cfg.Limits.Activations || m.r.fails("replica.letGo") {
+	for m.active.Len() >= m.r.forAll(m.r.host.cfg.Limits.Activations) || m.r.fails("replica.letGo") {
 		a, ok := m.active.LeastRecent()
 		if !ok {
 			return
@@ -79,8 +81,11 @@ func (m *master) weigh(a *activation, bytes int) {
 	a.weight = bytes
 }
 
+// expiredMax limits the idle actors that a large group checks at a time, per partition.
+const expiredMax = 32
+
 func (m *master) passivateExpired() {
-	for _, a := range m.active.Expired(m.r.host.cfg.Steady(), m.r.host.cfg.Limits.IdleAfter) {
+	for _, a := range m.active.Expired(m.r.host.cfg.Steady(), m.r.host.cfg.Limits.IdleAfter, max(256, m.r.forAll(expiredMax))) {
 		m.passivate(a)
 	}
 }
@@ -90,6 +95,7 @@ func (m *master) passivate(a *activation) {
 	m.release(a)
 	m.weigh(a, 0)
 	m.active.Remove(a)
+	m.parts[a.pt.offset].active--
 	if !m.unwritten[a.ID] {
 		delete(m.overlays, a.ID)
 	}
@@ -112,9 +118,9 @@ func (m *master) release(a *activation) {
 
 // warm makes a batch activate its actor from the newest recorded state.
 func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
-	row, err := m.actorRow(a.ID)
+	row, err := m.actorRow(a.pt, a.ID)
 	if err == nil {
-		a.timers, err = m.timers.of(a.ID, false)
+		a.timers, err = m.timers.of(a.pt, a.ID, false)
 	}
 	if err != nil {
 		return actors.ToReply(rows.ReadError(err))
@@ -126,7 +132,7 @@ func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
 	a.state, a.version = row.GetState(), row.GetVersion()
 	run.Start = &turns.Start{
 		Stored:  actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
-		Buckets: rows.NewBuckets(m.r.host.cfg.Store, m.r.rows.space(), a.ID, m.overlayOf(a.ID)),
+		Buckets: rows.NewBuckets(m.r.host.cfg.Store, a.pt.space(), a.ID, m.overlayOf(a.ID)),
 	}
 	if a.PID == nil {
 		a.PID = m.r.host.turns.Spawn(a.Behavior, a.ID, m.r.pid, false)
@@ -136,12 +142,12 @@ func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
 }
 
 // actorRow is the state of an actor after the newest recorded turn.
-func (m *master) actorRow(id actors.ActorID) (*messages.ActorRow, error) {
+func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow, error) {
 	if live := m.rows[id]; live != nil {
 		m.r.reached("an actor came back with effects that were not in the rows")
 		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
 	}
-	return m.r.state.storedActor(id)
+	return pt.storedActor(id)
 }
 
 // slow reports whether an activation runs a batch that began in an earlier tick.

@@ -12,17 +12,23 @@ import (
 // started and finished count a request, from when it is taken until it is answered.
 func (m *master) started(req *call.Request) {
 	m.requests++
-	if req.Call.GetCause() != nil {
-		m.owed++
-	}
+	*m.pendingLike(req)++
 	m.r.trace(req)
 }
 
 func (m *master) finished(req *call.Request) {
 	m.requests--
+	*m.pendingLike(req)--
+}
+
+// pendingLike returns the counter of a request. Each partition has one for clients, and one for
+// what actors, timers and tasks cause: neither must block the other.
+func (m *master) pendingLike(req *call.Request) *int {
+	part := m.partOf(req)
 	if req.Call.GetCause() != nil {
-		m.owed--
+		return &part.caused
 	}
+	return &part.called
 }
 
 func (m *master) take(req *call.Request) {
@@ -30,9 +36,9 @@ func (m *master) take(req *call.Request) {
 	c := req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 	if m.r.observed() {
-		m.r.observe(EventRequest, 0, id.String(), c.GetMethod())
+		m.r.observeAt(m.r.numberOf(req), EventRequest, 0, id.String(), c.GetMethod())
 	}
-	t := newTurn(req)
+	t := m.newTurn(req)
 	if d := t.Delivery; d.GetGiveUp() != "" {
 		m.endSend(id, t, d)
 		return
@@ -72,25 +78,20 @@ func (m *master) take(req *call.Request) {
 	if query {
 		t.read = m.reads.arrive()
 	}
-	a := m.activation(id, b)
+	a := m.activation(t.pt, id, b)
 	a.queue = append(a.queue, t)
 	m.start(a)
 }
 
 // overLimit refuses a request over a limit.
 func (m *master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
-	// Clients, and what actors, timers and tasks cause, have a limit each: neither must
-	// block the other.
-	alike := m.requests - m.owed
-	if t.req.Call.GetCause() != nil {
-		alike = m.owed
-	}
+	alike := *m.pendingLike(t.req)
 	switch {
 	case alike > m.r.host.cfg.Limits.QueuedRequests || m.r.fails("replica.refuseRequest"):
 		m.r.reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
-			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", m.r.partition, alike-1),
+			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.number, alike-1),
 		}
 	case !t.Query() && t.Delivery == nil && m.outbox.full(id):
 		m.r.reached("an actor had too many pending sends")
@@ -149,7 +150,7 @@ func (m *master) admit(t *turn) bool {
 	if fault.Planted(m.r.host.cfg.Faults, "no-dedup") || t.Delivery != nil && fault.Planted(m.r.host.cfg.Faults, "outbox-replayed") {
 		return true
 	}
-	s := m.session(id.GetClient())
+	s := m.session(t.pt, id.GetClient())
 	d := t.Delivery
 	if d == nil && s.touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		m.r.reached("a session was not remembered")

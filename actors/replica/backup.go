@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
@@ -30,6 +31,8 @@ import (
 
 // Hold asks a master to pause for a backup.
 type Hold struct {
+	// Partition is set by the node.
+	Partition uint64
 	// ID names the attempt.
 	ID string
 	// Most limits the pause besides Limits.HoldTicks; 0: only that does.
@@ -41,7 +44,9 @@ type Hold struct {
 
 // Release ends a pause.
 type Release struct {
-	ID string
+	// Partition is set by the node.
+	Partition uint64
+	ID        string
 	// Reply is called once, on the loop. Without a problem nothing changed in the
 	// partition between the answer to Hold and this message.
 	Reply func(*messages.HeldPartition)
@@ -51,37 +56,56 @@ type Release struct {
 type backupPause struct {
 	id    string
 	until uint64 // tick
-	reply func(*messages.HeldPartition, *rows.View)
-	view  *rows.View
-	// answered: reply was called.
-	answered bool
+	// holds are the partitions that are not released yet. The whole group pauses for them.
+	holds []*hold
 	// waiting are the messages that arrived during the pause, in order; requests counts the
 	// requests among them.
 	waiting  []any
 	requests int
 }
 
-// pauseForBackup starts a pause.
+// hold is one partition's share of a pause.
+type hold struct {
+	pt    *partition
+	reply func(*messages.HeldPartition, *rows.View)
+	view  *rows.View
+	// answered: reply was called.
+	answered bool
+}
+
+// find returns the position of a partition among the holds of an attempt; -1: it has none.
+func (p *backupPause) find(id string, partition uint64) int {
+	if p == nil || p.id != id {
+		return -1
+	}
+	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.number == partition })
+}
+
+// pauseForBackup starts a pause, or adds a partition to it.
 func (r *Replica) pauseForBackup(h *Hold) {
-	m := r.master
+	number := max(h.Partition, r.group)
+	m, pt := r.master, r.partitionAt(number)
 	problem := ""
 	switch {
-	case m == nil || !m.ready:
+	case m == nil || !m.ready || pt == nil:
 		problem = "this node is not its master"
-	case m.pause != nil:
+	case m.pause != nil && (m.pause.id != h.ID || m.pause.find(h.ID, number) >= 0):
 		problem = fmt.Sprintf("it is already paused, for the attempt %s", m.pause.id)
 	case r.transfers.current != nil || r.transfers.leaving || m.resumeAt > 0 || m.shut || !r.majority():
 		problem = "its master cannot pause now"
 	}
 	if problem != "" {
-		h.Reply(&messages.HeldPartition{Partition: r.partition, Term: r.term, Problem: problem}, nil)
+		h.Reply(&messages.HeldPartition{Partition: number, Term: r.term, Problem: problem}, nil)
 		return
 	}
 	ticks := uint64(r.host.cfg.Limits.HoldTicks)
 	if h.Most > 0 {
 		ticks = min(ticks, max(1, uint64(h.Most/r.host.cfg.Limits.Tick)))
 	}
-	m.pause = &backupPause{id: h.ID, until: r.tick + ticks, reply: h.Reply}
+	if m.pause == nil {
+		m.pause = &backupPause{id: h.ID, until: r.tick + ticks}
+	}
+	m.pause.holds = append(m.pause.holds, &hold{pt: pt, reply: h.Reply})
 	fault.Here(r.host.cfg.Faults, "replica.hold")
 	r.wake()
 }
@@ -98,10 +122,10 @@ func (m *master) postpone(message any) bool {
 		if q := v.Call.GetQuestion(); q != nil && q.GetOutcome() == nil {
 			return false
 		}
-		if h.requests >= m.r.host.cfg.Limits.QueuedRequests {
+		if h.requests >= m.r.forAll(m.r.host.cfg.Limits.QueuedRequests) {
 			v.Answer(&messages.Reply{
-				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: m.r.partition, Term: m.term,
-				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", m.r.partition, h.requests),
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: m.r.numberOf(v), Term: m.term,
+				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", m.r.numberOf(v), h.requests),
 			})
 			return true
 		}
@@ -118,7 +142,7 @@ func (m *master) postpone(message any) bool {
 // take a view, ask a majority.
 func (r *Replica) advancePause() {
 	m := r.master
-	if m == nil || m.pause == nil || m.pause.view != nil {
+	if m == nil || m.pause == nil || m.pause.holds[len(m.pause.holds)-1].view != nil {
 		return
 	}
 	still := len(m.open.entry.GetTurns()) == 0 && len(m.queue) == 0 && len(m.inFlight) == 0
@@ -129,25 +153,27 @@ func (r *Replica) advancePause() {
 		r.rows.flush()
 		return // continued after the write, or at the next tick
 	}
-	view := r.takeView()
-	if view == nil {
-		return
+	for _, h := range m.pause.holds {
+		if h.view != nil {
+			continue
+		}
+		if h.view = r.takeView(h.pt); h.view == nil {
+			return
+		}
+		fault.Here(r.host.cfg.Faults, "replica.holdView")
+		m.confirm(func(problem string) { m.paused(h, problem) })
 	}
-	m.pause.view = view
-	fault.Here(r.host.cfg.Faults, "replica.holdView")
-	h := m.pause
-	m.confirm(func(problem string) { m.paused(h, problem) })
 }
 
 // takeView takes a view of the rows; nil if the store does not have them yet.
-func (r *Replica) takeView() *rows.View {
+func (r *Replica) takeView(pt *partition) *rows.View {
 	snapshot := r.host.cfg.Store.Snapshot()
 	applied, err := r.appliedIn(snapshot)
 	if err != nil || applied.GetIndex() != r.applied && !fault.Planted(r.host.cfg.Faults, "backup-without-hold") {
 		r.closeView(snapshot)
 		return nil
 	}
-	return rows.NewView(r.partition, snapshot, applied, r.host.cfg.Limits.SnapshotChunkBytes)
+	return rows.NewView(pt.number, snapshot, rows.Standalone(applied, pt.base), r.host.cfg.Limits.SnapshotChunkBytes)
 }
 
 // confirm asks a majority whether this is the master, and calls then once.
@@ -174,8 +200,8 @@ func (m *master) confirm(then func(problem string)) {
 }
 
 // paused reports to the driver that the partition is paused.
-func (m *master) paused(h *backupPause, problem string) {
-	if m.pause != h || h.answered {
+func (m *master) paused(h *hold, problem string) {
+	if h.answered {
 		return
 	}
 	if problem != "" {
@@ -183,7 +209,7 @@ func (m *master) paused(h *backupPause, problem string) {
 		return
 	}
 	h.answered = true
-	h.reply(&messages.HeldPartition{Partition: m.r.partition, Term: m.term, Index: h.view.Index(), Time: m.r.host.cfg.Clock()}, h.view)
+	h.reply(&messages.HeldPartition{Partition: h.pt.number, Term: m.term, Index: h.view.Index(), Time: m.r.host.cfg.Clock()}, h.view)
 }
 
 // endPause resumes the master and handles the queued messages in order. problem is the
@@ -194,12 +220,15 @@ func (m *master) endPause(problem string) {
 		return
 	}
 	m.pause = nil
-	if !h.answered {
-		h.answered = true
-		if h.view != nil {
-			_ = h.view.Close() // a failing store is reported by itself
+	for _, open := range h.holds {
+		if open.answered {
+			continue
 		}
-		h.reply(&messages.HeldPartition{Partition: m.r.partition, Term: m.term, Problem: problem}, nil)
+		open.answered = true
+		if open.view != nil {
+			_ = open.view.Close() // a failing store is reported by itself
+		}
+		open.reply(&messages.HeldPartition{Partition: open.pt.number, Term: m.term, Problem: problem}, nil)
 	}
 	for _, message := range h.waiting {
 		switch v := message.(type) {
@@ -214,24 +243,27 @@ func (m *master) endPause(problem string) {
 	m.r.wake()
 }
 
-// resumeFromBackup ends a pause for its driver.
+// resumeFromBackup releases a partition for its driver. The pause ends with the last one.
 func (r *Replica) resumeFromBackup(u *Release) {
-	m := r.master
-	if m == nil || m.pause == nil || m.pause.id != u.ID {
-		u.Reply(&messages.HeldPartition{Partition: r.partition, Term: r.term, Problem: "the pause ended early: the masters took too long to pause, or the master changed"})
+	m, number, term := r.master, max(u.Partition, r.group), r.term
+	reply := func(problem string) {
+		u.Reply(&messages.HeldPartition{Partition: number, Term: term, Problem: problem})
+	}
+	if m == nil || m.pause.find(u.ID, number) < 0 {
+		reply("the pause ended early: the masters took too long to pause, or the master changed")
 		return
 	}
-	whole := m.pause.answered
-	m.endPause("it was released before it was paused")
-	if !whole {
-		u.Reply(&messages.HeldPartition{Partition: r.partition, Term: r.term, Problem: "it was released before it was paused"})
+	at := m.pause.find(u.ID, number)
+	if !m.pause.holds[at].answered {
+		const early = "it was released before it was paused"
+		m.endPause(early)
+		reply(early)
 		return
 	}
-	term := m.term
-	m.confirm(func(problem string) {
-		u.Reply(&messages.HeldPartition{Partition: r.partition, Term: term, Problem: problem})
-	})
-	r.wake()
+	if m.pause.holds = slices.Delete(m.pause.holds, at, at+1); len(m.pause.holds) == 0 {
+		m.endPause("")
+	}
+	m.confirm(reply)
 }
 
 // pauseTicked ends a pause that takes too long.
@@ -260,7 +292,7 @@ func (m *master) dropPause(code messages.Code) {
 	for _, message := range waiting {
 		// Turns and tasks among them belong to the dropped speculation.
 		if req, ok := message.(*call.Request); ok {
-			req.Answer(&messages.Reply{Code: code, Partition: m.r.partition, Term: m.term, MasterNode: m.hint()})
+			req.Answer(&messages.Reply{Code: code, Partition: m.r.numberOf(req), Term: m.term, MasterNode: m.hint()})
 		}
 	}
 }

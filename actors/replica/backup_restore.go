@@ -32,33 +32,40 @@ import (
 
 // Restore gives a master the next chunk of a backup, or asks for its progress.
 type Restore struct {
+	// Partition is set by the node.
+	Partition uint64
 	// Step is nil if only the progress is requested.
 	Step *messages.RestoreStep
 	// Reply is called once, on the loop: when the step is committed, or could not be.
 	Reply func(*messages.RestoreState)
 }
 
-// waitsForRestore returns why the partition serves no requests now; empty: it does.
+// waitsForRestore returns why the group serves no requests now; empty: it does.
 func (r *Replica) waitsForRestore() string {
-	if r.partition == 0 || r.host.cfg.Table == nil {
+	if r.group == 0 || r.host.cfg.Table == nil {
 		return ""
 	}
 	table := r.host.cfg.Table()
-	p := r.rows.restore
 	switch {
 	case fault.Planted(r.host.cfg.Faults, "restore-open"):
 		return ""
 	case r.log.meta.GetIndex() < r.rows.discarded:
-		return fmt.Sprintf("partition %d is deleting a partial restore; retry later", r.partition)
+		return fmt.Sprintf("partition %d is deleting a partial restore; retry later", r.group)
 	case table.GetRestoring() != 0:
 		return WhileRestoring(table)
-	case p == nil:
+	case r.rows.restored:
 		return ""
-	case !p.GetComplete():
-		return fmt.Sprintf("partition %d has only a part of the backup %s; repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'", r.partition, p.GetBackup())
-	case r.log.meta.GetIndex() < p.GetIndex() || table.GetEpoch() <= p.GetEpoch():
-		return fmt.Sprintf("partition %d has just been restored; retry later", r.partition)
 	}
+	for _, pt := range r.partitions() {
+		switch p := pt.restore; {
+		case p == nil:
+		case !p.GetComplete():
+			return fmt.Sprintf("partition %d has only a part of the backup %s; repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'", pt.number, p.GetBackup())
+		case r.log.meta.GetIndex() < p.GetIndex() || table.GetEpoch() <= p.GetEpoch():
+			return fmt.Sprintf("partition %d has just been restored; retry later", pt.number)
+		}
+	}
+	r.rows.restored = true
 	return ""
 }
 
@@ -73,7 +80,7 @@ func WhileRestoring(table *messages.Table) string {
 
 // refuseRestoring rejects a request to a partition that is shut.
 func (r *Replica) refuseRestoring(req *call.Request, why string) {
-	req.Answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.partition, Term: r.term})
+	req.Answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.numberOf(req), Term: r.term})
 }
 
 // shutTicked opens a restored partition.
@@ -86,49 +93,57 @@ func (m *master) shutTicked() {
 
 // restore handles a Restore.
 func (r *Replica) restore(a *Restore) {
-	state := &messages.RestoreState{Partition: r.partition}
-	m := r.master
-	if m == nil || !m.ready || m.resumeAt > 0 || r.transfers.current != nil || r.transfers.leaving {
+	state := &messages.RestoreState{Partition: max(a.Partition, r.group)}
+	m, pt := r.master, r.partitionAt(state.GetPartition())
+	if pt == nil || m == nil || !m.ready || m.resumeAt > 0 || r.transfers.current != nil || r.transfers.leaving {
 		state.Elsewhere = true
 		a.Reply(state)
 		return
 	}
-	state.Progress, state.Shut = r.rows.restore, r.waitsForRestore()
-	p := r.rows.restore
+	state.Progress, state.Shut = pt.restore, r.waitsForRestore()
+	p := pt.restore
 	if a.Step == nil && p == nil {
 		var err error
-		if state.Holds, err = r.anything(); err != nil {
+		if state.Holds, err = pt.anything(); err != nil {
 			state.Problem = err.Error()
 		}
 	}
 	switch {
 	case a.Step.GetDiscard():
-		r.discard(a, state)
+		r.discard(pt, a, state)
 		return
 	case a.Step == nil || p.GetBackup() == a.Step.GetBackup() && a.Step.GetNumber() < p.GetNext():
 		a.Reply(state) // already applied
 		return
 	case p != nil && p.GetBackup() != a.Step.GetBackup():
-		state.Refused = fmt.Sprintf("partition %d already has the backup %s, or a part of it; restore into a new cluster", r.partition, p.GetBackup())
+		state.Refused = fmt.Sprintf("partition %d already has the backup %s, or a part of it; restore into a new cluster", pt.number, p.GetBackup())
 	case a.Step.GetNumber() > p.GetNext():
 		state.Problem = fmt.Sprintf("the next chunk is %d", p.GetNext())
-	case len(m.open.entry.GetTurns())+len(m.queue)+len(m.inFlight) > 0:
+	case m.busyFor(pt):
 		state.Problem = "its master is busy"
 	default:
-		state.Refused, state.Problem = m.checkStep(a.Step)
+		state.Refused, state.Problem = m.checkStep(pt, a.Step)
 	}
 	if state.GetRefused() != "" || state.GetProblem() != "" {
 		a.Reply(state)
 		return
 	}
-	m.proposeStep(a)
+	m.proposeStep(pt, a)
+}
+
+// busyFor reports whether uncommitted entries may change a partition.
+func (m *master) busyFor(pt *partition) bool {
+	return len(m.open.entry.GetTurns()) > 0 || slices.ContainsFunc(slices.Concat(m.queue, m.inFlight), func(b *batch) bool {
+		s := b.entry.GetRestore()
+		return s == nil || rows.RestoreOffset(s, m.r.group) == pt.offset
+	})
 }
 
 // checkStep returns why a step is refused permanently, or for now.
-func (m *master) checkStep(s *messages.RestoreStep) (refused, problem string) {
+func (m *master) checkStep(pt *partition, s *messages.RestoreStep) (refused, problem string) {
 	r := m.r
-	if _, _, err := advanceRestore(r.rows.restore, s, r.partition, 0); err != nil {
-		return fmt.Sprintf("partition %d: %v", r.partition, err), ""
+	if _, _, err := advanceRestore(pt.restore, s, pt.number, 0); err != nil {
+		return fmt.Sprintf("partition %d: %v", pt.number, err), ""
 	}
 	table := r.host.cfg.Table()
 	switch {
@@ -143,19 +158,20 @@ func (m *master) checkStep(s *messages.RestoreStep) (refused, problem string) {
 	case r.log.meta.GetIndex() < r.rows.discarded:
 		return "", "it is deleting another partial restore"
 	}
-	what, err := r.anything()
+	what, err := pt.anything()
 	switch {
 	case err != nil:
 		return "", err.Error()
 	case what != "":
-		return fmt.Sprintf("partition %d is not empty: it has %s; restore into a new cluster", r.partition, what), ""
+		return fmt.Sprintf("partition %d is not empty: it has %s; restore into a new cluster", pt.number, what), ""
 	}
 	return "", ""
 }
 
 // anything names something in the partition; empty: there is nothing.
-func (r *Replica) anything() (what string, err error) {
-	from, to := rows.SpaceSpan(r.rows.space())
+func (pt *partition) anything() (what string, err error) {
+	r := pt.r
+	from, to := rows.SpaceSpan(pt.space())
 	err = r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		p, err := rows.Parse(&messages.Row{Key: rows.RelativeKey(key), Value: value})
 		if err != nil {
@@ -172,19 +188,21 @@ func (r *Replica) anything() (what string, err error) {
 		return rows.ErrStop
 	})
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		return "", fmt.Errorf("partition %d: check that it is empty: %w", r.partition, err)
+		return "", fmt.Errorf("partition %d: check that it is empty: %w", pt.number, err)
 	}
 	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			what = fmt.Sprintf("the actor %s/%s", t.GetKind(), t.GetKey())
+			if t.GetOffset() == pt.offset {
+				what = fmt.Sprintf("the actor %s/%s", t.GetKind(), t.GetKey())
+			}
 		}
 	})
 	return what, nil
 }
 
 // discard deletes the partial state of a restore that was aborted.
-func (r *Replica) discard(a *Restore, state *messages.RestoreState) {
-	m, p := r.master, r.rows.restore
+func (r *Replica) discard(pt *partition, a *Restore, state *messages.RestoreState) {
+	m, p := r.master, pt.restore
 	switch {
 	case p == nil:
 		a.Reply(state) // nothing to delete
@@ -192,11 +210,11 @@ func (r *Replica) discard(a *Restore, state *messages.RestoreState) {
 	case !ring.Allows(r.host.cfg.Table(), ring.Level2):
 		state.Problem = "this node does not know yet whether every member supports the deletion"
 	case !discards(p, a.Step):
-		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept", r.partition, p.GetBackup())
-	case len(m.open.entry.GetTurns())+len(m.queue)+len(m.inFlight) > 0:
+		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept", pt.number, p.GetBackup())
+	case m.busyFor(pt):
 		state.Problem = "its master is busy"
 	default:
-		m.proposeStep(a)
+		m.proposeStep(pt, a)
 		return
 	}
 	a.Reply(state)
@@ -211,7 +229,7 @@ func discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 }
 
 // proposeStep appends a step to the log and answers when it is committed.
-func (m *master) proposeStep(a *Restore) {
+func (m *master) proposeStep(pt *partition, a *Restore) {
 	r := m.r
 	if !m.shut {
 		m.reset(messages.Code_CODE_NOT_MASTER) // actors in memory have the state from before the restore
@@ -220,7 +238,7 @@ func (m *master) proposeStep(a *Restore) {
 	fault.Here(r.host.cfg.Faults, "replica.restoreStep")
 	b := &batch{entry: &messages.Entry{Term: m.term, Restore: a.Step}, bytes: len(a.Step.GetChunk())}
 	req := &call.Request{Call: &messages.Call{}, Done: func(reply *messages.Reply) {
-		state := &messages.RestoreState{Partition: r.partition, Progress: r.rows.restore}
+		state := &messages.RestoreState{Partition: pt.number, Progress: pt.restore}
 		if reply.GetCode() != messages.Code_CODE_OK {
 			state.Problem = "its master changed before the chunk was committed; retrying with the next one"
 		}
@@ -278,19 +296,22 @@ func (w *rowWriter) noteRestore(c *committed) {
 		return
 	}
 	e := c.effects()
-	if e.GetRestore() == nil {
+	offset := rows.RestoreOffset(e.GetRestore(), w.r.group)
+	if e.GetRestore() == nil || !w.r.serves(offset) {
 		return
 	}
+	pt := w.partitions[offset]
+	w.restored = false
 	w.r.stale.readers.dropAll()
 	if e.GetRestore().GetDiscard() {
-		if discards(w.restore, e.GetRestore()) {
-			w.restore, w.discarded, w.urgent = nil, c.entry.GetIndex(), c.entry.GetIndex()
+		if discards(pt.restore, e.GetRestore()) {
+			pt.restore, w.discarded, w.urgent = nil, c.entry.GetIndex(), c.entry.GetIndex()
 		}
 		return
 	}
 	// A step out of order is void, on every replica.
-	if p, _, err := advanceRestore(w.restore, e.GetRestore(), w.r.partition, c.entry.GetIndex()); err == nil {
-		w.restore = p
+	if p, _, err := advanceRestore(pt.restore, e.GetRestore(), pt.number, c.entry.GetIndex()); err == nil {
+		pt.restore = p
 	}
 }
 
@@ -300,7 +321,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		c.discard(s)
 		return
 	}
-	p, chunk, err := advanceRestore(c.next.GetRestore(), s, c.r.partition, index)
+	p, chunk, err := advanceRestore(c.next.GetRestore(), s, c.pt.number, index)
 	if err != nil {
 		return // void
 	}
@@ -320,7 +341,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = &stateRow{row: v}
 		case *messages.SessionRow:
 			c.of = nil
-			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.next.GetLeaps(), index)
+			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)
 		case *messages.EventRow:
 			v.Measured = 0 // measured in another log
 			c.op(rows.PutMessage(rows.EventKey(c.space, index, number), v))
@@ -359,9 +380,9 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 
 // restoreApplied copies the applied row of the backup, except the log's own numbers.
 func (c *changes) restoreApplied(a *messages.AppliedRow) {
-	if leap := a.GetTime() - c.next.GetTime(); leap > 0 {
-		c.next.Time += leap
-		c.next.Leaps += leap
+	if leap := a.GetTime() - c.group.next.GetTime(); leap > 0 {
+		c.group.next.Time += leap
+		c.group.next.Leaps += leap
 	}
 	c.next.Turns += a.GetTurns()
 	c.next.LastWork = max(c.next.GetLastWork(), a.GetLastWork())
@@ -369,7 +390,7 @@ func (c *changes) restoreApplied(a *messages.AppliedRow) {
 		c.sends[d.GetPartition()] = max(c.sends[d.GetPartition()], d.GetSequence())
 	}
 	for _, k := range a.GetKinds() {
-		c.kinds[k.GetKind()] = max(c.kinds[k.GetKind()], k.GetVersion())
+		c.group.kinds[k.GetKind()] = max(c.group.kinds[k.GetKind()], k.GetVersion())
 	}
 	// Subscriptions must learn of events that expired during the restore.
 	expired := c.next.GetEventsCutIndex() > 0 && len(c.next.GetRestore().GetEventEntries()) > 0

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -16,15 +18,17 @@ import (
 // is written once. Entries are added in the order of the log.
 type changes struct {
 	r     *Replica
+	group *groupChanges
+	pt    *partition
 	space uint64
-	next  *messages.AppliedRow
+	// next is the partition's future part of the applied row.
+	next *messages.AppliedRow
 	// states are the actors' rows; ranges are the deletions of actors, which come before
 	// the operations in ops, by key.
 	states   map[actors.ActorID]*stateRow
 	sessions map[string]*session
 	ranges   []rows.Op
 	ops      map[string]rows.Op
-	kinds    map[string]uint64
 	sends    map[uint64]uint64
 	emitted  []emitted
 	// of is the session of the newest turn: the next one often has the same client.
@@ -38,43 +42,30 @@ type stateRow struct {
 	gone bool
 }
 
-func newChanges(r *Replica, next *messages.AppliedRow) *changes {
+func newChanges(g *groupChanges, pt *partition) *changes {
 	c := &changes{
-		r: r, space: r.rows.space(), next: next, states: map[actors.ActorID]*stateRow{}, sessions: map[string]*session{},
-		ops: map[string]rows.Op{}, kinds: map[string]uint64{}, sends: map[uint64]uint64{},
+		r: pt.r, group: g, pt: pt, space: pt.space(), next: g.next,
+		states: map[actors.ActorID]*stateRow{}, sessions: map[string]*session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
 	}
-	for _, k := range next.GetKinds() {
-		c.kinds[k.GetKind()] = k.GetVersion()
+	if pt.offset > 0 {
+		c.next = proto.CloneOf(pt.base)
 	}
-	for _, d := range next.GetLastSends() {
+	for _, d := range c.next.GetLastSends() {
 		c.sends[d.GetPartition()] = d.GetSequence()
 	}
 	return c
 }
 
-// add adds the effects of one entry.
-func (c *changes) add(e *messages.Entry, index uint64) {
-	c.next.Time = max(c.next.GetTime(), e.GetTime())
-	c.next.Leaps += e.GetLeap()
-	c.next.Measured = max(c.next.GetMeasured(), c.next.GetTime()-c.next.GetLeaps())
-	events := uint32(0)
-	for _, t := range e.GetTurns() {
-		id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
-		c.state(id, t)
-		if t.GetRequest() != nil {
-			c.session(t, c.next.GetTime()-c.next.GetLeaps(), index)
-		}
-		if hasMore(t) {
-			c.more(id, t)
-			events = c.events(t, e.GetTime(), index, events)
-		}
+// turn adds the effects of one turn of an entry.
+func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
+	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+	c.state(id, t)
+	if t.GetRequest() != nil {
+		c.session(t, c.group.sessionTime(), index)
 	}
-	c.indexes(e.GetIndexes())
-	for _, d := range e.GetDelivered() {
-		c.delivered(d)
-	}
-	if s := e.GetRestore(); s != nil {
-		c.restore(s, index)
+	if hasMore(t) {
+		c.more(id, t)
+		c.events(t, time, index)
 	}
 }
 
@@ -102,8 +93,8 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		return
 	}
 	c.next.Turns++
-	if newest, known := c.kinds[id.Kind]; !known || newest < t.GetBehaviorVersion() {
-		c.kinds[id.Kind] = t.GetBehaviorVersion()
+	if newest, known := c.group.kinds[id.Kind]; !known || newest < t.GetBehaviorVersion() {
+		c.group.kinds[id.Kind] = t.GetBehaviorVersion()
 	}
 	s := c.states[id]
 	if change.GetDeleted() {
@@ -121,6 +112,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	if s == nil || s.gone {
 		s = &stateRow{row: &messages.ActorRow{}}
 		c.states[id] = s
+		c.group.actors++
 	}
 	s.row.State, s.row.BehaviorVersion, s.row.Version = state, t.GetBehaviorVersion(), t.GetVersion()
 }
@@ -130,9 +122,9 @@ func (c *changes) before(id actors.ActorID, s *stateRow) *messages.ActorRow {
 	if s != nil {
 		return s.row
 	}
-	row, err := c.r.state.storedActor(id)
+	row, err := c.pt.storedActor(id)
 	if err != nil {
-		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.r.partition, id, err))
+		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.pt.number, id, err))
 	}
 	return row
 }
@@ -154,7 +146,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 	client := string(t.GetRequest().GetClient())
 	s := c.sessions[client]
 	if s == nil {
-		s = c.r.state.storedSession(client)
+		s = c.pt.storedSession(client)
 	}
 	// Another replica may have written its rows after this session expired and before it
 	// was used again, and removed the session's row then.
@@ -208,16 +200,19 @@ func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
 	c.op(rows.Op{Kind: rows.Put, Key: rows.DueKey(c.space, change.GetTimer().GetDue(), id, change.GetName())})
 }
 
-func (c *changes) events(t *messages.Turn, time int64, index uint64, number uint32) uint32 {
+func (c *changes) events(t *messages.Turn, time int64, index uint64) {
+	number := uint32(0)
+	if n := len(c.emitted); n > 0 && c.emitted[n-1].at.index == index {
+		number = c.emitted[n-1].at.number + 1
+	}
 	for _, e := range t.GetEvents() {
-		measured := c.next.GetMeasured()
+		measured := c.group.next.GetMeasured()
 		c.op(rows.PutMessage(rows.EventKey(c.space, index, number), &messages.EventRow{
 			Kind: t.GetKind(), Key: t.GetKey(), Type: e.GetType(), Payload: e.GetPayload(), Time: time, Measured: measured,
 		}))
 		c.emitted = append(c.emitted, emitted{position{index, number}, time, measured})
 		number++
 	}
-	return number
 }
 
 // op replaces the operation on a key.
@@ -231,9 +226,8 @@ func (c *changes) forget(from, to []byte) {
 	c.ranges = append(c.ranges, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to})
 }
 
-// finish returns the operations: the ranges, then the rows in the order of their keys.
-func (c *changes) finish() []rows.Op {
-	ops := make([]rows.Op, 0, len(c.ranges)+len(c.ops)+len(c.states)+len(c.sessions))
+// finish appends the operations: the ranges, then the rows in the order of their keys.
+func (c *changes) finish(ops []rows.Op) []rows.Op {
 	ops = append(ops, c.ranges...)
 	for _, id := range slices.SortedFunc(maps.Keys(c.states), rows.CompareActors) {
 		key := rows.ActorKey(c.space, id)
@@ -249,10 +243,7 @@ func (c *changes) finish() []rows.Op {
 	for _, key := range slices.Sorted(maps.Keys(c.ops)) {
 		ops = append(ops, c.ops[key])
 	}
-	c.next.Kinds, c.next.LastSends = nil, nil
-	for _, kind := range slices.Sorted(maps.Keys(c.kinds)) {
-		c.next.Kinds = append(c.next.Kinds, &messages.KindVersion{Kind: kind, Version: c.kinds[kind]})
-	}
+	c.next.LastSends = nil
 	for _, p := range slices.Sorted(maps.Keys(c.sends)) {
 		c.next.LastSends = append(c.next.LastSends, &messages.Delivered{Partition: p, Sequence: c.sends[p]})
 	}

@@ -27,12 +27,6 @@ func (w *rowWriter) eachWaiting(visit func(e *messages.Entry, index uint64)) {
 	}
 }
 
-// committedState reads the committed state of actors and sessions.
-type committedState struct {
-	r      *Replica
-	recent recency
-}
-
 // recency indexes the waiting turns by actor, so that a question about one actor need not
 // read those of all others.
 type recency struct {
@@ -47,12 +41,12 @@ type recentTurn struct {
 }
 
 // eachTurn visits the waiting turns of an actor, oldest first.
-func (st *committedState) eachTurn(id actors.ActorID, visit func(t *messages.Turn, index uint64)) {
-	c, waiting := &st.recent, st.r.rows.waiting
+func (pt *partition) eachTurn(id actors.ActorID, visit func(t *messages.Turn, index uint64)) {
+	c, waiting := &pt.r.rows.recent, pt.r.rows.waiting
 	if len(waiting) == 0 {
 		return
 	}
-	if first := waiting[0].entry.GetIndex(); c.turns == nil || first != c.from || c.to > st.r.applied {
+	if first := waiting[0].entry.GetIndex(); c.turns == nil || first != c.from || c.to > pt.r.applied {
 		*c = recency{from: first, turns: map[actors.ActorID][]recentTurn{}}
 	}
 	seen, _ := slices.BinarySearchFunc(waiting, c.to+1, func(w committed, index uint64) int {
@@ -72,9 +66,9 @@ func (st *committedState) eachTurn(id actors.ActorID, visit func(t *messages.Tur
 }
 
 // actor is the committed state of an actor; nil if there is none.
-func (st *committedState) actor(id actors.ActorID) (*messages.ActorRow, error) {
+func (pt *partition) actor(id actors.ActorID) (*messages.ActorRow, error) {
 	var turns []*messages.Turn
-	st.eachTurn(id, func(t *messages.Turn, _ uint64) {
+	pt.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if change := t.GetState(); change != nil {
 			if change.GetDelta() == nil {
 				turns = turns[:0] // earlier changes do not count
@@ -85,7 +79,7 @@ func (st *committedState) actor(id actors.ActorID) (*messages.ActorRow, error) {
 	var row *messages.ActorRow
 	if len(turns) == 0 || turns[0].GetState().GetDelta() != nil {
 		var err error
-		if row, err = st.storedActor(id); err != nil {
+		if row, err = pt.storedActor(id); err != nil {
 			return nil, err
 		}
 		turns = slices.DeleteFunc(turns, func(t *messages.Turn) bool { return t.GetVersion() <= row.GetVersion() })
@@ -98,7 +92,7 @@ func (st *committedState) actor(id actors.ActorID) (*messages.ActorRow, error) {
 		}
 		state := change.GetWhole()
 		if d := change.GetDelta(); d != nil {
-			state = st.r.changed(id, row, d, t.GetVersion())
+			state = pt.r.changed(id, row, d, t.GetVersion())
 		}
 		row = &messages.ActorRow{State: state, BehaviorVersion: t.GetBehaviorVersion(), Version: t.GetVersion()}
 	}
@@ -106,10 +100,10 @@ func (st *committedState) actor(id actors.ActorID) (*messages.ActorRow, error) {
 }
 
 // timers are the timers of an actor that are set, by name.
-func (st *committedState) timers(id actors.ActorID) ([]*messages.TimerChange, error) {
-	r := st.r
+func (pt *partition) timers(id actors.ActorID) ([]*messages.TimerChange, error) {
+	r := pt.r
 	timers := map[string]*messages.TimerChange{}
-	from := rows.TimerPrefix(r.rows.space(), id)
+	from := rows.TimerPrefix(pt.space(), id)
 	err := r.host.cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
 		timer := &messages.TimerChange{}
 		if err := proto.Unmarshal(value, timer); err != nil {
@@ -119,9 +113,9 @@ func (st *committedState) timers(id actors.ActorID) ([]*messages.TimerChange, er
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("partition %d: read the timers of %s: %w", r.partition, id, err)
+		return nil, fmt.Errorf("partition %d: read the timers of %s: %w", pt.number, id, err)
 	}
-	st.eachTurn(id, func(t *messages.Turn, _ uint64) {
+	pt.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if t.GetState().GetDeleted() {
 			clear(timers)
 		}
@@ -141,13 +135,13 @@ func (st *committedState) timers(id actors.ActorID) ([]*messages.TimerChange, er
 
 // buckets are the buckets of an actor as they are now. Later commits do not show until they
 // are in the store.
-func (st *committedState) buckets(id actors.ActorID) *rows.Buckets {
+func (pt *partition) buckets(id actors.ActorID) *rows.Buckets {
 	over := &rows.Overlay{}
-	st.eachTurn(id, func(t *messages.Turn, index uint64) {
+	pt.eachTurn(id, func(t *messages.Turn, index uint64) {
 		if t.GetState().GetDeleted() {
 			over.Clear(&index)
 		}
 		over.Add(t.GetBuckets(), &index)
 	})
-	return rows.NewBuckets(st.r.host.cfg.Store, st.r.rows.space(), id, over)
+	return rows.NewBuckets(pt.r.host.cfg.Store, pt.space(), id, over)
 }

@@ -143,7 +143,7 @@ func (m *truth) checkList() {
 	ask := &messages.ListActors{Kind: "k", Prefix: prefix, Limit: uint32(1 + m.rng.IntN(5))}
 	var got []*messages.ListedActor
 	for {
-		page, err := k.state.listActors(ask)
+		page, err := k.partitions()[0].listActors(ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -166,7 +166,7 @@ func (m *truth) checkList() {
 	ask = &messages.ListActors{Kind: "k", Prefix: prefix, Count: true}
 	count := uint64(0)
 	for more := true; more; {
-		page, err := k.state.listActors(ask)
+		page, err := k.partitions()[0].listActors(ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -182,7 +182,7 @@ func (m *truth) checkRead() {
 	k := m.k
 	k.t.Helper()
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
-	got, err := k.state.readActor(actors.ActorID{Kind: "k", Key: key})
+	got, err := k.partitions()[0].readActor(actors.ActorID{Kind: "k", Key: key})
 	want := &messages.ActorState{}
 	a := m.actors[key]
 	if a != nil {
@@ -231,7 +231,7 @@ func (m *truth) checkEvents() {
 		}
 	}
 	for first := true; first || !k.events.atEnd(ask.GetAfter()); first = false {
-		list, err := k.events.read(ask)
+		list, err := k.events.read(k.partitions()[0], ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -253,7 +253,7 @@ func (m *truth) checkEvents() {
 func (m *truth) checkKept() {
 	k := m.k
 	k.t.Helper()
-	from, to := rows.EventSpan(k.rows.space())
+	from, to := rows.EventSpan(k.partitions()[0].space())
 	stored := uint64(countRows(k.t, k.store, from, to))
 	if kept := k.rows.base.GetEvents(); k.heard && k.rows.base.GetIndex() == k.applied && kept != stored {
 		k.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
@@ -311,7 +311,7 @@ func TestEventsKept(t *testing.T) {
 	if kept := k.rows.base.GetEvents(); kept != 1 {
 		t.Errorf("%d events are kept when all but one are too old", kept)
 	}
-	list, err := k.events.read(&messages.WatchEvents{Kind: "k"})
+	list, err := k.events.read(k.partitions()[0], &messages.WatchEvents{Kind: "k"})
 	if err != nil || !list.GetGap() || len(list.GetEvents()) != 1 {
 		t.Errorf("from the beginning: %v, %v", list, err)
 	}

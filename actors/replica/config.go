@@ -51,7 +51,7 @@ type Config struct {
 	Tracer actors.Tracer
 	// Applied, if set, gets each committed entry when this replica applies it, again after
 	// a restart. data is the entry's encoded effects, empty for an entry without any; see
-	// messages.Entry. On the loop; for checks.
+	// messages.Entry. Each partition of a group gets its own share. On the loop; for checks.
 	Applied func(partition, index, term uint64, data []byte)
 	// After calls f once, from any goroutine, when about d has passed; it must not block.
 	// Nil: proposals never wait for more turns.
@@ -347,4 +347,6 @@ const (
 	EventConfiguration = "configuration applied"
 	EventMove          = "move step"
 	EventGone          = "replica may go"
+	// EventSplit's detail is the step: drain, propose, apply or write.
+	EventSplit = "split step"
 )

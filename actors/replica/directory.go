@@ -35,26 +35,26 @@ type listing struct {
 }
 
 // listActors lists or counts the actors of a kind.
-func (st *committedState) listActors(ask *messages.ListActors) (*messages.ActorList, error) {
-	r := st.r
+func (pt *partition) listActors(ask *messages.ListActors) (*messages.ActorList, error) {
+	r := pt.r
 	l := &listing{ask: ask, limit: listMax, budget: r.budget(), list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
 	if n := int(ask.GetLimit()); n > 0 {
 		l.limit = min(n, listMax)
 	}
 	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			if t.GetState() != nil && l.wants(t) {
+			if t.GetOffset() == pt.offset && t.GetState() != nil && l.wants(t) {
 				l.over[t.GetKey()] = listed(t)
 			}
 		}
 	})
 	l.keys = slices.Sorted(maps.Keys(l.over))
-	err := st.scanActors(ask, l.stored)
+	err := pt.scanActors(ask, l.stored)
 	if err == nil {
 		err = l.rest()
 	}
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", r.partition, ask.GetKind(), err)
+		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", pt.number, ask.GetKind(), err)
 	}
 	if !l.list.GetMore() {
 		l.list.NextAfter = ""
@@ -63,8 +63,8 @@ func (st *committedState) listActors(ask *messages.ListActors) (*messages.ActorL
 }
 
 // scanActors visits the rows of the actors in a list.
-func (st *committedState) scanActors(ask *messages.ListActors, visit func(key string, value []byte) error) error {
-	base := rows.ActorKey(st.r.rows.space(), actors.ActorID{Kind: ask.GetKind(), Key: ""})
+func (pt *partition) scanActors(ask *messages.ListActors, visit func(key string, value []byte) error) error {
+	base := rows.ActorKey(pt.space(), actors.ActorID{Kind: ask.GetKind(), Key: ""})
 	from := append(slices.Clone(base), ask.GetPrefix()...)
 	to := rows.PrefixEnd(from)
 	if ask.GetAfter() >= ask.GetPrefix() && ask.GetAfter() != "" {
@@ -73,7 +73,7 @@ func (st *committedState) scanActors(ask *messages.ListActors, visit func(key st
 	if string(from) >= string(to) {
 		return nil
 	}
-	return st.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		return visit(string(key[len(base):]), value)
 	})
 }
@@ -147,18 +147,18 @@ func listed(t *messages.Turn) *messages.ListedActor {
 }
 
 // readActor reads the committed state of an actor.
-func (st *committedState) readActor(id actors.ActorID) (*messages.ActorState, error) {
-	row, err := st.actor(id)
+func (pt *partition) readActor(id actors.ActorID) (*messages.ActorState, error) {
+	row, err := pt.actor(id)
 	if err != nil {
 		return nil, err
 	}
-	timers, err := st.timers(id)
+	timers, err := pt.timers(id)
 	if err != nil {
 		return nil, err
 	}
-	buckets, err := st.bucketSizes(st.buckets(id))
+	buckets, err := pt.bucketSizes(pt.buckets(id))
 	if err != nil {
-		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", st.r.partition, id, err)
+		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", pt.number, id, err)
 	}
 	if row == nil && len(timers) == 0 && len(buckets) == 0 {
 		return nil, &actors.Error{
@@ -172,12 +172,12 @@ func (st *committedState) readActor(id actors.ActorID) (*messages.ActorState, er
 }
 
 // bucketSizes counts the entries of each bucket, as far as the budget reaches.
-func (st *committedState) bucketSizes(s *rows.Buckets) ([]*messages.BucketSize, error) {
+func (pt *partition) bucketSizes(s *rows.Buckets) ([]*messages.BucketSize, error) {
 	names, err := s.Names(bucketsMax)
 	if err != nil {
 		return nil, err
 	}
-	left := st.r.budget()
+	left := pt.r.budget()
 	var sizes []*messages.BucketSize
 	for _, name := range names {
 		size := &messages.BucketSize{Bucket: name}

@@ -15,6 +15,8 @@ type election struct {
 	heardTime, tickedTime int64
 	// standAt is the tick at which to stand for election; 0: not planned.
 	standAt uint64
+	// campaigns is how many more ticks a replica that a split created stands for election.
+	campaigns int
 }
 
 // partingSlowness is how much slower a replica stands for election that must not have
@@ -87,6 +89,17 @@ func (e *election) plan(dead uint64) {
 		r.ready()
 		e.stand()
 	}
+}
+
+// campaign repeats the first election of a new group: the other replicas may not exist yet.
+func (e *election) campaign() {
+	r := e.r
+	if e.campaigns == 0 || r.lead != 0 || r.role == raft.StateCandidate {
+		e.campaigns = 0
+		return
+	}
+	e.campaigns--
+	e.stand()
 }
 
 func (e *election) stand() {

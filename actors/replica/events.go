@@ -76,28 +76,30 @@ type eventAnswer struct {
 }
 
 // read returns the available events for a watch.
-func (w *eventLog) read(ask *messages.WatchEvents) (*messages.EventList, error) {
+func (w *eventLog) read(pt *partition, ask *messages.WatchEvents) (*messages.EventList, error) {
 	r := w.r
 	if ask.GetFromNow() {
 		return &messages.EventList{Next: w.lastPosition().message()}, nil
 	}
-	g := w.newAnswer(ask, positionOf(rows.RestoredPosition(r.rows.restore, ask.GetAfter())))
-	cut := eventsCut(r.rows.base)
+	g := w.newAnswer(ask, positionOf(rows.RestoredPosition(pt.restore, ask.GetAfter())))
+	cut := eventsCut(pt.base)
 	// A master has applied every entry that a position can come from. A later one belongs
 	// to another cluster's log, so the watch starts over.
 	elsewhere := r.master != nil && g.at.index > r.applied
 	if elsewhere || cut.behind(g.at) {
 		g.at, g.list.Gap = cut, !fault.Planted(r.host.cfg.Faults, "gap-untold")
 	}
-	err := w.scan(g.at, g.stored)
+	err := pt.scanEvents(g.at, g.stored)
 	if err == nil {
-		err = w.eachWaiting(g.at.index, g.take)
+		err = w.eachWaiting(g.at.index, func(offset uint32) bool { return offset == pt.offset }, func(_ uint32, p position, e *messages.EventRow) error {
+			return g.take(p, e)
+		})
 	}
 	switch {
 	case err == nil:
 		g.reach(w.lastPosition())
 	case !errors.Is(err, rows.ErrStop):
-		return nil, fmt.Errorf("partition %d: read events: %w", r.partition, err)
+		return nil, fmt.Errorf("partition %d: read events: %w", pt.number, err)
 	}
 	g.list.Next = g.at.message()
 	return g.list, nil
@@ -114,22 +116,23 @@ func (w *eventLog) newAnswer(ask *messages.WatchEvents, after position) *eventAn
 	return g
 }
 
-// scan visits the rows of the events after a position.
-func (w *eventLog) scan(after position, visit func(p position, value []byte) error) error {
-	first, space := after.next(), w.r.rows.space()
+// scanEvents visits the rows of the events after a position.
+func (pt *partition) scanEvents(after position, visit func(p position, value []byte) error) error {
+	first, space := after.next(), pt.space()
 	from := rows.EventKey(space, first.index, first.number)
 	_, to := rows.EventSpan(space)
 	if string(from) >= string(to) {
 		return nil
 	}
-	return w.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		at := key[len(key)-12:]
 		return visit(position{binary.BigEndian.Uint64(at), binary.BigEndian.Uint32(at[8:])}, value)
 	})
 }
 
-// eachWaiting visits the events of the waiting entries from an index on.
-func (w *eventLog) eachWaiting(from uint64, visit func(p position, e *messages.EventRow) error) error {
+// eachWaiting visits the events of the waiting entries from an index on, for the
+// partitions that wants selects.
+func (w *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visit func(offset uint32, p position, e *messages.EventRow) error) error {
 	rw := &w.r.rows
 	first := len(rw.waiting)
 	for first > 0 && rw.waiting[first-1].entry.GetIndex() >= from {
@@ -137,14 +140,17 @@ func (w *eventLog) eachWaiting(from uint64, visit func(p position, e *messages.E
 	}
 	for i := range rw.waiting[first:] {
 		c := &rw.waiting[first+i]
-		e, p := c.effects(), position{index: c.entry.GetIndex()}
+		e, numbers := c.effects(), map[uint32]uint32{}
 		for _, t := range e.GetTurns() {
+			if len(t.GetEvents()) == 0 || !wants(t.GetOffset()) {
+				continue
+			}
 			for _, v := range t.GetEvents() {
 				row := &messages.EventRow{Kind: t.GetKind(), Key: t.GetKey(), Type: v.GetType(), Payload: v.GetPayload(), Time: e.GetTime()}
-				if err := visit(p, row); err != nil {
+				if err := visit(t.GetOffset(), position{c.entry.GetIndex(), numbers[t.GetOffset()]}, row); err != nil {
 					return err
 				}
-				p.number++
+				numbers[t.GetOffset()]++
 			}
 		}
 	}
@@ -251,10 +257,10 @@ func (w *rowWriter) expireEvents(c *changes) {
 	}
 	over := uint64(max(0, int64(next.GetEvents())-int64(limits.EventsKept)))
 	before := eventBounds{
-		time:     next.GetTime()/eventSweep*eventSweep - limits.EventTTL,
-		measured: next.GetMeasured()/eventSweep*eventSweep - limits.EventTTL,
+		time:     c.group.next.GetTime()/eventSweep*eventSweep - limits.EventTTL,
+		measured: c.group.next.GetMeasured()/eventSweep*eventSweep - limits.EventTTL,
 	}
-	cut, gone := w.r.events.expired(c.emitted, over, before, added+eventsSwept)
+	cut, gone := c.pt.expiredEvents(c.emitted, over, before, added+eventsSwept)
 	if gone == 0 {
 		return
 	}
@@ -265,16 +271,16 @@ func (w *rowWriter) expireEvents(c *changes) {
 	next.Events -= gone
 	next.EventsCutIndex, next.EventsCutNumber = cut.index, cut.number
 	first := cut.next()
-	from, _ := rows.EventSpan(w.space())
-	c.forget(from, rows.EventKey(w.space(), first.index, first.number))
+	from, _ := rows.EventSpan(c.space)
+	c.forget(from, rows.EventKey(c.space, first.index, first.number))
 }
 
-// expired finds the newest event to remove: over events in total, and those that are too
+// expiredEvents finds the newest event to remove: over events in total, and those that are too
 // old, up to a limit. It runs while no write is pending, so the rows end where the new
 // events begin.
-func (w *eventLog) expired(added []emitted, over uint64, before eventBounds, limit uint64) (cut position, gone uint64) {
-	r := w.r
-	cut = eventsCut(r.rows.base)
+func (pt *partition) expiredEvents(added []emitted, over uint64, before eventBounds, limit uint64) (cut position, gone uint64) {
+	r := pt.r
+	cut = eventsCut(pt.base)
 	next := func(p position, time, measured int64) error {
 		if gone >= limit || gone >= over && !before.old(time, measured) {
 			return rows.ErrStop
@@ -282,7 +288,7 @@ func (w *eventLog) expired(added []emitted, over uint64, before eventBounds, lim
 		cut, gone = p, gone+1
 		return nil
 	}
-	err := w.scan(cut, func(p position, value []byte) error {
+	err := pt.scanEvents(cut, func(p position, value []byte) error {
 		time, measured, err := rows.EventTimes(value)
 		if err != nil {
 			return err
@@ -295,7 +301,7 @@ func (w *eventLog) expired(added []emitted, over uint64, before eventBounds, lim
 		}
 	}
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		panic(fmt.Errorf("partition %d: look for old events: %w", r.partition, err))
+		panic(fmt.Errorf("partition %d: look for old events: %w", pt.number, err))
 	}
 	return cut, gone
 }

@@ -35,10 +35,10 @@ type Host struct {
 	submitted, acked uint64
 	waiting          []*Replica
 	failed           bool
-	// present are the replicas whose actors run, loaded or not; generations has the row
-	// generation of those that ended.
-	present     map[uint64]*Replica
-	generations map[uint64]uint32
+	// present are the replicas whose actors run, loaded or not; ended has the applied
+	// rows of those that ended, which the store may not show yet.
+	present map[uint64]*Replica
+	ended   map[uint64]*messages.AppliedRow
 	// turns is what activations share, activeBytes about the memory that they take.
 	turns       turns.Config
 	activeBytes int
@@ -100,7 +100,7 @@ func NewHost(cfg Config) *Host {
 	if cfg.ClusterTime == nil {
 		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
 	}
-	h := &Host{cfg: cfg, replicas: map[uint64]*Replica{}, present: map[uint64]*Replica{}, generations: map[uint64]uint32{}}
+	h := &Host{cfg: cfg, replicas: map[uint64]*Replica{}, present: map[uint64]*Replica{}, ended: map[uint64]*messages.AppliedRow{}}
 	h.rounds.limits = &h.cfg.Limits
 	h.turns = turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
@@ -169,8 +169,14 @@ func (h *Host) toReplica(partition uint64, m any) {
 func (h *Host) mayRemove(m *messages.ReplicaGone) {
 	if h.present[m.GetPartition()] != nil {
 		h.toReplica(m.GetPartition(), m)
-	} else if p := h.cfg.Parent; p != nil {
-		h.cfg.System.Root.Send(p, &Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
+	} else {
+		h.toParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
+	}
+}
+
+func (h *Host) toParent(m any) {
+	if p := h.cfg.Parent; p != nil {
+		h.cfg.System.Root.Send(p, m)
 	}
 }
 

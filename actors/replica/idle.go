@@ -32,9 +32,7 @@ func (h *Host) Rest(is bool) { h.idle, h.ticked = is, true }
 
 func (h *Host) endIdle() {
 	h.idle = false
-	if p := h.cfg.Parent; p != nil {
-		h.cfg.System.Root.Send(p, &Roused{})
-	}
+	h.toParent(&Roused{})
 }
 
 // RestTicks is the number of ticks between two heartbeats of the masters on an idle node,
@@ -54,7 +52,7 @@ func (h *Host) heartbeatTicks() uint64 {
 
 func (r *Replica) idle() bool {
 	switch {
-	case r.rn == nil, r.removal.muted, r.transfers.leaving, r.removal.due():
+	case r.rn == nil, r.removal.muted, r.transfers.leaving, r.removal.due(), r.splitDue():
 		return false
 	case r.lead == 0, r.election.standAt != 0, r.transfers.current != nil:
 		return false

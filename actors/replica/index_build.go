@@ -26,7 +26,7 @@ const (
 
 // stepBudget limits a step. All partitions of a node share the budget of one question.
 func (ix *indexes) stepBudget(factor int) *budget {
-	whole, shares := ix.m.r.budget(), max(len(ix.m.r.host.present), countAhead)
+	whole, shares := ix.m.r.budget(), max(ix.m.r.forAll(len(ix.m.r.host.present)), countAhead)
 	return &budget{rows: factor * max(whole.rows/shares, 1), bytes: factor * max(whole.bytes/shares, 1)}
 }
 
@@ -41,7 +41,7 @@ func (ix *indexes) build(x *liveIndex) {
 		}
 		row.BuiltTo = key
 		if actor := states[key]; actor.GetVersion() > 0 {
-			x.changeEntry(b, indexPut, key, actor.GetState())
+			ix.changeEntry(x, b, indexPut, key, actor.GetState())
 			row.Built++
 		}
 	}
@@ -56,7 +56,7 @@ func (ix *indexes) build(x *liveIndex) {
 		})
 	}
 	put := rows.PutMessage(rows.IndexKey(row.GetKind(), x.id), row)
-	b.changeIndex(indexPut, put.Key, put.Value)
+	ix.change(b, indexPut, put.Key, put.Value)
 }
 
 // statesAfter returns the next actors after a key as of the newest recorded turn, and whether
@@ -72,7 +72,7 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 		return states, complete
 	}
 	for id, live := range ix.m.rows {
-		if id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
+		if live.offset == ix.pt.offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
 			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
 		}
 	}
@@ -81,8 +81,7 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 
 // scan visits the stored actors after a key, and reports whether the budget covered all.
 func (ix *indexes) scan(kind, after string, left *budget, visit func(key string, value []byte) error) (complete bool) {
-	r := ix.m.r
-	err := r.state.scanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
+	err := ix.pt.scanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
 		if left.spent() {
 			return rows.ErrStop
 		}
@@ -90,7 +89,7 @@ func (ix *indexes) scan(kind, after string, left *budget, visit func(key string,
 		return visit(key, value)
 	})
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		panic(fmt.Errorf("partition %d: build an index of %s: %w", r.partition, kind, err))
+		panic(fmt.Errorf("partition %d: build an index of %s: %w", ix.pt.number, kind, err))
 	}
 	return err == nil
 }

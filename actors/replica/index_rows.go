@@ -17,24 +17,22 @@ const (
 	indexDeletePrefix = messages.IndexOperation_INDEX_OPERATION_DELETE_PREFIX
 )
 
-// indexes adds the index changes of an entry.
-func (c *changes) indexes(list []*messages.IndexChange) {
-	for _, change := range list {
-		switch key := rows.Key(c.space, change.GetKey()); change.GetOperation() {
-		case indexPut:
-			c.op(rows.Op{Kind: rows.Put, Key: key, Value: change.GetValue()})
-		case indexDelete:
-			c.op(rows.Op{Kind: rows.Delete, Key: key})
-		case indexDeletePrefix:
-			c.forget(key, rows.PrefixEnd(key))
-		}
+// index adds a change of an index.
+func (c *changes) index(change *messages.IndexChange) {
+	switch key := rows.Key(c.space, change.GetKey()); change.GetOperation() {
+	case indexPut:
+		c.op(rows.Op{Kind: rows.Put, Key: key, Value: change.GetValue()})
+	case indexDelete:
+		c.op(rows.Op{Kind: rows.Delete, Key: key})
+	case indexDeletePrefix:
+		c.forget(key, rows.PrefixEnd(key))
 	}
 }
 
 // indexRows returns the committed IndexRows whose keys have a prefix.
-func (st *committedState) indexRows(prefix []byte) ([]*messages.IndexRow, error) {
+func (pt *partition) indexRows(prefix []byte) ([]*messages.IndexRow, error) {
 	var list []*messages.IndexRow
-	err := st.scanIndex(prefix, rows.PrefixEnd(prefix), func(key, value []byte) error {
+	err := pt.scanIndex(prefix, rows.PrefixEnd(prefix), func(key, value []byte) error {
 		row := &messages.IndexRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("index", key, err)
@@ -47,11 +45,11 @@ func (st *committedState) indexRows(prefix []byte) ([]*messages.IndexRow, error)
 
 // scanIndex visits the committed rows between two relative keys, in order. They are IndexRows,
 // or entries of one index.
-func (st *committedState) scanIndex(from, to []byte, visit func(key, value []byte) error) error {
+func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) error) error {
 	if bytes.Compare(from, to) >= 0 {
 		return nil
 	}
-	waiting, dropped := st.waitingIndexChanges(from, to)
+	waiting, dropped := pt.waitingIndexChanges(from, to)
 	keys := slices.Sorted(maps.Keys(waiting))
 	visitWaiting := func(before []byte) error {
 		for ; len(keys) > 0 && keys[0] < string(before); keys = keys[1:] {
@@ -66,8 +64,8 @@ func (st *committedState) scanIndex(from, to []byte, visit func(key, value []byt
 	if dropped {
 		return visitWaiting(to)
 	}
-	space := st.r.rows.space()
-	err := st.r.host.cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
+	space := pt.space()
+	err := pt.r.host.cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
 		key = rows.RelativeKey(key)
 		if err := visitWaiting(key); err != nil || waiting[string(key)] != nil {
 			return err
@@ -82,11 +80,12 @@ func (st *committedState) scanIndex(from, to []byte, visit func(key, value []byt
 
 // waitingIndexChanges returns the newest unwritten change of each key in a range. dropped: the
 // index was dropped before these changes, so the store's rows do not count.
-func (st *committedState) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
+func (pt *partition) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
 	waiting = map[string]*messages.IndexChange{}
-	st.r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+	pt.r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, change := range e.GetIndexes() {
 			switch key := change.GetKey(); {
+			case change.GetOffset() != pt.offset:
 			case change.GetOperation() == indexDeletePrefix && bytes.HasPrefix(from, key):
 				clear(waiting)
 				dropped = true

@@ -18,7 +18,8 @@ import (
 // A master therefore maintains all indexes of its partition, including those that its program
 // does not declare. Slaves only store the changes.
 type indexes struct {
-	m *master
+	m  *master
+	pt *partition
 	// all are the indexes as of the newest recorded change.
 	all []*liveIndex
 	// missing are the declared indexes that the partition lacks, by kind. They are created once
@@ -41,11 +42,11 @@ type liveIndex struct {
 // load reads the committed indexes and compares them with the declared ones.
 func (ix *indexes) load() error {
 	r := ix.m.r
-	stored, err := r.state.indexRows(rows.IndexPrefix())
+	stored, err := ix.pt.indexRows(rows.IndexPrefix())
 	if err != nil {
 		return err
 	}
-	*ix = indexes{m: ix.m, missing: map[string][]*index.Index{}, loadedAt: r.tick}
+	*ix = indexes{m: ix.m, pt: ix.pt, missing: map[string][]*index.Index{}, loadedAt: r.tick}
 	for kind, b := range r.host.cfg.Behaviors {
 		ix.missing[kind] = b.Indexes()
 	}
@@ -79,30 +80,30 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 			continue
 		}
 		if existed && !fault.Planted(ix.m.r.host.cfg.Faults, "index-entry-left") {
-			x.changeEntry(ix.m.open, indexDelete, a.ID.Key, a.state)
+			ix.changeEntry(x, ix.m.open, indexDelete, a.ID.Key, a.state)
 		}
 		if exists {
-			x.changeEntry(ix.m.open, indexPut, a.ID.Key, done.State)
+			ix.changeEntry(x, ix.m.open, indexPut, a.ID.Key, done.State)
 		}
 	}
 }
 
 // changeEntry puts or deletes the entry of a state, if it has one.
-func (x *liveIndex) changeEntry(b *batch, operation messages.IndexOperation, key string, state []byte) {
+func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexOperation, key string, state []byte) {
 	if entry := index.Entry(x.id, x.row.GetFields(), key, state); entry != nil {
-		b.changeIndex(operation, rows.IndexEntryKey(x.row.GetKind(), entry), nil)
+		ix.change(b, operation, rows.IndexEntryKey(x.row.GetKind(), entry), nil)
 	}
 }
 
-func (b *batch) changeIndex(operation messages.IndexOperation, key, value []byte) {
-	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value})
+func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, value []byte) {
+	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.offset})
 	b.bytes += len(key) + len(value) + 16
 }
 
 // ticked creates, builds or drops indexes, one step at a time.
 func (ix *indexes) ticked() {
 	r := ix.m.r
-	if len(ix.all)+len(ix.missing) == 0 || (r.tick+r.partition)%buildTicks != 0 || len(ix.m.queue) > 0 {
+	if len(ix.all)+len(ix.missing) == 0 || (r.tick+ix.pt.number)%buildTicks != 0 {
 		return
 	}
 	if !ix.searched && r.writesLevel2() {
@@ -139,17 +140,23 @@ func (ix *indexes) create(kind string) {
 
 func (ix *indexes) drop(x *liveIndex) {
 	b, kind := ix.queueBatch(), x.row.GetKind()
-	b.changeIndex(indexDelete, rows.IndexKey(kind, x.id), nil)
-	b.changeIndex(indexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
+	ix.change(b, indexDelete, rows.IndexKey(kind, x.id), nil)
+	ix.change(b, indexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
 	ix.m.r.logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
 }
 
-// queueBatch returns an empty batch that follows all turns recorded so far.
+// queueBatch returns a batch without turns that follows all turns recorded so far.
 func (ix *indexes) queueBatch() *batch {
 	m := ix.m
 	if len(m.open.entry.GetTurns()) > 0 {
 		m.queue = append(m.queue, m.open)
 		m.open = &batch{entry: &messages.Entry{Term: m.term}}
+	}
+	if n := len(m.queue); n > 0 {
+		// The steps of several partitions share an entry.
+		if b := m.queue[n-1]; len(b.entry.GetTurns()) == 0 && b.bytes < m.r.host.cfg.Limits.EntryBytes/2 {
+			return b
+		}
 	}
 	b := &batch{entry: &messages.Entry{Term: m.term}}
 	m.queue = append(m.queue, b)

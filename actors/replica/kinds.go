@@ -147,7 +147,7 @@ func (m *master) serveElsewhere(t *turn) bool {
 		m.r.logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
-		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, m.r.partition, haveIt(nodes))}
+		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.number, haveIt(nodes))}
 	if t.req.Call.GetCause() != nil {
 		// A send waits for the upgrade, however long that takes.
 		reply.Code, reply.RetryAfterMs = messages.Code_CODE_OVERLOADED, 1000

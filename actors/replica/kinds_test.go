@@ -93,7 +93,7 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 	g.upgrade(newer, func(run func()) { run() })
 	g.until("the mastership comes back", func() bool { return g.master() != nil && g.masterNode() == newer })
 	g.until("the timer fires and the work is done", func() bool {
-		row, err := g.master().state.storedActor(actors.ActorID{Kind: "coupon", Key: "x"})
+		row, err := g.master().partitions()[0].storedActor(actors.ActorID{Kind: "coupon", Key: "x"})
 		state := &counterpb.Counter{}
 		return err == nil && proto.Unmarshal(row.GetState(), state) == nil && state.GetValue() == 111
 	})

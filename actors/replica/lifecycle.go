@@ -16,14 +16,7 @@ import (
 // adds it. row.Peers are the addresses of the partition's replicas in the table. A replica
 // with an id up to the store's Tombstone must not be created.
 func CreateLearner(row *messages.ReplicaRow) *rows.Write {
-	p := row.GetPartition()
-	invariant(p < 1<<rows.PartitionBits, "partition %d: partition numbers must be below 2^%d", p, rows.PartitionBits)
-	return &rows.Write{Sync: true, Ops: []rows.Op{
-		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), row),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(0, 0, 0)),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaApplied), &messages.AppliedRow{}),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaTruncated), &messages.TruncatedRow{}),
-	}}
+	return &rows.Write{Sync: true, Ops: creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
 }
 
 // Tombstone returns the newest replica of a partition that was removed from a store; 0 if
@@ -77,27 +70,26 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	if err != nil {
 		return err
 	}
-	generation, known := h.generations[p]
-	if !known {
-		applied := &messages.AppliedRow{}
+	applied := h.ended[p]
+	if applied == nil {
+		applied = &messages.AppliedRow{}
 		if err := rows.ReadMeta(h.cfg.Store, p, rows.MetaApplied, applied); err != nil {
 			return err
 		}
-		generation = applied.GetGeneration()
 	}
 	w := &rows.Write{Sync: true, Done: func(error) { done() }}
 	away := func(from, to []byte) {
 		w.Ops = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to})
 	}
-	away(rows.SpaceSpan(rows.Space(generation, p)))
-	away(rows.SpaceSpan(rows.Space(rows.NextGeneration(generation), p)))
+	away(rows.GroupSpan(applied.GetGeneration(), p, rows.Count(applied)))
+	away(rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied)))
 	away(rows.LogSpan(p))
 	away(rows.MetaSpan(p))
 	w.Ops = append(w.Ops, rows.PutMessage(rows.MetaKey(p, rows.MetaTombstone), &messages.TombstoneRow{ReplicaId: max(before, row.GetReplicaId())}))
 	if fault.Planted(h.cfg.Faults, "no-tombstone") {
 		w.Ops = w.Ops[:len(w.Ops)-1]
 	}
-	delete(h.generations, p)
+	delete(h.ended, p)
 	fault.Here(h.cfg.Faults, "replica.beforeRemove")
 	h.Submit(w)
 	fault.Here(h.cfg.Faults, "replica.afterRemove")

@@ -15,7 +15,7 @@ import (
 // load restores the replica from the store.
 func (r *Replica) load() error {
 	applied, truncated, hs := &messages.AppliedRow{}, &messages.TruncatedRow{}, &pb.HardState{}
-	if err := readAll(r.host.cfg.Store, r.partition, applied, truncated, hs); err != nil {
+	if err := readAll(r.host.cfg.Store, r.group, applied, truncated, hs); err != nil {
 		return err
 	}
 	r.log = &logTail{MemoryStorage: raft.NewMemoryStorage(), term: hs.GetTerm(), vote: hs.GetVote(), kept: truncated.GetKept()}
@@ -37,7 +37,7 @@ func (r *Replica) load() error {
 	}
 	commit = min(commit, r.lastIndex)
 	if err := r.log.SetHardState(hardState(hs.GetTerm(), hs.GetVote(), commit)); err != nil {
-		return fmt.Errorf("partition %d: %w", r.partition, err)
+		return fmt.Errorf("partition %d: %w", r.group, err)
 	}
 	r.term, r.applied, r.effectsAt = hs.GetTerm(), applied.GetIndex(), r.host.cfg.Steady()
 	r.rows = newRowWriter(r, applied)
@@ -63,7 +63,7 @@ func (r *Replica) startRaft() error {
 		Logger:                    raftLogger{r.logger},
 	})
 	if err != nil {
-		return fmt.Errorf("partition %d: start raft: %w", r.partition, err)
+		return fmt.Errorf("partition %d: start raft: %w", r.group, err)
 	}
 	r.rn = rn
 	return nil
@@ -75,12 +75,12 @@ func (r *Replica) loadLog(truncated *messages.TruncatedRow) error {
 		Index: &truncated.Index, Term: &truncated.Term, ConfState: r.conf.state,
 	}})
 	if err != nil {
-		return fmt.Errorf("partition %d: %w", r.partition, err)
+		return fmt.Errorf("partition %d: %w", r.group, err)
 	}
 	r.lastIndex = truncated.GetIndex()
 	var entries []*pb.Entry
-	_, end := rows.LogSpan(r.partition)
-	err = r.host.cfg.Store.Scan(rows.LogKey(r.partition, truncated.GetIndex()+1), end, func(key, value []byte) error {
+	_, end := rows.LogSpan(r.group)
+	err = r.host.cfg.Store.Scan(rows.LogKey(r.group, truncated.GetIndex()+1), end, func(key, value []byte) error {
 		index := rows.LogIndex(key)
 		if index != r.lastIndex+1 {
 			return rows.Corrupt("log", key, fmt.Errorf("entry %d follows entry %d", index, r.lastIndex))
@@ -94,7 +94,7 @@ func (r *Replica) loadLog(truncated *messages.TruncatedRow) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("partition %d: read the log: %w", r.partition, err)
+		return fmt.Errorf("partition %d: read the log: %w", r.group, err)
 	}
 	if len(entries) > 0 {
 		r.log.append(entries)

@@ -9,6 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// logSharesMax limits how many partitions of a group add their Limits.LogBytesMax to its log.
+const logSharesMax = 16
+
 // cutLog removes old entries whose rows are written from memory, and from the store unless a
 // lagging member or an audit needs them.
 func (r *Replica) cutLog() {
@@ -20,9 +23,10 @@ func (r *Replica) cutLog() {
 	if cut == 0 {
 		return
 	}
-	keep := limits.KeptLogBytes
+	// A shared log stays longer, so that the history of an actor reaches about as far back.
+	keep := max(r.forAll(limits.KeptLogBytes), (r.rows.served-1)*limits.LogBytes/8)
 	if r.memberLacks(cut) {
-		keep = max(keep, limits.LogBytesMax)
+		keep = max(keep, min(r.rows.served, logSharesMax)*limits.LogBytesMax)
 	}
 	if r.snapshots.need(cut) {
 		keep = max(keep, limits.SnapshotLogBytes)
@@ -31,11 +35,11 @@ func (r *Replica) cutLog() {
 	before := r.log.bytes
 	r.log.cut(cut)
 	from, gone := r.log.keep(keep, first, cut, before-r.log.bytes)
-	ops := []rows.Op{rows.PutMessage(rows.MetaKey(r.partition, rows.MetaTruncated), &messages.TruncatedRow{Index: cut, Term: r.termOf(cut), Kept: r.log.kept})}
+	ops := []rows.Op{rows.PutMessage(rows.MetaKey(r.group, rows.MetaTruncated), &messages.TruncatedRow{Index: cut, Term: r.termOf(cut), Kept: r.log.kept})}
 	if gone >= from {
 		r.reachedIf(r.role == raft.StateLeader && r.memberLacks(gone), "a log was cut that a slave still needed")
 		r.log.floor = entryID{gone, r.termOf(gone)}
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.partition, from), Value: rows.LogKey(r.partition, gone+1)})
+		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.group, from), Value: rows.LogKey(r.group, gone+1)})
 	}
 	r.host.add(ops, false, nil)
 	r.at("replica.logCut")

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -26,9 +27,11 @@ type master struct {
 	ready bool
 	// awaitsFlush: the master becomes ready once the current write of rows is done.
 	awaitsFlush bool
-	// resumeAt: after a refused proposal no turn may run until everything that was
+	// resumeAt: after a refused proposal or a split, no turn may run until everything that was
 	// proposed before is applied.
 	resumeAt uint64
+	// drainUntil is the tick until which a split waits for pending requests; 0: none does.
+	drainUntil uint64
 	// generation separates turns run before a reset from those run after it.
 	generation uint64
 	// outdated is why this node does not serve although it was elected; transferTries
@@ -43,7 +46,7 @@ type master struct {
 
 	// rows are the states, and sessions the sessions, that are newer than the store's rows.
 	rows     map[actors.ActorID]*liveRow
-	sessions map[string]*session
+	sessions map[sessionID]*session
 	// overlays are the writes of turns to buckets that are not in the store yet: one for
 	// each active actor. unwritten are the actors whose overlay is not empty.
 	overlays  map[actors.ActorID]*rows.Overlay
@@ -65,18 +68,30 @@ type master struct {
 	outbox   outbox
 	timers   timers
 	tasks    tasks
-	indexes  indexes
 	retries  []retry
 	clock    clock
 	moves    groupMoves
 
-	// requests counts the unanswered requests, owed those of them that actors, timers and
-	// tasks caused.
-	requests, owed int
-	// turns and queries are counted since the mastership began.
-	turns, queries uint64
-	following      following
+	// requests counts the unanswered requests.
+	requests int
+	// parts are by offset, including partitions that were split off in this term.
+	parts     []masterPart
+	following following
 }
+
+// masterPart is what a master keeps for each partition.
+type masterPart struct {
+	*partition
+	indexes indexes
+	// lastTask is the newest ID of a task, speculation included.
+	lastTask uint64
+	// called counts the unanswered requests of clients, caused those of actors, timers and tasks.
+	called, caused int
+	// active counts the activations; turns and queries are counted since the mastership began.
+	active, turns, queries uint64
+}
+
+func (m *master) partOf(req *call.Request) *masterPart { return &m.parts[m.r.numberOf(req)-m.r.group] }
 
 // liveRow is an actor's state that is not in the store yet.
 type liveRow struct {
@@ -85,6 +100,7 @@ type liveRow struct {
 	behaviorVersion uint64
 	batch           *batch // nil: committed at index
 	index           uint64
+	offset          uint32
 }
 
 // batch is the effects of many turns that become one entry.
@@ -116,10 +132,13 @@ func newMaster(r *Replica) *master {
 	m := &master{
 		r: r, term: r.term,
 		failures: turns.Failures{Tick: r.host.cfg.Limits.Tick, QuarantineAfter: r.host.cfg.Limits.PoisonAfter},
-		rows:     map[actors.ActorID]*liveRow{}, sessions: map[string]*session{},
+		rows:     map[actors.ActorID]*liveRow{}, sessions: map[sessionID]*session{},
 		open: &batch{entry: &messages.Entry{Term: r.term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
+	for _, pt := range r.partitions() {
+		m.parts = append(m.parts, masterPart{partition: pt})
+	}
 	m.forget()
 	if fault.Planted(r.host.cfg.Faults, "early-exec") {
 		m.becomeReady()
@@ -127,11 +146,14 @@ func newMaster(r *Replica) *master {
 	return m
 }
 
-// forget drops everything known about the partition besides its actors' states.
+// forget drops everything known about the group besides its actors' states.
 func (m *master) forget() {
 	m.overlays, m.unwritten = map[actors.ActorID]*rows.Overlay{}, map[actors.ActorID]bool{}
 	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), nil
-	m.indexes = indexes{m: m}
+	for i := range m.parts {
+		part := &m.parts[i]
+		part.indexes, part.active = indexes{m: m, pt: part.partition}, 0
+	}
 }
 
 // becomeReady lets turns run. What is committed but not in the rows is taken from the
@@ -156,13 +178,13 @@ func (m *master) becomeReady() {
 		return
 	}
 	if err := m.recallAll(); err != nil {
-		panic(fmt.Errorf("partition %d: load pending work: %w", r.partition, err))
+		panic(fmt.Errorf("partition %d: load pending work: %w", r.group, err))
 	}
 	m.clock.start()
 	m.noteInherited()
 	m.tasks.start()
-	r.announceSubscriptions()
-	r.observe(EventMaster, r.applied, "", "")
+	m.announceSubscriptions()
+	r.observeEach(r.partitions(), EventMaster, r.applied, "")
 	r.announce()
 }
 
@@ -171,8 +193,8 @@ func (m *master) becomeReady() {
 func (m *master) recallAll() error {
 	r := m.r
 	m.clock.load()
-	for _, load := range []func() error{m.outbox.load, m.timers.load, m.tasks.load, m.indexes.load} {
-		if err := load(); err != nil {
+	for _, pt := range r.partitions() {
+		if err := cmp.Or(m.outbox.load(pt), m.timers.load(pt), m.tasks.load(pt), m.parts[pt.offset].indexes.load()); err != nil {
 			return err
 		}
 	}
@@ -194,11 +216,15 @@ func (m *master) recallAll() error {
 }
 
 func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
+	if !m.r.serves(t.GetOffset()) {
+		return nil
+	}
+	pt := m.parts[t.GetOffset()].partition
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {
-		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index}
+		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index, offset: pt.offset}
 		if d := change.GetDelta(); d != nil {
-			before, err := m.actorRow(id)
+			before, err := m.actorRow(pt, id)
 			if err != nil {
 				return err
 			}
@@ -210,13 +236,13 @@ func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
 		}
 	}
 	if t.GetRequest() != nil {
-		m.session(t.GetRequest().GetClient()).add(t, time, index, m.r.host.cfg.Limits.StoredReplyBytes)
+		m.session(pt, t.GetRequest().GetClient()).add(t, time, index, m.r.host.cfg.Limits.StoredReplyBytes)
 	}
 	if len(t.GetBuckets()) > 0 {
 		m.unwrittenBuckets(id).Add(t.GetBuckets(), &index)
 	}
 	m.tasks.recall(t)
-	return m.timers.recall(t, index)
+	return m.timers.recall(pt, t, index)
 }
 
 // dropMaster ends a master's term and redirects all waiting callers.
@@ -228,7 +254,7 @@ func (r *Replica) dropMaster() {
 	r.master = nil
 	m.noteEnded()
 	r.at("replica.stepDown")
-	r.observe(EventSlave, r.applied, "", "")
+	r.observeEach(r.partitions(), EventSlave, r.applied, "")
 	m.reset(messages.Code_CODE_NOT_MASTER)
 	r.events.drop(false)
 	r.transfers.current = nil
@@ -264,7 +290,7 @@ func (m *master) reset(unrun messages.Code) {
 	if !fault.Planted(m.r.host.cfg.Faults, "keep-speculation") {
 		m.rows = map[actors.ActorID]*liveRow{}
 	}
-	m.sessions, m.active = map[string]*session{}, turns.Pool[*activation]{}
+	m.sessions, m.active = map[sessionID]*session{}, turns.Pool[*activation]{}
 	m.retries = nil
 	m.tasks.runner.Stop()
 	m.forget()
@@ -280,18 +306,23 @@ func (m *master) hint() string {
 // request handles a call. A slave only names the likely master.
 func (r *Replica) request(req *call.Request) {
 	m := r.master
+	if r.partitionOf(req) == nil {
+		r.reached("a request came for a partition that was split off")
+		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
+		return
+	}
 	if why := r.waitsForRestore(); why != "" {
 		r.refuseRestoring(req, why)
 		return
 	}
 	// A master that waited for a restore has not loaded the pending work of the partition
 	// yet.
-	if m == nil || !m.ready || m.shut || r.transfers.current != nil || m.resumeAt > 0 || !r.majority() {
+	if m == nil || !m.ready || m.shut || r.transfers.current != nil || m.resumeAt > 0 || m.drainUntil > 0 || !r.majority() {
 		r.noteUnready()
 		if r.stale.take(req) {
 			return
 		}
-		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.partition, Term: r.term}
+		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.numberOf(req), Term: r.term}
 		if m == nil && r.lead != 0 {
 			reply.MasterNode = r.peers.node[r.lead]
 		}
@@ -305,28 +336,15 @@ func (r *Replica) request(req *call.Request) {
 	m.take(req)
 }
 
-// session returns the session of a client, which may be new.
-func (m *master) session(client []byte) *session {
-	s := m.sessions[string(client)]
-	if s == nil {
-		s = m.r.state.storedSession(string(client))
-		if s == nil || !rows.IsSendSession(s.client) && m.clock.sessionTime()-s.touched > m.r.host.cfg.Limits.SessionTTL {
-			s = newSession(string(client))
-		}
-		m.sessions[s.client] = s
-	}
-	return s
-}
-
 // answer ends a request.
 func (m *master) answer(req *call.Request, reply *messages.Reply) {
 	m.finished(req)
-	reply.Partition, reply.Term = m.r.partition, m.term
+	reply.Partition, reply.Term = m.r.numberOf(req), m.term
 	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER && reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
 		reply.MasterNode = m.r.host.cfg.NodeID
 	}
 	if m.r.observed() {
-		m.r.observe(EventReply, reply.GetIndex(), "", reply.GetCode().String())
+		m.r.observeAt(reply.GetPartition(), EventReply, reply.GetIndex(), "", reply.GetCode().String())
 	}
 	endTrace(req, reply)
 	req.Answer(reply)
@@ -403,7 +421,7 @@ func (m *master) proposeBatch(b *batch) bool {
 	return r.master == m
 }
 
-// resume lets turns run again after a refused proposal.
+// resume lets turns run again after a refused proposal or a split.
 func (m *master) resume() {
 	if m.resumeAt > 0 && m.r.applied >= m.resumeAt {
 		m.resumeAt = 0
@@ -432,7 +450,9 @@ func (m *master) committed(index, term uint64) {
 func (m *master) settle(b *batch) {
 	m.r.observe(EventCommit, b.index, "", "")
 	fault.Here(m.r.host.cfg.Faults, "replica.committed")
-	m.turns += uint64(len(b.entry.GetTurns()))
+	for _, t := range b.entry.GetTurns() {
+		m.parts[t.GetOffset()].turns++
+	}
 	for _, a := range b.answers {
 		a.batch = nil
 	}
@@ -455,7 +475,7 @@ func (m *master) begin(b *batch) {
 	for _, t := range b.entry.GetTurns() {
 		if len(t.GetSends()) > 0 && !fault.Planted(m.r.host.cfg.Faults, "send-ungated") {
 			for _, s := range t.GetSends() {
-				m.outbox.add(sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+				m.outbox.add(t.GetOffset(), sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 			}
 		}
 		m.timers.committed(t)
@@ -497,28 +517,6 @@ func (m *master) written(index uint64) {
 	m.forgetSessions(index)
 }
 
-// sessionsMax limits the sessions in memory, besides those that must stay.
-const sessionsMax = 4096
-
-// forgetSessions drops sessions that can be read from the store again.
-func (m *master) forgetSessions(index uint64) {
-	if len(m.sessions) <= sessionsMax {
-		return
-	}
-	for client, s := range m.sessions {
-		newest := uint64(0)
-		for _, a := range s.answers {
-			if a.batch != nil {
-				newest = index + 1
-			}
-			newest = max(newest, a.index)
-		}
-		if len(s.running) == 0 && newest <= index && newest > 0 {
-			delete(m.sessions, client)
-		}
-	}
-}
-
 // decodedOf returns the effects of an entry that this master made itself.
 func (r *Replica) decodedOf(e *pb.Entry) *messages.Entry {
 	if m := r.master; m != nil && e.GetTerm() == m.term {
@@ -541,13 +539,17 @@ func (m *master) ticked() {
 	m.shutTicked()
 	m.pauseTicked()
 	m.moves.ticked()
-	if !m.ready || m.resumeAt > 0 || m.r.transfers.current != nil || m.pause != nil || m.shut {
+	if !m.ready || m.resumeAt > 0 || m.drainUntil > 0 || m.r.transfers.current != nil || m.pause != nil || m.shut {
 		return
 	}
 	m.outbox.ticked()
-	m.indexes.ticked()
+	if len(m.queue) == 0 {
+		for _, pt := range m.r.partitions() {
+			m.parts[pt.offset].indexes.ticked()
+		}
+	}
 	if err := m.timers.ticked(); err != nil {
-		panic(fmt.Errorf("partition %d: read the timers: %w", m.r.partition, err))
+		panic(fmt.Errorf("partition %d: read the timers: %w", m.r.group, err))
 	}
 	m.retryDue()
 	if m.r.tick%20 == 0 {

@@ -56,6 +56,9 @@ type configuration struct {
 type placement struct {
 	assignment *messages.Assignment
 	epoch      uint64
+	table      *messages.Table
+	// partitions is the size of the group in the table.
+	partitions int
 }
 
 // learn records the node of a replica.
@@ -147,7 +150,7 @@ func (r *Replica) applyConfChange(e *pb.Entry) {
 	r.conf.epoch = max(r.conf.epoch, context.GetEpoch())
 	r.rows.urgent = e.GetIndex()
 	r.configured()
-	r.observe(EventConfiguration, e.GetIndex(), "", describe(r.conf.state))
+	r.observeEach(r.partitions(), EventConfiguration, e.GetIndex(), describe(r.conf.state))
 	fault.Here(r.host.cfg.Faults, "replica.configurationApplied")
 }
 
@@ -193,11 +196,11 @@ func (r *Replica) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
 
 // tableChanged takes the newest table, which says where the partition should be.
 func (r *Replica) tableChanged(t *messages.Table) {
-	a := ring.AssignmentOf(t, r.partition)
-	if a == nil || t.GetEpoch() <= r.placement.epoch {
+	a := ring.AssignmentOf(t, r.group)
+	if a == nil || a.GetShared() || t.GetEpoch() <= r.placement.epoch {
 		return
 	}
-	r.placement.epoch, r.placement.assignment = t.GetEpoch(), a
+	r.placement = placement{assignment: a, epoch: t.GetEpoch(), table: t, partitions: len(ring.Group(t, r.group))}
 	clear(r.nodes.drained)
 	for _, s := range t.GetStandings() {
 		switch s.GetState() {
@@ -279,7 +282,7 @@ func (r *Replica) committedChange(ops []rows.Op, commit uint64) []rows.Op {
 		return ops
 	}
 	r.conf.changes = slices.Delete(r.conf.changes, 0, passed)
-	return append(ops, rows.PutMessage(rows.MetaKey(r.partition, rows.MetaHardState), hardState(r.log.term, r.log.vote, commit)))
+	return append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaHardState), hardState(r.log.term, r.log.vote, commit)))
 }
 
 // noteChanges tracks the changes of the configuration that are in the log and not yet

@@ -29,8 +29,8 @@ import (
 // groupMoves brings the group of a master to where the table wants it.
 type groupMoves struct {
 	m *master
-	// changeAt is the newest change of the configuration that was proposed here: until it
-	// is applied there is no other one. commitBefore is what was committed a tick ago.
+	// changeAt is the newest split or change of the configuration that was proposed here: until
+	// it is applied there is no other one. commitBefore is what was committed a tick ago.
 	changeAt, commitBefore uint64
 	progress               moveProgress
 	// transferAt is the tick from which the mastership may be transferred to a replica that
@@ -63,7 +63,7 @@ func (m *master) canReconfigure() bool {
 // ticked takes the next step of the group, if there is one.
 func (mv *groupMoves) ticked() {
 	r := mv.m.r
-	if r.placement.assignment == nil || r.placement.epoch < r.conf.epoch || mv.done() {
+	if r.placement.assignment == nil || r.placement.epoch < r.conf.epoch || r.splitDue() || mv.done() {
 		mv.progress.step = step{}
 		return
 	}

@@ -15,37 +15,51 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// outbox delivers what the actors of a partition send, from the commit of the sending turn
+// outbox delivers what the actors of a group send, from the commit of the sending turn
 // until the receiving partition has it.
 //
-// The sends to one partition are a stream, numbered without gaps in the order of the log.
+// The sends from one partition to another are a stream, numbered without gaps in the order of the log.
 // The receiver treats the stream as a session, so that each send takes effect once, however
 // often it is delivered; see streamClient. Several are in flight at a time, and a slow or
 // full receiver delays only its own sends. Each send names the one before it between the
 // same two actors, which keeps their order.
 type outbox struct {
 	m *master
-	// next is the number of the newest send to each partition, speculation
-	// included.
-	next    map[uint64]uint64
-	streams map[uint64]*stream
+	// next is the number of the newest send of each stream, speculation included. streams
+	// has only those with sends whose delivery is not logged yet.
+	next    map[streamID]uint64
+	streams map[streamID]*stream
 	// waiting counts the undelivered sends of each actor.
 	waiting map[actors.ActorID]int
 	// delivered are the streams whose newest delivery is not in an entry yet.
-	delivered map[uint64]bool
+	delivered map[streamID]bool
 	since     uint64 // tick at which the first of delivered was added
 	// unknown are the commands that were logged as unsupported by their receivers' nodes.
 	unknown map[string]bool
 	// ready are the streams that may have something to send since the last pump.
-	ready map[uint64]bool
+	ready map[streamID]bool
 }
 
-// stream is the sends to one partition, in the order of their numbers.
+// streamID has the offset of the sending partition and the number of the receiving one.
+type streamID struct {
+	from uint32
+	to   uint64
+}
+
+func sortedStreams[V any](m map[streamID]V) []streamID {
+	if len(m) == 0 {
+		return nil
+	}
+	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+}
+
+// stream has sends in the order of their numbers.
 type stream struct {
-	partition uint64
-	sends     []*outgoingSend
+	id    streamID
+	sends []*outgoingSend
 	// done is the number up to which all are delivered, reported the one that the log has.
 	done, reported uint64
+	undelivered    uint64
 	// last is the newest undelivered send of each pair of actors.
 	last map[pair]*outgoingSend
 	// flying counts the sends in flight to each receiver.
@@ -84,36 +98,31 @@ func (s *outgoingSend) pair() pair {
 }
 
 func newOutbox(m *master) outbox {
-	return outbox{m: m, next: map[uint64]uint64{}, streams: map[uint64]*stream{}, waiting: map[actors.ActorID]int{}, delivered: map[uint64]bool{}, ready: map[uint64]bool{}}
+	return outbox{m: m, next: map[streamID]uint64{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{}, delivered: map[streamID]bool{}, ready: map[streamID]bool{}}
 }
 
 // number assigns the sends of a turn to streams.
-func (o *outbox) number(sends []*messages.Send) {
+func (o *outbox) number(from uint32, sends []*messages.Send) {
 	for _, s := range sends {
 		s.Partition = o.m.r.host.cfg.PartitionOf(s.GetKind(), s.GetKey())
-		o.next[s.Partition]++
-		s.Sequence = o.next[s.Partition]
+		id := streamID{from, s.GetPartition()}
+		o.next[id]++
+		s.Sequence = o.next[id]
 	}
 }
 
 // load reads the undelivered sends from the store.
-func (o *outbox) load() error {
-	r := o.m.r
-	for _, d := range r.rows.base.GetLastSends() {
-		o.next[d.GetPartition()] = d.GetSequence()
-		st := o.stream(d.GetPartition())
-		st.done, st.reported = d.GetSequence(), d.GetSequence()
+func (o *outbox) load(pt *partition) error {
+	for _, d := range pt.base.GetLastSends() {
+		o.next[streamID{pt.offset, d.GetPartition()}] = d.GetSequence()
 	}
-	from, to := rows.SendSpan(r.rows.space())
-	return r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	from, to := rows.SendSpan(pt.space())
+	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		s := &messages.Send{}
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
 		}
-		if st := o.stream(s.GetPartition()); len(st.sends) == 0 {
-			st.reported = s.GetSequence() - 1
-		}
-		o.add(s)
+		o.add(pt.offset, s)
 		return nil
 	})
 }
@@ -121,45 +130,57 @@ func (o *outbox) load() error {
 // recall adds the effects of an entry that is committed and not in the rows.
 func (o *outbox) recall(e *messages.Entry) {
 	for _, t := range e.GetTurns() {
+		if !o.m.r.serves(t.GetOffset()) {
+			continue
+		}
 		for _, s := range t.GetSends() {
-			o.next[s.GetPartition()] = max(o.next[s.GetPartition()], s.GetSequence())
-			o.add(sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+			id := streamID{t.GetOffset(), s.GetPartition()}
+			o.next[id] = max(o.next[id], s.GetSequence())
+			o.add(id.from, sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 		}
 	}
 	for _, d := range e.GetDelivered() {
-		st := o.stream(d.GetPartition())
+		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
+		if st == nil {
+			continue
+		}
 		for _, s := range st.sends {
 			if s.send.GetSequence() <= d.GetSequence() {
 				o.markDelivered(st, s)
 			}
 		}
 		st.trim()
-		st.reported = max(st.reported, d.GetSequence())
+		o.logged(st, d.GetSequence())
 	}
 }
 
-func (o *outbox) stream(partition uint64) *stream {
-	st := o.streams[partition]
-	if st == nil {
-		st = &stream{partition: partition, last: map[pair]*outgoingSend{}, flying: map[actors.ActorID]int{}, pausedReceivers: map[actors.ActorID]uint64{}}
-		o.streams[partition] = st
+// logged records that the log has the deliveries of a stream up to a number.
+func (o *outbox) logged(st *stream, sequence uint64) {
+	st.reported = max(st.reported, sequence)
+	if len(st.sends) == 0 {
+		delete(o.streams, st.id)
 	}
-	return st
 }
 
 // add queues a committed send.
-func (o *outbox) add(s *messages.Send) {
-	st := o.stream(s.GetPartition())
-	if len(st.sends) == 0 {
-		st.done = s.GetSequence() - 1
+func (o *outbox) add(from uint32, s *messages.Send) {
+	id := streamID{from, s.GetPartition()}
+	st := o.streams[id]
+	if st == nil {
+		st = &stream{
+			id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1,
+			last: map[pair]*outgoingSend{}, flying: map[actors.ActorID]int{}, pausedReceivers: map[actors.ActorID]uint64{},
+		}
+		o.streams[id] = st
 	}
 	g := &outgoingSend{send: s, queued: o.m.r.tick}
 	p := g.pair()
 	g.after = st.last[p]
 	st.last[p] = g
 	st.sends = append(st.sends, g)
-	o.ready[st.partition] = true
+	o.ready[st.id] = true
 	o.waiting[p.from]++
+	st.undelivered++
 }
 
 // full reports whether an actor has so many undelivered sends that it takes no commands of
@@ -186,11 +207,11 @@ func (o *outbox) pump() {
 	if len(o.ready) == 0 {
 		return
 	}
-	stirred := slices.Sorted(maps.Keys(o.ready))
+	stirred := sortedStreams(o.ready)
 	clear(o.ready)
 	for _, p := range stirred {
 		st := o.streams[p]
-		if st.paused > o.m.r.tick {
+		if st == nil || st.paused > o.m.r.tick {
 			continue
 		}
 		inWindow := st.sends
@@ -232,13 +253,13 @@ func (o *outbox) ticked() {
 
 // deliver makes one attempt.
 func (o *outbox) deliver(st *stream, s *outgoingSend) {
-	m := o.m
+	m, source := o.m, o.m.r.group+uint64(st.id.from)
 	s.flying, st.turn = true, s.send.GetSequence()
 	s.attempts++
 	st.flying[s.pair().to]++
 	fault.Here(m.r.host.cfg.Faults, "replica.deliver")
 	d := &messages.Delivery{
-		Source: m.r.partition, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
+		Source: source, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
 		FromKind: s.send.GetFromKind(), FromKey: s.send.GetFromKey(), IfRejected: s.send.GetIfRejected(),
 		ReplyTo: s.send.GetReplyTo(), CorrelationId: s.send.GetCorrelationId(),
 	}
@@ -250,13 +271,13 @@ func (o *outbox) deliver(st *stream, s *outgoingSend) {
 	}
 	c := &messages.Call{
 		Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
-		Request: &messages.RequestID{Client: rows.SendSession(m.r.partition), Sequence: s.send.GetSequence(), LowWater: st.done + 1},
+		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: s.send.GetSequence(), LowWater: st.done + 1},
 		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
 		Trace:   s.send.GetTrace(),
 	}
 	if fault.Planted(m.r.host.cfg.Faults, "outbox-dropped") {
 		o.markDelivered(st, s)
-		o.noteDelivered(st.partition)
+		o.noteDelivered(st.id)
 	}
 	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
 	m.r.host.cfg.Submit(c, func(reply *messages.Reply) {
@@ -287,7 +308,7 @@ func (r *Replica) sendEnded(e *sendEnded) {
 func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 	to := s.pair().to
 	s.flying = false
-	o.ready[st.partition] = true
+	o.ready[st.id] = true
 	if st.flying[to]--; st.flying[to] <= 0 {
 		delete(st.flying, to)
 	}
@@ -300,7 +321,7 @@ func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 		}
 		o.markDelivered(st, s)
 		st.trim()
-		o.noteDelivered(st.partition)
+		o.noteDelivered(st.id)
 	case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND, messages.Code_CODE_CONFLICT:
 		s.failures++
 		if s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND; s.unknown {
@@ -360,6 +381,7 @@ func (o *outbox) markDelivered(st *stream, s *outgoingSend) {
 		return
 	}
 	s.delivered, s.after = true, nil
+	st.undelivered--
 	p := s.pair()
 	if st.last[p] == s {
 		delete(st.last, p)
@@ -379,19 +401,19 @@ func (st *stream) trim() {
 }
 
 // noteDelivered records that the next entry must report the progress of a stream.
-func (o *outbox) noteDelivered(partition uint64) {
+func (o *outbox) noteDelivered(id streamID) {
 	if len(o.delivered) == 0 {
 		o.since = o.m.r.tick
 	}
-	o.delivered[partition] = true
+	o.delivered[id] = true
 }
 
 // reportDelivered adds the progress of the streams to an entry.
 func (o *outbox) reportDelivered(e *messages.Entry) {
-	for _, p := range slices.Sorted(maps.Keys(o.delivered)) {
-		if st := o.streams[p]; st.done > st.reported {
-			e.Delivered = append(e.Delivered, &messages.Delivered{Partition: p, Sequence: st.done, From: st.reported + 1})
-			st.reported = st.done
+	for _, p := range sortedStreams(o.delivered) {
+		if st := o.streams[p]; st != nil && st.done > st.reported {
+			e.Delivered = append(e.Delivered, &messages.Delivered{Offset: p.from, Partition: p.to, Sequence: st.done, From: st.reported + 1})
+			o.logged(st, st.done)
 		}
 	}
 	clear(o.delivered)
@@ -409,7 +431,7 @@ func (m *master) admitDelivery(t *turn, d *messages.Delivery) bool {
 	if after == 0 || fault.Planted(m.r.host.cfg.Faults, "sends-overtake") {
 		return true
 	}
-	s := m.session(t.req.Call.GetRequest().GetClient())
+	s := m.session(t.pt, t.req.Call.GetRequest().GetClient())
 	if after < s.lowWater || s.answers[after] != nil || s.running[after] != nil {
 		return true
 	}

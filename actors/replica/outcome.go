@@ -61,8 +61,9 @@ func (m *master) dropOutcomes(code messages.Code) {
 func (m *master) tryOutcome(req *call.Request) bool {
 	ask := req.Call.GetQuestion().GetOutcome()
 	id := ask.GetRequest()
-	s := m.session(id.GetClient())
-	if a := m.knownAnswer(s, id); a != nil {
+	pt := m.partOf(req).partition
+	s := m.session(pt, id.GetClient())
+	if a := pt.knownAnswer(s, id); a != nil {
 		if a.batch == nil {
 			m.sendOutcome(req, a)
 		}
@@ -77,7 +78,7 @@ func (m *master) tryOutcome(req *call.Request) bool {
 	tooOld := ask.GetAgeMs() > uint64(m.r.host.cfg.Limits.SessionTTL)/1e6
 	if passed || unknown && id.GetLowWater() > 1 || tooOld {
 		if unknown && len(s.running) == 0 {
-			delete(m.sessions, s.client) // nothing to remember
+			delete(m.sessions, sessionID{pt.offset, s.client}) // nothing to remember
 		}
 		// A master that was cut off may not know what its successor does.
 		m.reads.arriveQuestion(req, func() {
@@ -93,17 +94,17 @@ func (m *master) tryOutcome(req *call.Request) bool {
 		m.answer(req, s.fullReply())
 		return true
 	}
-	m.fence(s, id)
+	m.fence(pt, s, id)
 	return false
 }
 
 // knownAnswer finds the answer to a request. The row of an expired session is kept for a
 // while and is still valid.
-func (m *master) knownAnswer(s *session, id *messages.RequestID) *answer {
+func (pt *partition) knownAnswer(s *session, id *messages.RequestID) *answer {
 	if a := s.answers[id.GetSequence()]; a != nil {
 		return a
 	}
-	if old := m.r.state.storedSession(s.client); old != nil {
+	if old := pt.storedSession(s.client); old != nil {
 		return old.answers[id.GetSequence()]
 	}
 	return nil
@@ -124,10 +125,10 @@ func (m *master) sendOutcome(req *call.Request, a *answer) {
 }
 
 // fence takes a request's number, so that the request can never run.
-func (m *master) fence(s *session, id *messages.RequestID) {
+func (m *master) fence(pt *partition, s *session, id *messages.RequestID) {
 	m.r.at("replica.fence")
-	m.r.observe(EventFence, 0, "", "")
-	e := &messages.Turn{Request: id, Fenced: true}
+	m.r.observeAt(pt.number, EventFence, 0, "", "")
+	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.offset}
 	b := m.open
 	s.seen = true
 	a := s.add(e, m.clock.sessionTime(), 0, m.r.host.cfg.Limits.StoredReplyBytes)

@@ -22,7 +22,7 @@ func (r *Replica) outdated() string {
 	worst := ""
 	check := func(kind string, version uint64) {
 		if b := r.host.cfg.Behaviors[kind]; b != nil && worst == "" && version > b.Version() {
-			worst = fmt.Sprintf("this node has version %d of behavior %q, but version %d wrote to partition %d; upgrade this node", b.Version(), kind, version, r.partition)
+			worst = fmt.Sprintf("this node has version %d of behavior %q, but version %d wrote to partition %d; upgrade this node", b.Version(), kind, version, r.group)
 		}
 	}
 	for _, k := range r.rows.base.GetKinds() {

@@ -13,12 +13,15 @@ import (
 const pendingSendsMax = 100
 
 // pendingOf returns the undelivered sends of an actor.
-func (o *outbox) pendingOf(id actors.ActorID) *messages.PendingSends {
+func (o *outbox) pendingOf(pt *partition, id actors.ActorID) *messages.PendingSends {
 	r := o.m.r
 	pending := &messages.PendingSends{Total: uint64(o.waiting[id])}
 	want, budget := min(o.waiting[id], pendingSendsMax), r.budget()
-	for _, partition := range sortedKeys(o.streams) {
-		for _, s := range o.streams[partition].sends {
+	for _, stream := range sortedStreams(o.streams) {
+		if stream.from != pt.offset {
+			continue
+		}
+		for _, s := range o.streams[stream].sends {
 			if len(pending.GetSends()) == want || budget.spent() {
 				break
 			}

@@ -28,12 +28,12 @@ import (
 func (m *master) question(req *call.Request) {
 	m.started(req)
 	q := req.Call.GetQuestion()
-	m.r.observe(EventRequest, 0, "", questionName(q))
+	m.r.observeAt(m.r.numberOf(req), EventRequest, 0, "", questionName(q))
 	if err := checkQuestion(q); err != nil {
 		m.answer(req, actors.ToReply(err))
 		return
 	}
-	if problem := m.overLimit(actors.ActorID{}, newTurn(req)); problem != nil {
+	if problem := m.overLimit(actors.ActorID{}, m.newTurn(req)); problem != nil {
 		m.answer(req, problem)
 		return
 	}
@@ -53,26 +53,29 @@ func (m *master) question(req *call.Request) {
 // answerTo answers a valid question from the applied state. Nil: the request waits for
 // events and is answered later. anywhere: the question need not be answered by the master.
 func (r *Replica) answerTo(req *call.Request, anywhere bool) *messages.Reply {
-	q := req.Call.GetQuestion()
+	q, pt := req.Call.GetQuestion(), r.partitionOf(req)
+	if pt == nil {
+		return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
+	}
 	var answer proto.Message
 	var err error
 	switch {
 	case q.GetList() != nil:
-		answer, err = r.state.listActors(q.GetList())
+		answer, err = pt.listActors(q.GetList())
 	case q.GetFind() != nil:
-		answer, err = r.state.findActors(q.GetFind())
+		answer, err = pt.findActors(q.GetFind())
 	case q.GetIndexes() != nil:
-		answer, err = r.state.listIndexes(q.GetIndexes().GetKind())
+		answer, err = pt.listIndexes(q.GetIndexes().GetKind())
 	case q.GetRead() != nil:
 		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
 		var state *messages.ActorState
-		if state, err = r.state.readActor(id); err == nil && r.master != nil && !anywhere {
-			state.Sends = r.master.outbox.pendingOf(id)
+		if state, err = pt.readActor(id); err == nil && r.master != nil && !anywhere {
+			state.Sends = r.master.outbox.pendingOf(pt, id)
 		}
 		answer = state
 	default:
 		var list *messages.EventList
-		list, err = r.events.read(q.GetWatch())
+		list, err = r.events.read(pt, q.GetWatch())
 		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) && q.GetWatch().GetWaitMs() > 0 {
 			return r.events.wait(req, anywhere, list.GetPassed())
 		}

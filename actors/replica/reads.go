@@ -176,7 +176,7 @@ func (rs *reads) tryAnswer(rd *read) {
 		rs.m.abandon(rd.failed, rd.gated.reply)
 		return
 	}
-	rs.m.queries++
+	rs.m.partOf(rd.gated.req).queries++
 	rs.m.answer(rd.gated.req, rd.gated.reply)
 }
 

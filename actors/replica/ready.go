@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // ready carries out what raft requests until it has no more.
@@ -85,7 +86,7 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 
 // announce reports the master to the node. A new master is announced once it can serve.
 func (r *Replica) announce() {
-	m := &call.MasterChanged{Partition: r.partition, Term: r.term}
+	m := &call.MasterChanged{Partition: r.group, Others: r.rows.served - 1, Term: r.term}
 	if r.role == raft.StateLeader {
 		if r.master != nil && r.master.ready {
 			m.Node = r.host.cfg.NodeID
@@ -93,9 +94,7 @@ func (r *Replica) announce() {
 	} else if r.lead != 0 {
 		m.Node = r.peers.node[r.lead]
 	}
-	if p := r.host.cfg.Parent; p != nil {
-		r.host.cfg.System.Root.Send(p, m)
-	}
+	r.host.toParent(m)
 }
 
 // send sends a message to the replica it is for.
@@ -112,13 +111,13 @@ func (r *Replica) send(m *pb.Message) {
 		return
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next
-		// append carry too; one per tick is enough.
-		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && last == r.tick {
+		// append carry too; one per tick is enough. But new groups wait for the commit of a split.
+		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && last == r.tick && !r.splitDue() {
 			return
 		}
 		r.peers.sentEmpty[m.GetTo()] = r.tick
 	}
-	r.host.send(r.partition, node, m)
+	r.host.send(r.group, node, m)
 }
 
 // append writes entries, votes and snapshots, and records what to deliver when they are
@@ -133,7 +132,7 @@ func (r *Replica) append(m *pb.Message) {
 	}
 	if m.Term != nil && (m.GetTerm() != r.log.term || m.GetVote() != r.log.vote) {
 		r.log.term, r.log.vote = m.GetTerm(), m.GetVote()
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.partition, rows.MetaHardState), hardState(m.GetTerm(), m.GetVote(), m.GetCommit())))
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaHardState), hardState(m.GetTerm(), m.GetVote(), m.GetCommit())))
 		sync = sync || !fault.Planted(r.host.cfg.Faults, "vote-unsynced")
 	}
 	if entries := m.GetEntries(); len(entries) > 0 {
@@ -164,10 +163,10 @@ func (r *Replica) appendEntries(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 		r.reached("entries of a dead term were removed")
 		// Entries of an earlier term remain after the new ones. Remove them, or a restart
 		// would load them.
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.partition, last+1), Value: rows.LogKey(r.partition, r.lastIndex+1)})
+		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.group, last+1), Value: rows.LogKey(r.group, r.lastIndex+1)})
 	}
 	for _, e := range entries {
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.LogKey(r.partition, e.GetIndex()), Value: encodeEntry(e)})
+		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.LogKey(r.group, e.GetIndex()), Value: encodeEntry(e)})
 	}
 	r.log.append(entries)
 	r.conf.noteChanges(entries)
@@ -211,7 +210,18 @@ func (r *Replica) observeApplied(e *pb.Entry) {
 	if e.GetType() == pb.EntryNormal {
 		data = e.GetData()
 	}
-	r.host.cfg.Applied(r.partition, e.GetIndex(), e.GetTerm(), data)
+	var separate []*messages.Entry
+	if len(data) > 0 && r.rows.served > 1 {
+		effects, err := rows.DecodeEffects(data)
+		invariant(err == nil, "entry %d cannot be read: %v", e.GetIndex(), err)
+		separate = rows.SeparateEffects(effects, r.group, r.rows.served)
+	}
+	for _, pt := range r.partitions() {
+		if separate != nil {
+			data = rows.PutMessage(nil, separate[pt.offset]).Value
+		}
+		r.host.cfg.Applied(pt.number, e.GetIndex(), e.GetTerm(), data)
+	}
 }
 
 func localOnly(ms []*pb.Message, self uint64) []*pb.Message {

@@ -18,7 +18,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
 		Reply: done.Reply, Rejection: done.Rejection,
 	}
-	m.indexes.record(a, done)
+	m.parts[a.pt.offset].indexes.record(a, done)
 	size := m.recordState(a, done, e)
 	if !done.Deleted {
 		size += m.recordBuckets(a, done, e)
@@ -60,7 +60,7 @@ func (m *master) recordState(a *activation, done *actors.Effects, e *messages.Tu
 	}
 	live := m.rows[a.ID]
 	if live == nil {
-		live = &liveRow{}
+		live = &liveRow{offset: a.pt.offset}
 		m.rows[a.ID] = live
 	}
 	if live.batch != b {
@@ -128,16 +128,17 @@ func (m *master) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) 
 // of it into the open entry.
 func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int) {
 	b := m.open
+	e.Offset = t.pt.offset
 	if cause := t.req.Call.GetCause(); cause != nil {
 		size += m.sealCause(e, cause)
 	}
 	if len(e.GetSends()) > 0 {
-		m.outbox.number(e.GetSends())
+		m.outbox.number(t.pt.offset, e.GetSends())
 		if fault.Planted(m.r.host.cfg.Faults, "send-ungated") {
 			m.outbox.recall(&messages.Entry{Turns: []*messages.Turn{e}})
 		}
 	}
-	m.tasks.number(e.GetWorks())
+	m.tasks.number(t.pt.offset, e.GetWorks())
 	if t.req.Span != nil {
 		size += m.traceEffects(t, e)
 	}

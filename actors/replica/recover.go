@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -36,9 +37,9 @@ const timeSearch = 256
 // copyReport reports the progress of this replica.
 func (r *Replica) copyReport() *messages.CopyReport {
 	c := &messages.CopyReport{
-		Partition: r.partition, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Role: r.roleName(), Term: r.term,
+		Partition: r.group, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Role: r.roleName(), Term: r.term,
 		LastIndex: r.lastIndex, Commit: r.rn.BasicStatus().GetCommit(), Applied: r.applied, Master: r.lead,
-		LastTime: r.rows.base.GetTime(), Learners: r.conf.state.GetLearners(), TableEpoch: r.conf.epoch,
+		LastTime: r.rows.base.GetTime(), Learners: r.conf.state.GetLearners(), TableEpoch: r.conf.epoch, Others: uint32(len(r.rows.base.GetOthers())),
 	}
 	if term, err := r.log.Term(r.lastIndex); err == nil {
 		c.LastTerm = term
@@ -79,7 +80,7 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 	c := &messages.CopyReport{
 		Partition: p, ReplicaId: row.GetReplicaId(), NodeId: node, Role: "stopped", Term: hs.GetTerm(), Failure: failure,
 		LastIndex: truncated.GetIndex(), LastTerm: truncated.GetTerm(), Commit: max(hs.GetCommit(), applied.GetIndex()), Applied: applied.GetIndex(),
-		LastTime: applied.GetTime(), Learners: applied.GetLearners(), TableEpoch: applied.GetTableEpoch(),
+		LastTime: applied.GetTime(), Learners: applied.GetLearners(), TableEpoch: applied.GetTableEpoch(), Others: uint32(len(applied.GetOthers())),
 	}
 	nodes := map[uint64]string{}
 	for _, a := range append(append([]*messages.ReplicaAddress(nil), row.GetPeers()...), applied.GetPeers()...) {
@@ -179,10 +180,20 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
 	withConfState(applied, &pb.ConfState{Voters: []uint64{id}})
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
-	from, to := rows.SpaceSpan(rows.Space(rows.NextGeneration(applied.GetGeneration()), p))
+	from, to := rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied))
+	term := max(hs.GetTerm()+1, m.GetTerm())
+	if kept := int(m.GetOthers()) + 1; m.Others != nil && kept < rows.Count(applied) {
+		from, to := rows.GroupSpan(applied.GetGeneration(), p+uint64(kept), rows.Count(applied)-kept)
+		w.Ops, applied.Others = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}), applied.GetOthers()[:kept-1]
+	}
+	if alone.Others = uint32(len(applied.GetOthers())); alone.GetOthers() > 0 && h.cfg.Table != nil {
+		// Nodes may remember terms of groups whose split this replica has missed.
+		term += splitTerms * uint64(max(0, rows.Count(applied)-len(ring.Group(h.cfg.Table(), p))))
+	}
+	delete(h.ended, p)
 	w.Ops = append(w.Ops,
 		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), alone),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(max(hs.GetTerm()+1, m.GetTerm()), 0, max(hs.GetCommit(), applied.GetIndex()))),
+		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(term, 0, max(hs.GetCommit(), applied.GetIndex()))),
 		rows.PutMessage(rows.MetaKey(p, rows.MetaApplied), applied),
 		// An incoming snapshot is not continued.
 		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(p, rows.MetaIncoming)},

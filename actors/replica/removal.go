@@ -41,7 +41,7 @@ func (rm *removal) due() bool {
 func (rm *removal) ticked() {
 	r := rm.r
 	every := r.host.cfg.Limits.CheckTicks
-	if !rm.due() || (r.tick+r.partition)%every != 0 {
+	if !rm.due() || (r.tick+r.group)%every != 0 {
 		return
 	}
 	if rm.muted || fault.Planted(r.host.cfg.Faults, "remove-unasked") {
@@ -59,7 +59,7 @@ func (rm *removal) ticked() {
 	fault.Here(r.host.cfg.Faults, "replica.beforeCheck")
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		r.host.cfg.System.Root.Send(actor.NewPID(node, InboxName), &messages.ReplicaCheck{
-			Partition: r.partition, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Term: r.term, TableEpoch: r.placement.epoch,
+			Partition: r.group, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Term: r.term, TableEpoch: r.placement.epoch,
 		})
 	}
 }
@@ -70,9 +70,7 @@ func (rm *removal) announce() {
 	r := rm.r
 	rm.muted = true
 	r.observe(EventGone, r.applied, "", "")
-	if p := r.host.cfg.Parent; p != nil {
-		r.host.cfg.System.Root.Send(p, &Removable{Partition: r.partition, ReplicaID: r.id})
-	}
+	r.host.toParent(&Removable{Partition: r.group, ReplicaID: r.id})
 	fault.Here(r.host.cfg.Faults, "replica.mayGo")
 }
 
@@ -109,7 +107,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 	}
 	fault.Here(r.host.cfg.Faults, "replica.beforeGone")
 	r.host.cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), InboxName), &messages.ReplicaGone{
-		Partition: r.partition, ReplicaId: id, Term: r.term,
+		Partition: r.group, ReplicaId: id, Term: r.term,
 	})
 }
 

@@ -1,7 +1,8 @@
-// Package replica runs one replica of one partition.
+// Package replica runs one replica of one group: consecutive partitions that share a log.
+// A group has the number of its first partition.
 //
 // A Replica is an actor around a raft group's state machine. As the master it runs the
-// turns of the partition's actors and ships their effects to the slaves; as a slave it
+// turns of the group's actors and ships their effects to the slaves; as a slave it
 // keeps them. Slaves run no user code, so a handler may use the time and random numbers,
 // and two versions of a program can serve one partition during an upgrade. These guarantees
 // hold:
@@ -35,13 +36,13 @@ import (
 
 // Replica is the actor. Its zero value is not usable; see Host.Props.
 type Replica struct {
-	host      *Host
-	partition uint64
-	id        uint64
-	pid       *actor.PID
-	logger    *slog.Logger
-	tick      uint64
-	stopped   bool
+	host    *Host
+	group   uint64
+	id      uint64
+	pid     *actor.PID
+	logger  *slog.Logger
+	tick    uint64
+	stopped bool
 	// loadAfter is the number of the write after which the replica may load.
 	loadAfter uint64
 
@@ -70,12 +71,10 @@ type Replica struct {
 	transfers transfers
 	snapshots snapshots
 
-	rows    rowWriter
-	rowSize rowSize
-	state   committedState
-	events  eventLog
-	stale   staleReads
-	master  *master // nil unless this replica is the master
+	rows   rowWriter
+	events eventLog
+	stale  staleReads
+	master *master // nil unless this replica is the master
 }
 
 // inbox is what waits for the replica's next wake-up.
@@ -100,7 +99,7 @@ type Report struct {
 	Reply func(*messages.ReplicaReport)
 }
 
-// Name returns the name of a partition's replica actor.
+// Name returns the name of a group's replica actor.
 func Name(partition uint64) string { return fmt.Sprintf("replica/%d", partition) }
 
 // Props returns the props of the replica that row describes. The replica loads
@@ -113,7 +112,7 @@ func (h *Host) Props(row *messages.ReplicaRow) *actor.Props {
 
 func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 	r := &Replica{
-		host: h, partition: row.GetPartition(), id: row.GetReplicaId(),
+		host: h, group: row.GetPartition(), id: row.GetReplicaId(),
 		logger: h.cfg.Logger.With("partition", row.GetPartition()),
 		peers:  peers{node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}},
 		nodes:  nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
@@ -126,7 +125,7 @@ func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 
 // own links the parts of a replica to it.
 func (r *Replica) own() {
-	r.removal.r, r.election.r, r.transfers.r, r.state.r, r.events.r = r, r, r, r, r
+	r.removal.r, r.election.r, r.transfers.r, r.events.r = r, r, r, r
 	r.snapshots = snapshots{r: r, outgoing: map[uint64]*outgoing{}, trailing: map[uint64]*trailing{}}
 	r.stale.r, r.stale.readers.s = r, &r.stale
 }
@@ -189,6 +188,10 @@ func (r *Replica) Receive(ctx actor.Context) {
 			r.transfers.start(0)
 		}
 		r.wake()
+	case *Campaign:
+		r.election.campaigns = r.host.cfg.Limits.ElectionTicks
+		r.election.campaign()
+		r.wake()
 	case *Flush:
 		r.rows.flush()
 		r.wake()
@@ -233,17 +236,19 @@ func (r *Replica) beforeLoad(ctx actor.Context) bool {
 func (r *Replica) answerUnready(message any, state string) {
 	switch m := message.(type) {
 	case *call.Request:
-		m.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.partition})
+		m.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.numberOf(m)})
 	case *Report:
-		m.Reply(&messages.ReplicaReport{Partition: r.partition, ReplicaId: r.id, Role: state})
+		m.Reply(&messages.ReplicaReport{Partition: r.group, Others: uint32(max(r.placement.partitions, 1) - 1), ReplicaId: r.id, Role: state})
 	case *Hold:
-		m.Reply(&messages.HeldPartition{Partition: r.partition, Problem: "its replica here is " + state}, nil)
+		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.group), Problem: "its replica here is " + state}, nil)
 	case *Release:
-		m.Reply(&messages.HeldPartition{Partition: r.partition, Problem: "its replica here is " + state})
+		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.group), Problem: "its replica here is " + state})
 	case *Restore:
-		m.Reply(&messages.RestoreState{Partition: r.partition, Elsewhere: true})
+		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.group), Elsewhere: true})
 	case *AskCopy:
 		m.Reply(nil)
+	case *Campaign:
+		r.election.campaigns = r.host.cfg.Limits.ElectionTicks
 	case *call.TableChanged:
 		r.tableChanged(m.Table)
 	case *call.PeerChanged:
@@ -255,7 +260,7 @@ func (r *Replica) answerUnready(message any, state string) {
 
 func (r *Replica) start(ctx actor.Context) {
 	r.pid = ctx.Self()
-	r.host.present[r.partition] = r
+	r.host.present[r.group] = r
 	r.loadAfter = r.host.newestWrite()
 	r.tryLoad()
 }
@@ -273,8 +278,9 @@ func (r *Replica) tryLoad() {
 	if err := r.load(); err != nil {
 		panic(err)
 	}
-	r.host.replicas[r.partition] = r
+	r.host.replicas[r.group] = r
 	r.at("replica.loaded")
+	r.election.campaign()
 	r.wake()
 }
 
@@ -283,12 +289,12 @@ func (r *Replica) stop() {
 		return
 	}
 	r.stopped = true
-	if r.host.replicas[r.partition] == r {
-		delete(r.host.replicas, r.partition)
-		r.host.generations[r.partition] = r.rows.base.GetGeneration()
+	if r.host.replicas[r.group] == r {
+		delete(r.host.replicas, r.group)
+		r.host.ended[r.group] = r.rows.base
 	}
-	if r.host.present[r.partition] == r {
-		delete(r.host.present, r.partition)
+	if r.host.present[r.group] == r {
+		delete(r.host.present, r.group)
 	}
 	r.dropMaster()
 	r.stale.stop()
@@ -326,6 +332,7 @@ func (r *Replica) work() {
 	r.rows.keepUp()
 	r.transfers.advance()
 	r.advancePause()
+	r.advanceSplit()
 	if r.host.idle && !r.idle() {
 		r.host.endIdle()
 	}
@@ -364,7 +371,7 @@ func (r *Replica) stepNow(m *pb.Message) {
 // must not confirm or vote again.
 func (r *Replica) forgot(m *pb.Message) bool {
 	return m.GetCommit() > r.lastIndex && r.host.cfg.Forgot != nil &&
-		r.host.cfg.Forgot(r.partition, r.peers.node[m.GetFrom()], r.lastIndex, m.GetCommit())
+		r.host.cfg.Forgot(r.group, r.peers.node[m.GetFrom()], r.lastIndex, m.GetCommit())
 }
 
 // appendDone delivers the messages that waited for a durable write.
@@ -408,6 +415,7 @@ func (r *Replica) ticked(t *call.Tick) {
 
 func (r *Replica) nextTick() {
 	r.election.ticked()
+	r.election.campaign()
 	if r.election.standAt > 0 && r.tick >= r.election.standAt {
 		r.election.standAt = 0
 		if r.lead == 0 && r.role == raft.StateFollower && !r.transfers.leaving {
@@ -455,13 +463,14 @@ func (r *Replica) peerChanged(p *call.PeerChanged) {
 
 func (r *Replica) report() *messages.ReplicaReport {
 	rep := &messages.ReplicaReport{
-		Partition: r.partition, ReplicaId: r.id, Term: r.term, Applied: r.applied,
+		Partition: r.group, ReplicaId: r.id, Term: r.term, Applied: r.applied,
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
 	}
 	if m := r.master; m != nil {
 		rep.Troubled, rep.Outdated = m.failures.Report(r.tick, m.backoffOf), m.outdated
-		rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.Len()), uint64(m.outbox.count()), uint64(len(m.tasks.open))
+		rep.Established = r.appliedTerm == r.term && r.placement.assignment.GetSplitting()
 	}
+	r.reportFigures(rep)
 	r.reportMembers(rep)
 	return rep
 }
@@ -481,8 +490,19 @@ func (r *Replica) roleName() string {
 // observed reports whether steps are observed; otherwise their events need not be built.
 func (r *Replica) observed() bool { return r.host.cfg.Observe != nil }
 
+// observe reports a step of the log, under the group's first partition.
 func (r *Replica) observe(name string, index uint64, actorName, detail string) {
+	r.observeAt(r.group, name, index, actorName, detail)
+}
+
+func (r *Replica) observeEach(partitions []*partition, name string, index uint64, detail string) {
+	for _, pt := range partitions {
+		r.observeAt(pt.number, name, index, "", detail)
+	}
+}
+
+func (r *Replica) observeAt(partition uint64, name string, index uint64, actorName, detail string) {
 	if o := r.host.cfg.Observe; o != nil {
-		o(Event{Name: name, Partition: r.partition, Term: r.term, Index: index, Actor: actorName, Detail: detail})
+		o(Event{Name: name, Partition: partition, Term: r.term, Index: index, Actor: actorName, Detail: detail})
 	}
 }

@@ -30,7 +30,7 @@ func TestReceiverSendsItsReply(t *testing.T) {
 			}
 		}
 	}
-	sends := g.master().master.outbox.stream(groupPartition).sends
+	sends := g.master().master.outbox.streams[streamID{to: groupPartition}].sends
 	if len(sends) != 2 {
 		t.Fatalf("the receiver sent %d replies, want 2", len(sends))
 	}

@@ -19,34 +19,67 @@ type sized interface {
 // sizeTicks is how long an estimate is used.
 const sizeTicks = 200
 
-// rowSize is an estimate of the bytes that the rows take in the store.
-type rowSize struct {
-	bytes uint64
-	at    uint64 // tick of the estimate
-}
-
 // size estimates the bytes that the replica takes in the store.
 func (r *Replica) size() uint64 {
-	s, ok := r.host.cfg.Store.(sized)
-	if ok && (r.rowSize.at == 0 || r.tick-r.rowSize.at >= sizeTicks) {
-		from, to := rows.SpaceSpan(r.rows.space())
-		if n, err := s.EstimateBytes(from, to); err == nil {
-			r.rowSize.bytes, r.rowSize.at = n, max(r.tick, 1)
+	s, due := r.host.cfg.Store.(sized)
+	if due = due && (r.rows.sizedAt == 0 || r.tick-r.rows.sizedAt >= sizeTicks); due {
+		r.rows.sizedAt = max(r.tick, 1)
+	}
+	total := uint64(r.log.bytes)
+	for _, pt := range r.partitions() {
+		if due {
+			if n, err := s.EstimateBytes(rows.SpaceSpan(pt.space())); err == nil {
+				pt.bytes = n
+			}
+		}
+		total += pt.bytes
+	}
+	return total
+}
+
+// reportFigures adds sizes and counts to a report.
+func (r *Replica) reportFigures(rep *messages.ReplicaReport) {
+	rep.Bytes, rep.Others = r.size(), uint32(r.rows.served-1)
+	figures := make([]messages.PartitionFigures, r.rows.served)
+	if m := r.master; m != nil {
+		rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.Len()), uint64(m.outbox.count()), uint64(len(m.tasks.open))
+		figures = m.figures()
+	}
+	for i, pt := range r.partitions() {
+		f := &figures[i]
+		f.Bytes = pt.bytes + uint64(r.log.bytes/r.rows.served)
+		rep.Turns += f.GetTurns()
+		rep.Reads += f.GetReads()
+		if rep.GetOthers() > 0 {
+			rep.Figures = append(rep.Figures, f)
 		}
 	}
-	return r.rowSize.bytes + uint64(r.log.bytes)
+}
+
+// figures returns the counts of each partition.
+func (m *master) figures() []messages.PartitionFigures {
+	all := make([]messages.PartitionFigures, len(m.parts))
+	for i := range all {
+		all[i].LiveActors, all[i].Turns, all[i].Reads = m.parts[i].active, m.parts[i].turns, m.parts[i].queries
+	}
+	for id, st := range m.outbox.streams {
+		all[id.from].SendsWaiting += st.undelivered
+	}
+	for id := range m.tasks.open {
+		all[id.offset].WorksOpen++
+	}
+	return all
 }
 
 // reportMembers adds what a master knows about its group to a report.
 func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
-	rep.Bytes = r.size()
 	m := r.master
 	if r.role != raft.StateLeader || m == nil {
 		return
 	}
 	sorted := func(ids []uint64) []uint64 { return slices.Sorted(slices.Values(ids)) }
 	rep.Voters, rep.Outgoing, rep.Learners = sorted(r.conf.state.GetVoters()), sorted(r.conf.state.GetVotersOutgoing()), sorted(r.conf.state.GetLearners())
-	rep.Turns, rep.Reads, rep.TableEpoch = m.turns, m.queries, r.placement.epoch
+	rep.TableEpoch = r.placement.epoch
 	rep.Recovered = r.conf.epoch > r.placement.epoch && len(r.conf.voters()) == 1
 	progress := r.rn.Status().Progress
 	for _, id := range r.conf.voters() {

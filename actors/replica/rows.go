@@ -28,22 +28,32 @@ type rowWriter struct {
 	r *Replica
 	// base is the applied row in the store.
 	base *messages.AppliedRow
+	// partitions are those of base. All but the first served ones were moved by splits that are
+	// not written yet.
+	partitions []*partition
+	served     int
+	splits     []appliedSplit
 	// waiting are the committed entries that are not in the rows yet; the first ones, as
 	// many as writing, are in a pending write.
 	waiting []committed
 	writing int
 	bytes   int
 	// coming are the rows that result from the first folded waiting entries; nil: none yet.
-	coming *changes
+	coming *groupChanges
 	folded int
+	// unfolded is the size of the other entries.
+	unfolded int
+	recent   recency
+	// sizedAt is the tick at which the partitions' sizes were estimated.
+	sizedAt uint64
 	// seen is what was applied when rows were last due, wroteAt the tick of the newest write.
 	seen, wroteAt uint64
 	// urgent is an entry whose effects the store needs soon: the newest change of the
 	// configuration, without which a new member gets no snapshot, or one that deletes a
 	// part of a backup, until which the partition does not serve.
 	urgent uint64
-	// restore is the progress of a restore as applied; nil: there is none.
-	restore *messages.RestoreProgress
+	// restored: no partition waits for a restore.
+	restored bool
 	// discarded is the entry that deleted a partial restore; 0: none since the replica
 	// started.
 	discarded uint64
@@ -56,13 +66,30 @@ type committed struct {
 }
 
 func newRowWriter(r *Replica, base *messages.AppliedRow) rowWriter {
-	return rowWriter{r: r, base: base, restore: restoreOf(base)}
+	w := rowWriter{r: r, base: base, served: rows.Count(base)}
+	for offset := range w.served {
+		part, err := rows.PartOf(base, offset)
+		invariant(err == nil, "partition %d: %v", r.group, err)
+		w.partitions = append(w.partitions, &partition{r: r, number: r.group + uint64(offset), offset: uint32(offset), base: part, restore: restoreOf(part)})
+	}
+	return w
 }
 
 func (w *rowWriter) add(e *pb.Entry, decoded *messages.Entry) {
 	w.waiting = append(w.waiting, committed{e, decoded})
 	w.bytes += entrySize(e)
+	w.unfolded += entrySize(e)
 	w.noteRestore(&w.waiting[len(w.waiting)-1])
+	w.noteSplit(&w.waiting[len(w.waiting)-1])
+}
+
+// nextIndex is the entry up to which the next write of rows reaches. New groups start from the
+// state at their split.
+func (w *rowWriter) nextIndex() uint64 {
+	if len(w.splits) > 0 {
+		return w.splits[0].index
+	}
+	return w.r.applied
 }
 
 // effects returns the decoded entry; nil if it is void: computed in another term
@@ -86,7 +113,8 @@ func (w *rowWriter) fold() {
 		return
 	}
 	c := w.begun()
-	for ; w.folded < len(w.waiting); w.folded++ {
+	w.unfolded = 0
+	for ; w.folded < len(w.waiting) && w.waiting[w.folded].entry.GetIndex() <= w.nextIndex(); w.folded++ {
 		entry := &w.waiting[w.folded]
 		known := entry.decoded != nil
 		if e := entry.effects(); e != nil {
@@ -101,16 +129,24 @@ func (w *rowWriter) fold() {
 // keepUp folds them in groups: one by one, each would find the processor's caches full of
 // other data.
 func (w *rowWriter) keepUp() {
-	if len(w.waiting)-w.folded >= foldedAtOnce {
+	if len(w.waiting)-w.folded >= foldedAtOnce || w.unfolded >= foldedBytes {
 		w.fold()
+	}
+	if len(w.splits) > 0 || w.coming != nil && w.coming.actors >= flushedActors {
+		w.flush()
 	}
 }
 
-const foldedAtOnce = 100
+const (
+	foldedAtOnce = 100
+	foldedBytes  = 128 << 10
+	// flushedActors changed actors cause a write of rows: encoding more would block the loop.
+	flushedActors = 8192
+)
 
-func (w *rowWriter) begun() *changes {
+func (w *rowWriter) begun() *groupChanges {
 	if w.coming == nil {
-		w.coming = newChanges(w.r, proto.CloneOf(w.base))
+		w.coming = newGroupChanges(w)
 	}
 	return w.coming
 }
@@ -121,8 +157,8 @@ func (w *rowWriter) flushIfDue() {
 	due := w.bytes > limits.FlushBytes || w.urgent > w.base.GetIndex()
 	// Each partition has its own tick for this, so that they do not all write at once and
 	// block the node.
-	if (r.tick+r.partition)%limits.FlushTicks == 0 {
-		due = due || r.applied == w.seen || r.state.recent.turns != nil || r.tick-w.wroteAt >= limits.BusyFlushTicks || r.log.bytes > limits.LogBytesMax
+	if (r.tick+r.group)%limits.FlushTicks == 0 {
+		due = due || r.applied == w.seen || w.recent.turns != nil || r.tick-w.wroteAt >= limits.BusyFlushTicks || r.log.bytes > limits.LogBytesMax
 		w.seen = r.applied
 	}
 	if due {
@@ -141,32 +177,37 @@ func (w *rowWriter) flush() {
 	}
 	// Raft returns entries to apply only once they are stable, and reads them from this
 	// log. Committed entries are not replaced, and cutLog stops at the rows.
-	term, err := r.log.Term(r.applied)
-	invariant(err == nil, "term of the applied entry %d: %v", r.applied, err)
+	index := w.nextIndex()
+	term, err := r.log.Term(index)
+	invariant(err == nil, "term of the applied entry %d: %v", index, err)
 	next, ops := w.build()
-	next.Index, next.Term = r.applied, term
+	next.Index, next.Term = index, term
 	if !fault.Planted(r.host.cfg.Faults, "conf-not-in-batch") {
 		r.withConfiguration(next)
 	}
-	ops = append(ops, rows.PutMessage(rows.MetaKey(r.partition, rows.MetaApplied), next))
+	if len(w.splits) > 0 {
+		created, done := w.split()
+		ops = append(ops, created...)
+		defer r.reportResized(done)
+	}
+	ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaApplied), next))
 	if fault.Planted(r.host.cfg.Faults, "applied-before-rows") {
 		r.host.add(ops[len(ops)-1:], true, nil)
 		r.host.submit()
 		ops = ops[:len(ops)-1]
 	}
 	fault.Here(r.host.cfg.Faults, "replica.flush")
-	w.base, w.writing, w.wroteAt = next, len(w.waiting), r.tick
+	w.wroteAt = r.tick
 	r.host.add(ops, false, &appended{r: r, flushedTo: next.GetIndex()})
 }
 
 // build returns the rows of the waiting entries, each one once, in the order of the keys,
-// and their applied row.
+// and their applied row, which becomes the base.
 func (w *rowWriter) build() (*messages.AppliedRow, []rows.Op) {
 	w.fold()
 	c := w.begun()
-	w.coming, w.folded = nil, 0
-	w.expireEvents(c)
-	w.expireSessions(c.next.GetTime()-c.next.GetLeaps(), c)
+	w.coming, w.writing, w.folded = nil, w.folded, 0
+	c.expire()
 	return c.next, c.finish()
 }
 
@@ -183,11 +224,8 @@ func (w *rowWriter) sessionEnd(now int64) int64 {
 // expireSessions removes the rows of old sessions. A session that was used again has
 // started again; see changes.session.
 func (w *rowWriter) expireSessions(now int64, c *changes) {
-	if now/sessionSweep == (w.base.GetTime()-w.base.GetLeaps())/sessionSweep {
-		return
-	}
 	before := w.sessionEnd(now)
-	from, to := rows.SessionSpan(w.space())
+	from, to := rows.SessionSpan(c.space)
 	err := w.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		row := &messages.SessionRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
@@ -200,12 +238,12 @@ func (w *rowWriter) expireSessions(now int64, c *changes) {
 		return nil
 	})
 	if err != nil {
-		panic(fmt.Errorf("partition %d: look for old sessions: %w", w.r.partition, err))
+		panic(fmt.Errorf("partition %d: look for old sessions: %w", c.pt.number, err))
 	}
 	for client, s := range c.sessions {
 		if !rows.IsSendSession(client) && s.touched < before {
 			delete(c.sessions, client)
-			c.op(rows.Op{Kind: rows.Delete, Key: rows.SessionKey(w.space(), client)})
+			c.op(rows.Op{Kind: rows.Delete, Key: rows.SessionKey(c.space, client)})
 		}
 	}
 }
@@ -222,7 +260,7 @@ func (w *rowWriter) written(index uint64) {
 		w.bytes -= entrySize(c.entry)
 	}
 	w.waiting = slices.Delete(w.waiting, 0, w.writing)
-	w.writing, r.state.recent = 0, recency{}
+	w.writing, w.recent = 0, recency{}
 	r.setWritten(index, w.base.GetTerm(), confStateOf(w.base))
 	if r.master != nil {
 		r.master.written(index)
@@ -232,9 +270,9 @@ func (w *rowWriter) written(index uint64) {
 }
 
 // storedActor reads an actor's row.
-func (st *committedState) storedActor(id actors.ActorID) (*messages.ActorRow, error) {
-	key := rows.ActorKey(st.r.rows.space(), id)
-	value, found, err := st.r.host.cfg.Store.Get(key)
+func (pt *partition) storedActor(id actors.ActorID) (*messages.ActorRow, error) {
+	key := rows.ActorKey(pt.space(), id)
+	value, found, err := pt.r.host.cfg.Store.Get(key)
 	if err != nil || !found {
 		return nil, err
 	}
@@ -246,12 +284,12 @@ func (st *committedState) storedActor(id actors.ActorID) (*messages.ActorRow, er
 }
 
 // storedSession reads a session's row; nil if there is none.
-func (st *committedState) storedSession(client string) *session {
-	r := st.r
-	key := rows.SessionKey(r.rows.space(), client)
+func (pt *partition) storedSession(client string) *session {
+	r := pt.r
+	key := rows.SessionKey(pt.space(), client)
 	value, found, err := r.host.cfg.Store.Get(key)
 	if err != nil {
-		panic(fmt.Errorf("partition %d: read a session: %w", r.partition, err))
+		panic(fmt.Errorf("partition %d: read a session: %w", pt.number, err))
 	}
 	if !found {
 		return nil
@@ -263,12 +301,10 @@ func (st *committedState) storedSession(client string) *session {
 	return sessionOf(client, row)
 }
 
-// space is the key space of the partition's rows.
-func (w *rowWriter) space() uint64 {
-	return rows.Space(w.base.GetGeneration(), w.r.partition)
+// span returns the bounds of one generation of the group's rows.
+func (w *rowWriter) span(generation uint32) (from, to []byte) {
+	return rows.GroupSpan(generation, w.r.group, len(w.partitions))
 }
 
-// stagingSpace is the key space of a snapshot's rows until it is installed.
-func (w *rowWriter) stagingSpace() uint64 {
-	return rows.Space(rows.NextGeneration(w.base.GetGeneration()), w.r.partition)
-}
+// staging is the generation of a snapshot's rows until it is installed.
+func (w *rowWriter) staging() uint32 { return rows.NextGeneration(w.base.GetGeneration()) }

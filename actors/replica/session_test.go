@@ -56,7 +56,7 @@ func TestFullSession(t *testing.T) {
 		t.Fatal(got)
 	}
 	next := command(t, "x", "Add", 1, sessionAnswers+1)
-	s := g.master().master.session(next.GetRequest().GetClient())
+	s := g.master().master.session(g.master().partitions()[0], next.GetRequest().GetClient())
 	for q := uint64(2); q <= sessionAnswers; q++ {
 		s.answers[q] = &answer{sequence: q, index: 1}
 	}

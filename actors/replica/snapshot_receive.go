@@ -46,6 +46,10 @@ func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 	if c.GetToReplica() != r.id || r.peers.node[c.GetFromReplica()] == "" || r.stopped {
 		return
 	}
+	if sn.applySplits(c) || int(c.GetOthers()) >= r.rows.served {
+		sn.acknowledge(c, c.GetNumber(), true) // the master tries again, with newer rows
+		return
+	}
 	if sn.incoming == nil || sn.incoming.attempt != attemptOf(c) {
 		if !sn.beginIncoming(c) {
 			sn.acknowledge(c, c.GetNumber(), true)
@@ -86,7 +90,7 @@ func (sn *snapshots) otherChunk(c *messages.SnapshotChunk, in *incoming) {
 	case c.GetNumber() > in.next && in.asked != r.tick:
 		in.asked = r.tick // one answer covers all pieces in flight
 		r.host.sendTo(r.peers.node[in.from], &messages.SnapshotAck{
-			Partition: r.partition, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: in.next, Resume: true,
+			Partition: r.group, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: in.next, Resume: true,
 		})
 	}
 }
@@ -131,10 +135,23 @@ func (sn *snapshots) incomingTicked() {
 
 func attemptOf(c *messages.SnapshotChunk) attempt { return attempt{c.GetTerm(), c.GetAttempt()} }
 
+// placeOf returns the partition and the relative key of a piece's row.
+func placeOf(c *messages.SnapshotChunk, row *messages.Row) (partition uint64, key []byte) {
+	if c.GetOthers() == 0 {
+		return c.GetPartition(), row.GetKey()
+	}
+	return rows.CutPartition(row.GetKey())
+}
+
 // take verifies the next piece. For the last one it returns raft's message.
 func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, error) {
 	if got := rows.Checksum(c.GetRows()); got != c.GetChecksum() {
 		return nil, fmt.Errorf("piece %d has checksum %x, but its rows have %x", c.GetNumber(), c.GetChecksum(), got)
+	}
+	for _, row := range c.GetRows() {
+		if p, _ := placeOf(c, row); p < c.GetPartition() || p > c.GetPartition()+uint64(c.GetOthers()) {
+			return nil, fmt.Errorf("piece %d has a row of partition %d, which is in another group", c.GetNumber(), p)
+		}
 	}
 	in.next++
 	in.rows += uint64(len(c.GetRows()))
@@ -150,7 +167,7 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 		return nil, fmt.Errorf("decode raft's message: %w", err)
 	}
 	if m.GetType() != pb.MsgSnap || m.GetFrom() != in.from || m.GetTo() != self ||
-		m.GetSnapshot().GetMetadata().GetIndex() != in.index || c.GetApplied().GetIndex() != in.index {
+		m.GetSnapshot().GetMetadata().GetIndex() != in.index || c.GetApplied().GetIndex() != in.index || len(c.GetApplied().GetOthers()) != int(c.GetOthers()) {
 		return nil, fmt.Errorf("raft's message belongs to another snapshot: %s at %d, but the rows are at %d",
 			m.GetType(), m.GetSnapshot().GetMetadata().GetIndex(), c.GetApplied().GetIndex())
 	}
@@ -166,14 +183,14 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 	if c.GetNumber() == 0 {
 		ops = append(ops, sn.clearStaging()...)
 	}
-	space := r.rows.stagingSpace()
 	for _, row := range c.GetRows() {
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.Key(space, row.GetKey()), Value: row.GetValue()})
+		p, key := placeOf(c, row)
+		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
 	}
 	if !c.GetLast() { // the last piece is installed or dropped at once
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.partition, rows.MetaIncoming), &messages.IncomingRow{
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaIncoming), &messages.IncomingRow{
 			FromReplica: in.from, Term: in.attempt.term, Index: in.index, Attempt: in.attempt.number,
-			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: rows.NextGeneration(r.rows.base.GetGeneration()),
+			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: r.rows.staging(),
 		}))
 	}
 	r.host.add(ops, false, &appended{r: r, staged: &stagedPiece{of: in, number: c.GetNumber()}})
@@ -183,13 +200,13 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 // clearStaging removes all rows of the next generation, and the progress of their stream.
 func (sn *snapshots) clearStaging() []rows.Op {
 	r := sn.r
-	from, to := rows.SpaceSpan(r.rows.stagingSpace())
+	from, to := r.rows.span(r.rows.staging())
 	if fault.Planted(r.host.cfg.Faults, "snapshot-mixed") {
 		to = from
 	}
 	return []rows.Op{
 		{Kind: rows.DeleteRange, Key: from, Value: to},
-		{Kind: rows.Delete, Key: rows.MetaKey(r.partition, rows.MetaIncoming)},
+		{Kind: rows.Delete, Key: rows.MetaKey(r.group, rows.MetaIncoming)},
 	}
 }
 
@@ -201,7 +218,7 @@ func (sn *snapshots) pieceWritten(p *stagedPiece) {
 	in.written = p.number + 1
 	if !in.dropped {
 		r.host.sendTo(r.peers.node[in.from], &messages.SnapshotAck{
-			Partition: r.partition, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: p.number,
+			Partition: r.group, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: p.number,
 		})
 	}
 }
@@ -213,6 +230,9 @@ func (sn *snapshots) complete(m *pb.Message) {
 	in := sn.incoming
 	r.step(m)
 	r.ready()
+	if in.dropped {
+		return // raft had the entries, and one of them was a split
+	}
 	sn.incoming = nil
 	r.host.streams.receiving--
 	if !in.installed {
@@ -242,7 +262,7 @@ func (sn *snapshots) dropIncoming() {
 func (sn *snapshots) acknowledge(c *messages.SnapshotChunk, number uint64, refused bool) {
 	r := sn.r
 	r.host.sendTo(r.peers.node[c.GetFromReplica()], &messages.SnapshotAck{
-		Partition: r.partition, ToReplica: r.id, Index: c.GetIndex(), Attempt: c.GetAttempt(), Number: number, Refused: refused,
+		Partition: r.group, ToReplica: r.id, Index: c.GetIndex(), Attempt: c.GetAttempt(), Number: number, Refused: refused,
 	})
 }
 
@@ -253,16 +273,23 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	in := sn.incoming
 	meta := s.GetMetadata()
 	invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(), "raft installs a snapshot at %d that was not received", meta.GetIndex())
-	rowsFrom, rowsTo := rows.SpaceSpan(r.rows.space())
-	logFrom, logTo := rows.LogSpan(r.partition)
+	rowsFrom, rowsTo := r.rows.span(r.rows.base.GetGeneration())
+	logFrom, logTo := rows.LogSpan(r.group)
 	base := withConfState(proto.CloneOf(in.applied), meta.GetConfState())
-	base.Generation = rows.NextGeneration(r.rows.base.GetGeneration())
+	base.Generation = r.rows.staging()
 	ops = append(ops,
 		rows.Op{Kind: rows.DeleteRange, Key: rowsFrom, Value: rowsTo},
 		rows.Op{Kind: rows.DeleteRange, Key: logFrom, Value: logTo},
-		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(r.partition, rows.MetaIncoming)},
-		rows.PutMessage(rows.MetaKey(r.partition, rows.MetaApplied), base),
-		rows.PutMessage(rows.MetaKey(r.partition, rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
+		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(r.group, rows.MetaIncoming)},
+		rows.PutMessage(rows.MetaKey(r.group, rows.MetaApplied), base),
+		rows.PutMessage(rows.MetaKey(r.group, rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
+	if count := rows.Count(base); count < r.rows.served {
+		r.reached("a snapshot skipped a split")
+		row := r.replicaRow(r.group, base)
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaReplica), row))
+		r.keepOnly(count)
+		r.reportResized(&Resized{Row: row})
+	}
 	err := r.log.ApplySnapshot(s)
 	invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
 	r.log.measure()
@@ -283,16 +310,16 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 // it. Other rows in the next generation are removed; no third generation can have rows.
 func (sn *snapshots) resumeIncoming() error {
 	r := sn.r
-	row, key := &messages.IncomingRow{}, rows.MetaKey(r.partition, rows.MetaIncoming)
+	row, key := &messages.IncomingRow{}, rows.MetaKey(r.group, rows.MetaIncoming)
 	value, found, err := r.host.cfg.Store.Get(key)
 	if err != nil {
-		return fmt.Errorf("partition %d: read the progress of a snapshot: %w", r.partition, err)
+		return fmt.Errorf("partition %d: read the progress of a snapshot: %w", r.group, err)
 	}
 	if found {
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("incoming row", key, err)
 		}
-		if row.GetGeneration() == rows.NextGeneration(r.rows.base.GetGeneration()) {
+		if row.GetGeneration() == r.rows.staging() {
 			r.reached("a replica started in the middle of a snapshot")
 			sn.newest = attempt{row.GetTerm(), row.GetAttempt()}
 			sn.incoming = &incoming{
@@ -308,7 +335,7 @@ func (sn *snapshots) resumeIncoming() error {
 // sweep removes the remains of a snapshot that was never installed.
 func (sn *snapshots) sweep(left bool) error {
 	r := sn.r
-	from, to := rows.SpaceSpan(r.rows.stagingSpace())
+	from, to := r.rows.span(r.rows.staging())
 	err := r.host.cfg.Store.Scan(from, to, func([]byte, []byte) error {
 		left = true
 		return rows.ErrStop
@@ -318,7 +345,7 @@ func (sn *snapshots) sweep(left bool) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("partition %d: look for rows of an unfinished snapshot: %w", r.partition, err)
+		return fmt.Errorf("partition %d: look for rows of an unfinished snapshot: %w", r.group, err)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (sn *snapshots) start(m *pb.Message) {
 	m.Snapshot = &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
 		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: confStateOf(applied),
 	}}
-	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), r.partition))
+	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), r.group))
 	sn.attempts++
 	o := &outgoing{
 		to: m.GetTo(), view: view, message: m, applied: applied, marks: []mark{{from: from}},
@@ -100,7 +100,7 @@ func (sn *snapshots) start(m *pb.Message) {
 }
 
 func (r *Replica) appliedIn(view rows.Snapshot) (*messages.AppliedRow, error) {
-	key := rows.MetaKey(r.partition, rows.MetaApplied)
+	key := rows.MetaKey(r.group, rows.MetaApplied)
 	value, found, err := view.Get(key)
 	if err != nil {
 		return nil, fmt.Errorf("read the applied row: %w", err)
@@ -224,17 +224,27 @@ func (sn *snapshots) maySpend(o *outgoing) bool {
 func (sn *snapshots) piece(o *outgoing) (c *messages.SnapshotChunk, size int, err error) {
 	r := sn.r
 	c = &messages.SnapshotChunk{
-		Partition: r.partition, FromReplica: r.id, ToReplica: o.to, Term: o.message.GetTerm(),
-		Index: o.index(), Attempt: o.attempt, Number: o.next,
+		Partition: r.group, FromReplica: r.id, ToReplica: o.to, Term: o.message.GetTerm(),
+		Index: o.index(), Attempt: o.attempt, Number: o.next, Others: uint32(len(o.applied.GetOthers())),
+	}
+	if o.next == 0 {
+		c.Splits = o.applied.GetSplits()
+	}
+	read := rows.ReadPiece
+	if c.GetOthers() > 0 {
+		read = rows.ReadGroupPiece
 	}
 	at := o.marks[o.next]
-	_, end := rows.SpaceSpan(rows.Space(o.applied.GetGeneration(), r.partition))
+	_, end := rows.GroupSpan(o.applied.GetGeneration(), r.group, rows.Count(o.applied))
 	var next []byte
-	if c.Rows, size, next, err = rows.ReadPiece(o.view, at.from, end, r.host.cfg.Limits.SnapshotChunkBytes); err != nil {
+	if c.Rows, size, next, err = read(o.view, at.from, end, r.host.cfg.Limits.SnapshotChunkBytes); err != nil {
 		return nil, 0, err
 	}
 	if fault.Planted(r.host.cfg.Faults, "snapshot-without-sessions") {
-		c.Rows = slices.DeleteFunc(c.Rows, func(row *messages.Row) bool { return rows.IsSession(row.GetKey()) })
+		c.Rows = slices.DeleteFunc(c.Rows, func(row *messages.Row) bool {
+			_, key := placeOf(c, row)
+			return rows.IsSession(key)
+		})
 	}
 	c.Checksum = rows.Checksum(c.Rows)
 	after := mark{from: next, rows: at.rows + uint64(len(c.Rows)), checksum: rows.RunningChecksum(at.checksum, c.Checksum)}

@@ -51,7 +51,8 @@ const readTries = 3
 func (rs *staleReaders) run(rd *staleRead) {
 	c := rd.req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
-	if rs.s.r.waitsForRestore() != "" {
+	pt := rs.s.r.partitionOf(rd.req)
+	if pt == nil || rs.s.r.waitsForRestore() != "" {
 		rs.s.notMaster(rd)
 		return
 	}
@@ -59,7 +60,7 @@ func (rs *staleReaders) run(rd *staleRead) {
 	a := rs.pool.Get(id)
 	if a == nil {
 		var problem *messages.Reply
-		if a, problem = rs.activate(id); problem != nil {
+		if a, problem = rs.activate(pt, id); problem != nil {
 			rs.s.answer(rd, problem, 0, 0)
 			return
 		}
@@ -71,10 +72,10 @@ func (rs *staleReaders) run(rd *staleRead) {
 }
 
 // activate makes the reader of an actor from its committed state.
-func (rs *staleReaders) activate(id actors.ActorID) (*staleReader, *messages.Reply) {
+func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader, *messages.Reply) {
 	r := rs.s.r
 	b := r.host.cfg.Behaviors[id.Kind]
-	row, err := r.state.actor(id)
+	row, err := pt.actor(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
@@ -82,11 +83,11 @@ func (rs *staleReaders) activate(id actors.ActorID) (*staleReader, *messages.Rep
 		// The master's node has a version that can read it.
 		return nil, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
 	}
-	timers, err := r.state.timers(id)
+	timers, err := pt.timers(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	for rs.pool.Len() >= r.host.cfg.Limits.Readers {
+	for rs.pool.Len() >= r.forAll(r.host.cfg.Limits.Readers) {
 		oldest, ok := rs.pool.LeastRecent()
 		if !ok {
 			break
@@ -95,7 +96,7 @@ func (rs *staleReaders) activate(id actors.ActorID) (*staleReader, *messages.Rep
 	}
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b, PID: r.host.turns.Spawn(b, id, r.pid, true)},
-		version:    row.GetVersion(), buckets: turns.Guard(r.state.buckets(id)),
+		version:    row.GetVersion(), buckets: turns.Guard(pt.buckets(id)),
 	}
 	a.start = &turns.Start{
 		Stored:  actors.Stored{State: row.GetState(), Version: row.GetBehaviorVersion(), Timers: timers},

@@ -116,7 +116,7 @@ func (s *staleReads) take(req *call.Request) bool {
 		}
 		rd.method = method
 	}
-	if len(s.waiting)+s.readers.queued >= s.r.host.cfg.Limits.QueuedRequests {
+	if len(s.waiting)+s.readers.queued >= s.r.forAll(s.r.host.cfg.Limits.QueuedRequests) {
 		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
 		return true
 	}
@@ -146,6 +146,8 @@ func (s *staleReads) work() {
 	ask := false
 	for _, rd := range waiting {
 		switch {
+		case s.r.partitionOf(rd.req) == nil:
+			s.notMaster(rd)
 		case !s.freshFor(rd):
 			ask = true
 			s.waiting = append(s.waiting, rd)
@@ -243,7 +245,7 @@ func (s *staleReads) ticked() {
 	}
 	// After the majority is lost, it is too late to ask. Each partition has its own tick
 	// for this.
-	if (s.r.tick+s.r.partition)%s.r.host.cfg.Limits.AgeTicks == 0 && s.asked == 0 && s.r.lead != 0 {
+	if (s.r.tick+s.r.group)%s.r.host.cfg.Limits.AgeTicks == 0 && s.asked == 0 && s.r.lead != 0 {
 		s.ask()
 	}
 	if len(s.waiting) == 0 {
@@ -285,7 +287,7 @@ func (s *staleReads) run(rd *staleRead) {
 // answer replies with what a state showed: that of an index, confirmed by a check that
 // started at fresh.
 func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
-	reply.Partition, reply.Term = s.r.partition, s.r.term
+	reply.Partition, reply.Term = s.r.numberOf(rd.req), s.r.term
 	if index != 0 {
 		reply.Index = index
 		reply.LagMs = uint32(min(max((s.now()-fresh)/1e6, 0), 1<<31))

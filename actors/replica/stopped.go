@@ -101,11 +101,16 @@ func (c *Shelved) Entries(from, to uint64, visit func(*ShelvedEntry) error) erro
 	return err
 }
 
-// Rows visits the rows of the replica in the order of their keys, as they are after the
+// Rows is GroupRows for the replica's first partition.
+func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) error) (applied *messages.AppliedRow, err error) {
+	return c.GroupRows(entries, 1, func(_ uint64, key, value []byte) error { return visit(key, value) })
+}
+
+// GroupRows visits the rows of the first count partitions in the order of their keys, as they are after the
 // given entries, those after Applied: the state in which its node would serve. The keys
 // lack the prefix that names the partition. It returns the matching applied row.
-func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) error) (applied *messages.AppliedRow, err error) {
-	over, applied, err := c.advance(entries)
+func (c *Shelved) GroupRows(entries []*ShelvedEntry, count int, visit func(partition uint64, key, value []byte) error) (applied *messages.AppliedRow, err error) {
+	over, applied, err := c.advance(entries, count)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +118,7 @@ func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) er
 	before := func(key []byte) error { // visits new rows
 		for len(keys) > 0 && (key == nil || keys[0] < string(key)) {
 			if o := over.points[keys[0]]; o.Kind == rows.Put {
-				if err := visit(rows.RelativeKey(o.Key), o.Value); err != nil {
+				if err := visit(rows.PartitionOf(o.Key), rows.RelativeKey(o.Key), o.Value); err != nil {
 					return err
 				}
 			}
@@ -121,7 +126,7 @@ func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) er
 		}
 		return nil
 	}
-	from, to := rows.SpaceSpan(rows.Space(c.Applied.GetGeneration(), c.Partition))
+	from, to := rows.GroupSpan(c.Applied.GetGeneration(), c.Partition, count)
 	err = c.store.Scan(from, to, func(key, value []byte) error {
 		if err := before(key); err != nil {
 			return err
@@ -129,7 +134,7 @@ func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) er
 		if _, newer := over.points[string(key)]; newer || over.removes(key) {
 			return nil
 		}
-		return visit(rows.RelativeKey(key), value)
+		return visit(rows.PartitionOf(key), rows.RelativeKey(key), value)
 	})
 	if err == nil {
 		err = before(nil)
@@ -151,17 +156,19 @@ func (s *shelvedChanges) removes(key []byte) bool {
 
 // advance applies entries as a running replica does. A mismatch between log and rows ends a
 // replica; here it is an error.
-func (c *Shelved) advance(entries []*ShelvedEntry) (over *shelvedChanges, next *messages.AppliedRow, err error) {
+func (c *Shelved) advance(entries []*ShelvedEntry, count int) (over *shelvedChanges, next *messages.AppliedRow, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("partition %d: log and rows do not match: %v", c.Partition, r)
 		}
 	}()
-	next = proto.CloneOf(c.Applied)
-	r := &Replica{host: &Host{cfg: Config{Store: c.store, Limits: Limits{}.withDefaults()}}, partition: c.Partition}
+	base := proto.CloneOf(c.Applied)
+	base.Others = base.GetOthers()[:count-1]
+	r := &Replica{host: &Host{cfg: Config{Store: c.store, Limits: Limits{}.withDefaults()}}, group: c.Partition}
 	r.own()
-	r.rows = newRowWriter(r, c.Applied)
-	changes := newChanges(r, next)
+	r.rows = newRowWriter(r, base)
+	changes := newGroupChanges(&r.rows)
+	next = changes.next
 	for _, e := range entries {
 		if e.Effects != nil {
 			changes.add(e.Effects, e.Index)

@@ -2,6 +2,8 @@ package replica
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,21 +16,30 @@ import (
 const commitRound = "CommitRound"
 
 // announceSubscriptions reports the subscriptions of a new master.
-func (r *Replica) announceSubscriptions() {
-	notify := r.host.cfg.Subscription
+func (m *master) announceSubscriptions() {
+	notify := m.r.host.cfg.Subscription
 	if notify == nil {
 		return
 	}
-	ask := &messages.ListActors{Kind: actors.SubscriptionKind}
-	for more := true; more; {
-		list, err := r.state.listActors(ask)
+	exists := map[string]bool{}
+	for _, pt := range m.r.partitions() {
+		err := pt.scanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
+			exists[key] = true
+			return nil
+		})
 		if err != nil {
 			panic(fmt.Errorf("load subscriptions: %w", err))
 		}
-		for _, a := range list.GetActors() {
-			notify(a.GetKey())
+	}
+	for id, live := range m.rows {
+		if id.Kind == actors.SubscriptionKind {
+			exists[id.Key] = live.version > 0
 		}
-		ask.After, more = list.GetNextAfter(), list.GetMore()
+	}
+	for _, key := range slices.Sorted(maps.Keys(exists)) {
+		if exists[key] {
+			notify(key)
+		}
 	}
 }
 

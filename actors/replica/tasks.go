@@ -2,8 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -20,55 +18,67 @@ import (
 // removes the task's row.
 type tasks struct {
 	m *master
-	// last is the newest id, speculation included.
-	last uint64
 	// open are the committed tasks that have not ended.
-	open   map[uint64]*task
-	runner turns.Tasks
+	open map[taskID]*task
+	// waiting are those of them that were not started yet.
+	waiting []taskID
+	runner  turns.Tasks
+}
+
+// taskID identifies a task in a group.
+type taskID struct {
+	offset uint32
+	id     uint64
 }
 
 type task struct {
+	pt       *partition
 	work     *messages.Work
-	started  bool
 	reply    []byte
 	err      error
 	failures int
 	span     actors.TraceSpan // nil: it is not traced
 }
 
-func newTasks(m *master) tasks { return tasks{m: m, open: map[uint64]*task{}} }
+func newTasks(m *master) tasks { return tasks{m: m, open: map[taskID]*task{}} }
 
 // number gives the tasks of a turn their ids.
-func (ts *tasks) number(list []*messages.Work) {
+func (ts *tasks) number(offset uint32, list []*messages.Work) {
 	for _, w := range list {
-		ts.last++
-		w.Id = ts.last
+		ts.m.parts[offset].lastTask++
+		w.Id = ts.m.parts[offset].lastTask
 	}
 }
 
 // load takes the tasks that have not ended from the store.
-func (ts *tasks) load() error {
+func (ts *tasks) load(pt *partition) error {
 	r := ts.m.r
-	ts.last = r.rows.base.GetLastWork()
-	from, to := rows.WorkSpan(r.rows.space())
+	ts.m.parts[pt.offset].lastTask = pt.base.GetLastWork()
+	from, to := rows.WorkSpan(pt.space())
 	return r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
 		w := &messages.Work{}
 		if err := proto.Unmarshal(value, w); err != nil {
 			return rows.Corrupt("work", key, err)
 		}
-		ts.open[w.GetId()] = &task{work: w}
+		ts.add(pt, w)
 		return nil
 	})
 }
 
+func (ts *tasks) add(pt *partition, w *messages.Work) {
+	id := taskID{pt.offset, w.GetId()}
+	ts.open[id], ts.waiting = &task{pt: pt, work: w}, append(ts.waiting, id)
+}
+
 // recall takes what a turn did that is committed and not in the rows.
 func (ts *tasks) recall(t *messages.Turn) {
+	part := &ts.m.parts[t.GetOffset()]
 	for _, w := range t.GetWorks() {
-		ts.last = max(ts.last, w.GetId())
-		ts.open[w.GetId()] = &task{work: workOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, w)}
+		part.lastTask = max(part.lastTask, w.GetId())
+		ts.add(part.partition, workOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, w))
 	}
 	if d := t.GetCause().GetWork(); d != nil {
-		delete(ts.open, d.GetId())
+		delete(ts.open, taskID{part.offset, d.GetId()})
 	}
 }
 
@@ -80,12 +90,12 @@ func (ts *tasks) committed(t *messages.Turn) {
 
 // start starts the tasks that do not run yet.
 func (ts *tasks) start() {
-	for _, id := range slices.Sorted(maps.Keys(ts.open)) {
-		if t := ts.open[id]; !t.started {
-			t.started = true
+	for _, id := range ts.waiting {
+		if t := ts.open[id]; t != nil {
 			ts.run(t)
 		}
 	}
+	ts.waiting = nil
 }
 
 func (ts *tasks) run(t *task) {
@@ -109,7 +119,7 @@ func (ts *tasks) run(t *task) {
 		return
 	}
 	fault.Here(host.cfg.Faults, "replica.work")
-	span := m.r.startSpan(t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
+	span := m.r.startSpan(t.pt.number, t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
 	t.span = span
 	ts.runner.Run(host.cfg.Work, method, t.work.GetPayload(), span, func(reply []byte, err error) {
 		if span != nil && err != nil {
@@ -135,7 +145,7 @@ type taskEnded struct {
 func (r *Replica) taskEnded(e *taskEnded) {
 	m := r.master
 	r.at("replica.workEnded")
-	if m == nil || m != e.master || m.generation != e.generation || m.tasks.open[e.task.work.GetId()] != e.task {
+	if m == nil || m != e.master || m.generation != e.generation || m.tasks.open[taskID{e.task.pt.offset, e.task.work.GetId()}] != e.task {
 		r.reached("a work ended after its mastership")
 		return
 	}
@@ -160,11 +170,11 @@ func (ts *tasks) report(t *task) {
 		c.Method, c.Payload = t.work.GetIfFailed().GetMethod(), t.work.GetIfFailed().GetPayload()
 	}
 	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
-	req := &call.Request{Call: c, Done: func(reply *messages.Reply) {
+	req := &call.Request{Call: c, Partition: t.pt.number, Done: func(reply *messages.Reply) {
 		root.Send(self, &resultTaken{master: m, generation: generation, task: t, reply: reply})
 	}}
 	m.started(req)
-	next := newTurn(req)
+	next := m.newTurn(req)
 	b := m.r.host.cfg.Behaviors[id.Kind]
 	if b == nil || c.GetMethod() == "" || t.failures >= m.r.host.cfg.Limits.SendFailures {
 		m.recordEnd(id, next, &messages.Rejection{Code: "failed", Message: "no command takes the task's result"})
@@ -176,7 +186,7 @@ func (ts *tasks) report(t *task) {
 		return
 	}
 	next.Method = method
-	a := m.activation(id, b)
+	a := m.activation(t.pt, id, b)
 	a.queue = append(a.queue, next)
 	m.start(a)
 }

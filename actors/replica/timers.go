@@ -19,7 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// timers fires the timers of a partition's actors.
+// timers fires the timers of a group's actors.
 //
 // A timer is a row. Only those due soon are in memory, as hints: whether a timer is still
 // set is decided in the turn that would handle it, whose entry also removes the timer. So
@@ -33,15 +33,16 @@ type timers struct {
 	firing map[hint]int
 	// sets are the timers of actors that are newer than the store's rows.
 	sets map[actors.ActorID]*timerSet
-	// kinds are the kinds that have or recently had timers in this partition.
+	// kinds are the kinds that have or recently had timers in this group.
 	kinds map[string]bool
 }
 
 // hint is a timer that may be due.
 type hint struct {
-	due  int64
-	id   actors.ActorID
-	name string
+	due    int64
+	id     actors.ActorID
+	name   string
+	offset uint32
 }
 
 // timerSet is all timers of one actor.
@@ -89,29 +90,30 @@ func newTimers(m *master) timers {
 }
 
 // load finds out which kinds have timers. The hints come with the next tick.
-func (ts *timers) load() error {
-	r := ts.m.r
-	for kind := range r.host.cfg.Behaviors {
-		from := rows.KindTimerPrefix(r.rows.space(), kind)
-		err := r.host.cfg.Store.Scan(from, rows.PrefixEnd(from), func(_, _ []byte) error {
-			ts.kinds[kind] = true
+func (ts *timers) load(pt *partition) error {
+	ts.horizon = -1
+	start, end := rows.TimerSpan(pt.space())
+	for from := start; ; {
+		kind := ""
+		err := pt.r.host.cfg.Store.Scan(from, end, func(key, _ []byte) error {
+			kind, _, _ = strings.Cut(string(key[len(start):]), "\x00")
 			return rows.ErrStop
 		})
-		if err != nil && !errors.Is(err, rows.ErrStop) {
+		if !errors.Is(err, rows.ErrStop) {
 			return err
 		}
+		ts.kinds[kind] = true
+		from = rows.PrefixEnd(rows.KindTimerPrefix(pt.space(), kind))
 	}
-	ts.horizon = -1
-	return nil
 }
 
 // recall adds the changes of a turn that is committed and not in the rows.
-func (ts *timers) recall(t *messages.Turn, index uint64) error {
+func (ts *timers) recall(pt *partition, t *messages.Turn, index uint64) error {
 	if len(t.GetTimers()) == 0 {
 		return nil
 	}
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
-	list, err := ts.of(id, true)
+	list, err := ts.of(pt, id, true)
 	if err != nil {
 		return err
 	}
@@ -121,7 +123,7 @@ func (ts *timers) recall(t *messages.Turn, index uint64) error {
 }
 
 // of returns the timers of an actor.
-func (ts *timers) of(id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
+func (ts *timers) of(pt *partition, id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
 	if s := ts.sets[id]; s != nil {
 		return s.list, nil
 	}
@@ -130,7 +132,7 @@ func (ts *timers) of(id actors.ActorID, sure bool) ([]*messages.TimerChange, err
 	}
 	r := ts.m.r
 	var list []*messages.TimerChange
-	from := rows.TimerPrefix(r.rows.space(), id)
+	from := rows.TimerPrefix(pt.space(), id)
 	err := r.host.cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
 		c := &messages.TimerChange{}
 		if err := proto.Unmarshal(value, c); err != nil {
@@ -189,7 +191,7 @@ func (ts *timers) plantDefects(fired *messages.Fired, changes []*messages.TimerC
 func (ts *timers) committed(t *messages.Turn) {
 	for _, c := range t.GetTimers() {
 		if timer := c.GetTimer(); timer != nil && timer.GetDue() <= ts.horizon {
-			heap.Push(&ts.near, hint{timer.GetDue(), actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName()})
+			heap.Push(&ts.near, hint{timer.GetDue(), actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
 		}
 	}
 }
@@ -209,7 +211,7 @@ func (ts *timers) ticked() error {
 	if fault.Planted(ts.m.r.host.cfg.Faults, "timer-early") {
 		now += int64(2e9)
 	}
-	for len(ts.near) > 0 && ts.near[0].due <= now && len(ts.firing) < firingMax {
+	for len(ts.near) > 0 && ts.near[0].due <= now && len(ts.firing) < min(ts.m.r.forAll(firingMax), hintsMax) {
 		h, ok := heap.Pop(&ts.near).(hint)
 		invariant(ok, "a heap of timers holds something else")
 		if _, under := ts.firing[h]; !under {
@@ -228,39 +230,53 @@ func (ts *timers) refill(now int64) error {
 	r := ts.m.r
 	before := ts.horizon
 	to := max(now+horizonSpan, before)
-	loaded := 0
-	last := int64(-1)
-	err := r.host.cfg.Store.Scan(rows.DuePrefix(r.rows.space(), before+1), rows.DuePrefix(r.rows.space(), to+1), func(key, _ []byte) error {
-		h, err := hintOf(key)
-		if err != nil {
+	var found []hint
+	for _, pt := range r.partitions() {
+		var err error
+		if found, to, err = pt.appendHints(found, before, to); err != nil {
 			return err
 		}
-		if loaded >= hintsMax && h.due != last {
-			return rows.ErrStop
+	}
+	for _, h := range found {
+		if h.due <= to {
+			heap.Push(&ts.near, h)
 		}
-		loaded, last = loaded+1, h.due
-		heap.Push(&ts.near, h)
-		return nil
-	})
-	switch {
-	case errors.Is(err, rows.ErrStop):
-		to = last
-	case err != nil:
-		return err
 	}
 	ts.horizon = to
 	for i := range r.rows.waiting {
 		e := r.rows.waiting[i].effects()
 		for _, t := range e.GetTurns() {
 			for _, c := range t.GetTimers() {
-				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to {
-					heap.Push(&ts.near, hint{due, actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName()})
+				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to && r.serves(t.GetOffset()) {
+					heap.Push(&ts.near, hint{due, actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
 				}
 			}
 		}
 	}
 	r.reachedIf(before < 0 && len(ts.near) > 0, "a new master found timers")
 	return nil
+}
+
+// appendHints appends the stored timers that are due after one time and up to another. If there
+// are too many, it returns an earlier end.
+func (pt *partition) appendHints(list []hint, after, to int64) ([]hint, int64, error) {
+	left, last := max(hintsMax/pt.r.rows.served, firingMax), int64(-1)
+	err := pt.r.host.cfg.Store.Scan(rows.DuePrefix(pt.space(), after+1), rows.DuePrefix(pt.space(), to+1), func(key, _ []byte) error {
+		h, err := hintOf(key)
+		if err != nil {
+			return err
+		}
+		if left <= 0 && h.due != last {
+			return rows.ErrStop
+		}
+		h.offset = pt.offset
+		list, left, last = append(list, h), left-1, h.due
+		return nil
+	})
+	if errors.Is(err, rows.ErrStop) {
+		return list, last, nil
+	}
+	return list, to, err
 }
 
 // hintOf reads the key of a due row.
@@ -289,15 +305,17 @@ func (ts *timers) fire(h hint, failures int) {
 	ts.firing[h] = failures
 	fired := &messages.Fired{Name: h.name, Due: h.due, GiveUp: failures >= m.r.host.cfg.Limits.SendFailures}
 	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
+	pt := m.parts[h.offset].partition
 	req := &call.Request{
-		Call: &messages.Call{Kind: h.id.Kind, Key: h.id.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
+		Partition: pt.number,
+		Call:      &messages.Call{Kind: h.id.Kind, Key: h.id.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
 		Done: func(reply *messages.Reply) {
 			root.Send(self, &timerEnded{master: m, generation: generation, hint: h, reply: reply})
 		},
 	}
 	m.started(req)
-	a := m.activation(h.id, b)
-	t := newTurn(req)
+	a := m.activation(pt, h.id, b)
+	t := m.newTurn(req)
 	t.Fired = fired
 	a.queue = append(a.queue, t)
 	m.start(a)

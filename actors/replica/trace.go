@@ -17,11 +17,11 @@ import (
 const hopsMax = 64
 
 // startSpan starts a span below that of the caller; nil if the trace is not recorded.
-func (r *Replica) startSpan(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan {
+func (r *Replica) startSpan(partition uint64, caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan {
 	if r.host.cfg.Tracer == nil || !caller.GetSampled() {
 		return nil
 	}
-	return r.host.cfg.Tracer.StartSpan(caller, kind, name, append(attributes, "partition", r.partition, "term", r.term)...)
+	return r.host.cfg.Tracer.StartSpan(caller, kind, name, append(attributes, "partition", partition, "term", r.term)...)
 }
 
 // trace starts the span of a request at this replica. endTrace ends it.
@@ -41,7 +41,7 @@ func (r *Replica) trace(req *call.Request) {
 	if c.GetDelete() {
 		method = "delete"
 	}
-	if span := r.startSpan(c.GetTrace(), kind, "turn "+c.GetKind()+"."+method, "key", c.GetKey()); span != nil {
+	if span := r.startSpan(r.numberOf(req), c.GetTrace(), kind, "turn "+c.GetKind()+"."+method, "key", c.GetKey()); span != nil {
 		req.Span = span
 		span.Phase("wait")
 	}

@@ -16,6 +16,7 @@ import (
 type turn struct {
 	turns.Request
 	req     *call.Request
+	pt      *partition
 	digest  uint64
 	session *session
 	again   []*call.Request // the same request, repeated while it runs
@@ -24,8 +25,8 @@ type turn struct {
 	slow    bool // it ran on a worker
 }
 
-func newTurn(req *call.Request) *turn {
-	return &turn{req: req, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
+func (m *master) newTurn(req *call.Request) *turn {
+	return &turn{req: req, pt: m.partOf(req).partition, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
 }
 
 // turnRun is a batch of turns on its way to an activation and back.
@@ -191,7 +192,7 @@ func (m *master) next(a *activation) {
 // effects adds the effects of a turn to the open entry. The reply waits for its commit.
 func (m *master) effects(a *activation, t *turn, done *turns.Turn) {
 	if m.r.observed() {
-		m.r.observe(EventTurn, 0, a.ID.String(), t.Name())
+		m.r.observeAt(a.pt.number, EventTurn, 0, a.ID.String(), t.Name())
 	}
 	if t.req.Span != nil {
 		t.req.Span.Phase(waitAfter(t, done))

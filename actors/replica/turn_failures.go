@@ -25,7 +25,7 @@ func (m *master) failed(a *activation, t *turn, timeout bool, reason string) {
 func (m *master) panicked(a *activation, t *turn, p *turns.Panic) {
 	text := fmt.Sprint(p.Value)
 	m.r.loggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
-	m.r.observe(EventPanic, 0, a.ID.String(), text)
+	m.r.observeAt(a.pt.number, EventPanic, 0, a.ID.String(), text)
 	if f := m.r.host.cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
@@ -63,7 +63,7 @@ func (m *master) abortTurn(a *activation) {
 	run := a.running
 	culprit := run.requests[run.Current()]
 	m.r.loggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
-	m.r.observe(EventOverstay, 0, a.ID.String(), "")
+	m.r.observeAt(a.pt.number, EventOverstay, 0, a.ID.String(), "")
 	m.failed(a, culprit, true, culprit.Name()+" did not return")
 	a.running = nil
 	m.active.End(a)

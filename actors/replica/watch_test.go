@@ -93,7 +93,7 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 	base := proto.CloneOf(k.rows.base)
 	base.Index += 10
 	base.Events++
-	k.store.Edit(rows.PutMessage(rows.EventKey(k.rows.space(), base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
+	k.store.Edit(rows.PutMessage(rows.EventKey(k.partitions()[0].space(), base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
 	k.rows, k.applied = newRowWriter(k.Replica, base), base.GetIndex()
 	k.stale.replaced()
 	if next := a.list(t).GetNext(); positionOf(next) != from {
@@ -113,7 +113,7 @@ func TestGuardedBuckets(t *testing.T) {
 		k.commit(&messages.Turn{Kind: "k", Key: "a", Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}}})
 	}
 	write("old")
-	p := turns.Guard(k.state.buckets(id))
+	p := turns.Guard(k.partitions()[0].buckets(id))
 	k.flush()
 	if v, found, err := p.Get("b", []byte("x")); string(v) != "old" || !found || err != nil || p.Stale() {
 		t.Errorf("Get: %q, %v, %v", v, found, err)

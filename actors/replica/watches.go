@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// eventLog reads the events of a partition. list are the watches: questions that wait for
+// eventLog reads the events of a group. list are the watches: questions that wait for
 // events. They are answered when an entry with such an event is applied, at their timeout,
 // or, with another node to ask, when the mastership ends.
 type eventLog struct {
@@ -35,11 +35,11 @@ const waitMax = 20000
 // wait keeps a question for which there are no events yet. Over the limit it returns the
 // answer.
 func (w *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
-	limit := w.r.host.cfg.Limits.Watches
+	limit := w.r.forAll(w.r.host.cfg.Limits.Watches)
 	if len(w.list) >= limit {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
-			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, w.r.partition),
+			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, w.r.numberOf(req)),
 		}
 	}
 	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)
@@ -55,14 +55,18 @@ func (w *eventLog) applied() {
 	if len(w.list) == 0 {
 		return
 	}
-	var found []*messages.Event
-	err := w.eachWaiting(w.looked+1, func(p position, e *messages.EventRow) error {
-		found = append(found, &messages.Event{Position: p.message(), Event: e})
+	found := map[uint64][]*messages.Event{}
+	err := w.eachWaiting(w.looked+1, w.r.serves, func(offset uint32, p position, e *messages.EventRow) error {
+		number := w.r.group + uint64(offset)
+		found[number] = append(found[number], &messages.Event{Position: p.message(), Event: e})
 		return nil
 	})
 	invariant(err == nil, "look at new events: %v", err)
 	if skipped := w.looked < w.r.rows.base.GetIndex(); len(found) > 0 || skipped {
-		w.keep(func(h *watch) bool { return !w.answer(h, found, skipped) })
+		w.keep(func(h *watch) bool {
+			own := found[w.r.numberOf(h.req)]
+			return len(own) == 0 && !skipped || !w.answer(h, own, skipped)
+		})
 	}
 	w.looked = w.r.applied
 }
@@ -101,7 +105,7 @@ func (w *eventLog) end(h *watch, g *eventAnswer) {
 }
 
 func (w *eventLog) send(h *watch, reply *messages.Reply) {
-	reply.Partition, reply.Term = w.r.partition, w.r.term
+	reply.Partition, reply.Term = w.r.numberOf(h.req), w.r.term
 	if reply.GetCode() == messages.Code_CODE_OK {
 		reply.MasterNode = w.r.leader()
 	}

@@ -32,7 +32,7 @@ func (o *owner) sendNextCommand() {
 	if o.table == nil || o.stale || o.pending != nil || o.loading != 0 || o.registering != 0 {
 		return
 	}
-	for _, next := range []func() bool{o.settleMoves, o.cancelMoves, o.forgetMembers, o.updateStates, o.raiseClusterLevel, o.finalizeUpgrade, o.startMoves, o.endPlan, o.removeMembers} {
+	for _, next := range []func() bool{o.settleMoves, o.settleSplits, o.cancelMoves, o.forgetMembers, o.updateStates, o.raiseClusterLevel, o.finalizeUpgrade, o.startMoves, o.startSplits, o.endPlan, o.removeMembers} {
 		if next() {
 			return
 		}

@@ -89,7 +89,7 @@ func (o *owner) stableIn(id string) time.Duration {
 		h.forgive = o.now + int64(l.JoinStableMax)
 	}
 	needed := min(l.JoinStable<<min(h.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
-	if o.lacksReplicas() {
+	if o.lacksReplicas() || o.movesAreCheap() {
 		needed /= 4
 	}
 	if h.interruptions > 16 {

@@ -11,7 +11,7 @@
 //
 // The table guarantees:
 //
-//  1. A replica ID is never used twice, so no replica can vote twice by losing its memory.
+//  1. A replica ID is never used twice for a partition, so no replica can vote twice by losing its memory.
 //  2. A member that never had a replica may be forgotten and return. Any other member that is
 //     removed becomes a former member, and can only return as a new node.
 //  3. A change that was planned on an older table is rejected.

@@ -25,6 +25,9 @@ const (
 	MoveStarted   EventKind = "move_started"
 	MoveSettled   EventKind = "move_settled"
 	MoveCalledOff EventKind = "move_called_off"
+	// SplitStarted and SplitSettled: groups started to split, or have split.
+	SplitStarted EventKind = "split_started"
+	SplitSettled EventKind = "split_settled"
 	// MasterChosen: Partition has another preferred master, because of the load or to
 	// balance the masterships.
 	MasterChosen EventKind = "master_chosen"

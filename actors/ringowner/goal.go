@@ -19,7 +19,9 @@ type goal struct {
 	nodes [][]string
 	// problems are the placement rules that cannot be met with these members.
 	problems []string
-	reached  bool
+	// splits are the partitions that must start new groups first.
+	splits  []uint64
+	reached bool
 }
 
 // replicaHolders returns the members that may have replicas. Dead and leaving members may not,
@@ -63,12 +65,12 @@ func (o *owner) plan() *goal {
 	for _, m := range holders {
 		fmt.Fprintf(&basis, "%s %q %d;", m.GetNodeId(), m.GetZone(), m.GetWeight())
 	}
-	fmt.Fprintf(&basis, "%d %d", o.table.GetReplicationFactor(), o.table.GetPartitionCount())
+	fmt.Fprintf(&basis, "%d %d", o.table.GetReplicationFactor(), len(o.groups))
 	if o.goal != nil && o.goal.basis == basis.String() && (!o.goal.reached || o.reaches(o.goal)) {
 		return o.goal
 	}
 	result := o.planFor(holders)
-	g := &goal{basis: basis.String(), problems: result.Problems, nodes: make([][]string, len(result.Assignments))}
+	g := &goal{basis: basis.String(), problems: result.Problems, splits: ring.Splits(o.table, holders), nodes: make([][]string, len(result.Assignments))}
 	for i, a := range result.Assignments {
 		for _, r := range a.GetReplicas() {
 			g.nodes[i] = append(g.nodes[i], r.GetNodeId())
@@ -81,14 +83,7 @@ func (o *owner) plan() *goal {
 
 // planFor places the partitions on members, starting from their current targets.
 func (o *owner) planFor(members []*messages.Member) ring.PlanResult {
-	present := make([]*messages.Assignment, 0, len(o.table.GetAssignments()))
-	for _, a := range o.table.GetAssignments() {
-		present = append(present, &messages.Assignment{Partition: a.GetPartition(), Replicas: destination(a)})
-	}
-	return ring.Plan(ring.PlanInput{
-		Members: members, Present: present, Partitions: o.table.GetPartitionCount(),
-		Replication: o.table.GetReplicationFactor(), NextReplicaID: o.table.GetNextReplicaId(),
-	})
+	return ring.PlanFrom(o.table, members, destination)
 }
 
 // reaches reports whether every partition is at the goal.

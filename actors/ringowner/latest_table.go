@@ -5,6 +5,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -12,7 +13,10 @@ import (
 type latestTable struct {
 	// table is nil before the first reply.
 	table    *messages.Table
+	groups   []*messages.Assignment
 	loadedAt int64
+	// busyUntil is the time until which the owner checks the cluster more often; see onTick.
+	busyUntil int64
 	// loading is when a pending request for the table was sent; 0: none is pending.
 	loading int64
 	// stale is set if the table has changed and has to be read again.
@@ -43,7 +47,7 @@ func (o *owner) onTable(reply *messages.Reply) {
 		return
 	}
 	news := o.table == nil || table.GetEpoch() > o.table.GetEpoch()
-	o.table, o.loadedAt, o.stale = table, o.now, false
+	o.table, o.groups, o.loadedAt, o.stale = table, ring.Groups(table), o.now, false
 	fault.Here(o.cfg.Faults, "ringowner.tableLoaded")
 	if !news {
 		return
@@ -51,6 +55,9 @@ func (o *owner) onTable(reply *messages.Reply) {
 	o.observe(Event{Kind: TableLoaded, Epoch: table.GetEpoch()})
 	for _, r := range o.reports {
 		r.refused = nil
+	}
+	if ring.SharesLogs(table) {
+		o.busyUntil = o.now + 3*int64(o.cfg.Limits.Interval)
 	}
 	// Consequences of the change need not wait for the next interval.
 	o.nextLook = min(o.nextLook, o.now+int64(o.cfg.Limits.Interval)/4)

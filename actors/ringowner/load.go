@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,7 +60,7 @@ func (o *owner) exchangeMasters(request *messages.MoveRequest) bool {
 			node[m.GetNodeId()] = 0
 		}
 	}
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
 			return false
 		}
@@ -84,7 +85,9 @@ func (o *owner) exchangeMasters(request *messages.MoveRequest) bool {
 		}
 		if o.goal != nil { // the goal has to follow, or it would reverse the exchange
 			for _, a := range request.GetAssignments() {
-				o.goal.nodes[a.GetPartition()] = nodesOf(a.GetReplicas())
+				for _, p := range ring.Group(o.table, a.GetPartition()) {
+					o.goal.nodes[p.GetPartition()] = nodesOf(a.GetReplicas())
+				}
 			}
 		}
 	})
@@ -118,11 +121,11 @@ func (o *owner) bestExchange(node map[string]float64, high, low string) (give, t
 		}
 		return false
 	}
-	for _, p := range o.table.GetAssignments()[1:] {
+	for _, p := range o.groups[1:] {
 		if p.GetReplicas()[0].GetNodeId() != high || !holds(p, low) {
 			continue
 		}
-		for _, q := range o.table.GetAssignments()[1:] {
+		for _, q := range o.groups[1:] {
 			if q.GetReplicas()[0].GetNodeId() != low || !holds(q, high) {
 				continue
 			}

@@ -72,8 +72,8 @@ func (o *owner) balanceMasters() {
 	}
 	masters, wanted := o.masters(), o.wantedMasters()
 	started := 0
-	for i := range o.table.GetAssignments() {
-		partition := uint64(i+1) % uint64(len(o.table.GetAssignments()))
+	for i := range o.groups {
+		partition := o.groups[(i+1)%len(o.groups)].GetPartition()
 		if o.balance.inProgress >= o.cfg.Limits.TransfersMax || started >= o.cfg.Limits.TransfersMax {
 			return
 		}
@@ -115,7 +115,7 @@ type master struct {
 	*messages.ReplicaReport
 }
 
-// masters returns each partition's master by the reports. If several replicas claim it,
+// masters returns each group's master by the reports. If several replicas claim it,
 // the newest term wins.
 func (o *owner) masters() map[uint64]master {
 	found := map[uint64]master{}
@@ -185,13 +185,15 @@ func excluded(state messages.StandingState) bool {
 func (o *owner) wantedMasters() []*messages.ReplicaAddress {
 	all := make([]*messages.ReplicaAddress, len(o.table.GetAssignments()))
 	masters := map[string]int{}
-	for i, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
+		i := a.GetPartition()
 		if rs := a.GetReplicas(); len(rs) > 0 && masterable(o.memberState(rs[0].GetNodeId())) {
 			all[i] = rs[0]
 			masters[rs[0].GetNodeId()]++
 		}
 	}
-	for i, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
+		i := a.GetPartition()
 		if all[i] != nil {
 			continue
 		}

@@ -98,7 +98,7 @@ func (o *owner) isUnused(id string) bool {
 		return r.GetEpoch() >= o.table.GetEpoch() && len(r.GetReplicas()) == 0
 	}
 	masters := o.masters()
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		m := masters[a.GetPartition()]
 		if !o.reporting(m.node) || m.GetTableEpoch() < o.table.GetEpoch() {
 			return false

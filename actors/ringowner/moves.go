@@ -18,7 +18,7 @@ const movesLevel = 1
 // newest master.
 func (o *owner) settleMoves() bool {
 	masters, request := o.masters(), &messages.SettleRequest{}
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 && o.arrived(a, masters[a.GetPartition()]) {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetTarget()})
 		}
@@ -39,11 +39,16 @@ func (o *owner) arrived(a *messages.Assignment, m master) bool {
 	if fault.Planted(o.cfg.Faults, "settle-early") {
 		return m.ReplicaReport != nil
 	}
-	if m.ReplicaReport == nil || m.GetTableEpoch() < o.targetSince(a) || len(m.GetOutgoing()) > 0 || len(m.GetLearners()) > 0 {
+	return m.ReplicaReport != nil && m.GetTableEpoch() >= o.targetSince(a) && m.has(a.GetTarget())
+}
+
+// has reports whether a group consists of exactly these voters.
+func (m master) has(voters []*messages.ReplicaAddress) bool {
+	if len(m.GetOutgoing()) > 0 || len(m.GetLearners()) > 0 {
 		return false
 	}
 	var want []uint64
-	for _, r := range a.GetTarget() {
+	for _, r := range voters {
 		want = append(want, r.GetReplicaId())
 	}
 	slices.Sort(want)
@@ -73,7 +78,7 @@ func (o *owner) targetSince(a *messages.Assignment) uint64 {
 func (o *owner) cancelMoves() bool {
 	masters := o.masters()
 	request := &messages.MoveRequest{Epoch: o.table.GetEpoch(), NextReplicaId: o.table.GetNextReplicaId()}
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		if reason := o.cancelReason(a, masters[a.GetPartition()]); reason != "" {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas(), Reason: reason})
 		}
@@ -105,8 +110,8 @@ func (o *owner) cancelReason(a *messages.Assignment, m master) string {
 			return fmt.Sprintf("its destination %s is %s", o.name(id), stateNames[state])
 		case o.silentFor(id) > o.cfg.Limits.MoveGiveUp:
 			return fmt.Sprintf("its destination %s has not reported for %v", o.name(id), o.silentFor(id).Round(time.Second))
-		case o.failureOf(r) != "":
-			return fmt.Sprintf("the new replica on %s failed: %s", o.name(id), o.failureOf(r))
+		case o.failureOf(a, r) != "":
+			return fmt.Sprintf("the new replica on %s failed: %s", o.name(id), o.failureOf(a, r))
 		}
 	}
 	return ""
@@ -128,6 +133,9 @@ func (o *owner) movesBlocked() string {
 		if !o.reporting(id) && o.memberState(id) != messages.StandingState_STANDING_STATE_DEAD && replicasOn(o.table, id) > 0 {
 			return fmt.Sprintf("%s has not reported for %v", m.GetName(), o.silentFor(id).Round(time.Second))
 		}
+	}
+	if o.splitting() {
+		return "the groups of partitions split first"
 	}
 	if o.cfg.Manual && o.table.GetApproved() == nil {
 		return "moves wait for approval: ringmaster rebalance plan"
@@ -186,9 +194,9 @@ func (o *owner) dueSteps() []step {
 		approved[a.GetPartition()] = a
 	}
 	all = slices.DeleteFunc(all, func(s step) bool { return !s.repair })
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		plan := approved[a.GetPartition()]
-		if plan == nil || len(a.GetTarget()) > 0 || slices.ContainsFunc(all, func(s step) bool { return s.partition == a.GetPartition() }) {
+		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() || slices.ContainsFunc(all, func(s step) bool { return s.partition == a.GetPartition() }) {
 			continue
 		}
 		if s, ok := o.stepTowards(a, nodesOf(plan.GetTarget())); ok {

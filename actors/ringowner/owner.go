@@ -108,6 +108,9 @@ func (o *owner) onTick(now int64) {
 		return
 	}
 	o.nextLook = now + int64(o.cfg.Limits.Interval)
+	if now < o.busyUntil {
+		o.nextLook = now + int64(o.cfg.Limits.Interval)/4 // nodes report more often, too
+	}
 	// A reply that never arrived counts as an error.
 	lost := now - int64(2*o.cfg.Limits.CallTimeout)
 	if o.loading != 0 && o.loading < lost {

@@ -54,13 +54,13 @@ const (
 	urgentMaster
 )
 
-// steps returns all steps that are due, the most urgent first, without partitions that
-// are moving.
+// steps returns all steps that are due, the most urgent first, without groups that
+// are moving or splitting.
 func (o *owner) steps() []step {
 	g := o.plan()
 	var all []step
 	for i, a := range o.table.GetAssignments() {
-		if i >= len(g.nodes) || len(a.GetTarget()) > 0 {
+		if i >= len(g.nodes) || a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 {
 			continue
 		}
 		if s, ok := o.replaceFailed(a); ok {
@@ -128,7 +128,7 @@ func (o *owner) mayReceive(id string) bool {
 // with the fewest replicas, or on the same node under a new ID.
 func (o *owner) replaceFailed(a *messages.Assignment) (step, bool) {
 	for i, r := range a.GetReplicas() {
-		why := o.failureOf(r)
+		why := o.failureOf(a, r)
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
@@ -149,12 +149,12 @@ func (o *owner) replaceFailed(a *messages.Assignment) (step, bool) {
 }
 
 // failureOf returns why a replica failed permanently; empty: it did not.
-func (o *owner) failureOf(r *messages.ReplicaAddress) string {
+func (o *owner) failureOf(a *messages.Assignment, r *messages.ReplicaAddress) string {
 	if !o.reporting(r.GetNodeId()) {
 		return ""
 	}
 	for _, rep := range o.reports[r.GetNodeId()].GetReplicas() {
-		if rep.GetReplicaId() == r.GetReplicaId() {
+		if rep.GetPartition() == a.GetPartition() && rep.GetReplicaId() == r.GetReplicaId() {
 			return rep.GetFailure()
 		}
 	}
@@ -208,7 +208,7 @@ func (o *owner) planned() (id string, list []*messages.Assignment) {
 			next.Target = append(next.Target, r)
 			fmt.Fprintf(digest, " %s", node)
 		}
-		list = append(list, next)
+		list = append(list, ring.Spread(o.table, next)...)
 	}
 	if len(list) == 0 {
 		return "", nil

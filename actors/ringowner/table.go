@@ -65,6 +65,7 @@ func Behavior() *actors.Behavior {
 		actors.On(Register, register),
 		actors.On(Move, move),
 		actors.On(Settle, settle),
+		actors.On(Split, split),
 		actors.On(Stand, stand),
 		actors.On(Remove, remove),
 		actors.On(Forget, forget),
@@ -152,6 +153,17 @@ func replaceMember(tx *actors.Tx[*messages.Table], old, member *messages.Member)
 func checkFormed(table *messages.Table) error {
 	if table.GetClusterId() == "" || table.GetEpoch() == 0 {
 		return actors.Reject(RejectNotFormed, "no cluster has been formed yet; start its first nodes with --expect")
+	}
+	return nil
+}
+
+// checkEpoch rejects a request that was planned on another table.
+func checkEpoch(table *messages.Table, epoch uint64) error {
+	if err := checkFormed(table); err != nil {
+		return err
+	}
+	if epoch != table.GetEpoch() {
+		return actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again", table.GetEpoch(), epoch)
 	}
 	return nil
 }

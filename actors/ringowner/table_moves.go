@@ -39,12 +39,8 @@ func emit(tx *actors.Tx[*messages.Table], kind, node string, partition *uint64, 
 // move changes the targets and preferred masters of partitions.
 func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
+	if err := checkEpoch(table, m.GetEpoch()); err != nil {
 		return nil, err
-	}
-	if m.GetEpoch() != table.GetEpoch() {
-		return nil, actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again",
-			table.GetEpoch(), m.GetEpoch())
 	}
 	if err := checkMoves(table, m); err != nil {
 		return nil, err
@@ -63,7 +59,7 @@ func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.Ri
 		if proto.Equal(old, next) {
 			continue
 		}
-		table.Assignments[a.GetPartition()] = next
+		assign(table, next)
 		for _, r := range next.GetTarget() {
 			setBlank(table, r.GetNodeId(), false)
 		}
@@ -78,7 +74,7 @@ func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.Ri
 }
 
 func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, reason string) {
-	p := next.GetPartition()
+	p, group := next.GetPartition(), ring.Describe(tx.State, next.GetPartition())
 	names := func(list []*messages.ReplicaAddress) string {
 		var all []string
 		for _, r := range list {
@@ -88,12 +84,12 @@ func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, re
 	}
 	switch {
 	case len(next.GetTarget()) > 0 && !sameReplicas(old.GetTarget(), next.GetTarget()):
-		emit(tx, PartitionMoves, "", &p, "partition %d moves from %s to %s: %s", p, names(next.GetReplicas()), names(next.GetTarget()), reason)
+		emit(tx, PartitionMoves, "", &p, "%s moves from %s to %s: %s", group, names(next.GetReplicas()), names(next.GetTarget()), reason)
 	case len(next.GetTarget()) == 0 && len(old.GetTarget()) > 0:
-		emit(tx, PartitionStays, "", &p, "partition %d stays on %s: %s", p, names(next.GetReplicas()), reason)
+		emit(tx, PartitionStays, "", &p, "%s stays on %s: %s", group, names(next.GetReplicas()), reason)
 	default:
 		node := ring.NameOf(tx.State, next.GetReplicas()[0].GetNodeId())
-		emit(tx, MasterPreferred, node, &p, "%s is the preferred master of partition %d: %s", node, p, reason)
+		emit(tx, MasterPreferred, node, &p, "%s is the preferred master of %s: %s", node, group, reason)
 	}
 }
 
@@ -113,6 +109,9 @@ func checkMoves(table *messages.Table, m *messages.MoveRequest) error {
 		}
 		seen[p] = true
 		old := table.GetAssignments()[p]
+		if old.GetShared() || old.GetSplitting() || a.GetSplitting() {
+			return actors.Reject(RejectInvalid, "partition %d cannot move: it is not the first of its group, or the group is splitting", p)
+		}
 		if !sameReplicas(sortedReplicas(old.GetReplicas()), sortedReplicas(a.GetReplicas())) {
 			return actors.Reject(RejectInvalid, "partition %d: the current replicas differ from the table", p)
 		}
@@ -157,12 +156,12 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 			return nil, actors.Reject(RejectInvalid, "partition %d does not exist; the cluster has 0 to %d", p, len(table.GetAssignments())-1)
 		}
 		now := table.GetAssignments()[p]
-		if len(now.GetTarget()) == 0 || !sameReplicas(sortedReplicas(now.GetTarget()), sortedReplicas(a.GetReplicas())) {
+		if now.GetShared() || len(now.GetTarget()) == 0 || !sameReplicas(sortedReplicas(now.GetTarget()), sortedReplicas(a.GetReplicas())) {
 			continue // it moves elsewhere by now, or has already settled
 		}
 		took := tx.Now().UnixNano() - now.GetSince()
-		table.Assignments[p] = &messages.Assignment{Partition: p, Replicas: now.GetTarget()}
-		emit(tx, PartitionThere, "", &p, "partition %d finished moving after %.1f s", p, float64(took)/1e9)
+		assign(table, &messages.Assignment{Partition: p, Replicas: now.GetTarget()})
+		emit(tx, PartitionThere, "", &p, "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
 		changed = true
 	}
 	if !changed {

@@ -41,10 +41,15 @@ func recovered(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) (*mes
 		}
 	}
 	for _, a := range m.GetAssignments() {
-		if recoveryRecorded(table.GetAssignments()[a.GetPartition()], a.GetReplicas()[0], lost) {
+		if !a.GetShared() { // a replica may have split by a table that was lost
+			table.Assignments[a.GetPartition()].Shared = false
+		}
+	}
+	for _, a := range m.GetAssignments() {
+		if now := table.GetAssignments()[a.GetPartition()]; now.GetShared() || recoveryRecorded(now, a.GetReplicas()[0], lost) {
 			continue
 		}
-		table.Assignments[a.GetPartition()] = &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas()}
+		assign(table, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas()})
 		for _, r := range a.GetReplicas() {
 			table.NextReplicaId = max(table.GetNextReplicaId(), r.GetReplicaId()+1)
 		}

@@ -27,7 +27,7 @@ func moveCost(m master) int {
 
 func (o *owner) traffic(masters map[uint64]master) *traffic {
 	t := &traffic{nodes: map[string]int{}}
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
 			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(masters[a.GetPartition()]))
 		}

@@ -1,6 +1,9 @@
 package ringowner
 
 import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,9 +26,9 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 	}
 	v.Epoch, v.Waits, v.Wishes = o.table.GetEpoch(), o.movesBlocked(), o.advice()
 	masters := o.masters()
-	for _, a := range o.table.GetAssignments() {
+	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
-			v.Moves = append(v.Moves, o.viewMove(a, masters[a.GetPartition()]))
+			o.addMove(v, o.viewMove(a, masters[a.GetPartition()]))
 		}
 	}
 	for _, s := range o.dueSteps() {
@@ -34,7 +37,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 			continue
 		}
 		wait := o.assignmentFor(a, s, &messages.MoveRequest{})
-		v.Moves = append(v.Moves, &messages.OwnerMove{
+		o.addMove(v, &messages.OwnerMove{
 			Partition: s.partition, From: a.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
 		})
 	}
@@ -43,6 +46,15 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		v.PlanId, v.Plan = o.planned()
 	}
 	return v
+}
+
+// addMove adds the move of a group, once for each partition.
+func (o *owner) addMove(v *messages.OwnerView, move *messages.OwnerMove) {
+	for _, a := range ring.Group(o.table, move.GetPartition()) {
+		own := proto.CloneOf(move)
+		own.Partition = a.GetPartition()
+		v.Moves = append(v.Moves, own)
+	}
 }
 
 // movesShown limits the moves in a reply.
@@ -73,7 +85,7 @@ func (o *owner) viewMove(a *messages.Assignment, m master) *messages.OwnerMove {
 func (o *owner) viewMembers(v *messages.OwnerView, masters map[uint64]master) {
 	mastered := map[string]uint32{}
 	for _, m := range masters {
-		mastered[m.node]++
+		mastered[m.node] += 1 + m.GetOthers()
 	}
 	for _, m := range o.table.GetMembers() {
 		id := m.GetNodeId()

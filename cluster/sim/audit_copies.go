@@ -2,10 +2,13 @@ package sim
 
 import (
 	"encoding/binary"
+	"maps"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -13,6 +16,7 @@ import (
 // The prefixes of the rows that are compared; see the layout in actors/replica.
 const (
 	prefixReplica = 0x02
+	prefixLog     = 0x03
 	prefixRows    = 0x04
 	rowReplica    = 'r'
 	rowApplied    = 'a'
@@ -62,6 +66,18 @@ func readReplicas(e Engine) (map[uint64]*replicaRows, error) {
 	})
 	if err != nil {
 		return nil, err
+	}
+	for _, group := range slices.Sorted(maps.Keys(found)) {
+		first := found[group]
+		for offset := 1; offset < rows.Count(first.applied); offset++ {
+			part, err := rows.PartOf(first.applied, offset)
+			if err != nil {
+				return nil, err
+			}
+			found[group+uint64(offset)] = &replicaRows{
+				exists: first.exists, applied: rows.Standalone(first.applied, part), incoming: first.incoming, digest: xxhash.New(), rows: map[string][]byte{},
+			}
+		}
 	}
 	return found, e.Scan([]byte{prefixRows}, []byte{prefixRows + 1}, func(key, value []byte) error {
 		space := binary.BigEndian.Uint64(key[1:prefixSize])

@@ -19,6 +19,9 @@ const rowTombstone = 'x'
 
 // wrote checks a write when it becomes visible.
 func (r *ringAudit) wrote(h *host, w *rows.Write) {
+	if r.w.cfg.SharedLogs {
+		r.wroteSplits(h, w)
+	}
 	for _, op := range w.Ops {
 		if len(op.Key) < prefixSize || op.Key[0] < prefixReplica || op.Key[0] > prefixRows {
 			continue
@@ -41,14 +44,14 @@ func (r *ringAudit) wrote(h *host, w *rows.Write) {
 func (r *ringAudit) cleared(at tombID, op rows.Op) {
 	from := append(binary.BigEndian.AppendUint64([]byte{prefixReplica}, at.partition), rowReplica)
 	if string(op.Key) <= string(from) && string(op.Value) > string(from) {
-		delete(r.held, at)
+		r.release(at)
 	}
 }
 
 // replicaRow records that a replica is created or deleted.
 func (r *ringAudit) replicaRow(h *host, at tombID, op rows.Op) {
 	if op.Kind == rows.Delete {
-		delete(r.held, at)
+		r.release(at)
 		return
 	}
 	row := &messages.ReplicaRow{}
@@ -66,7 +69,8 @@ func (r *ringAudit) replicaRow(h *host, at tombID, op rows.Op) {
 	if before := r.held[at]; before != 0 && before != id {
 		r.w.violate("a node has one replica of a partition", "node %d, partition %d: replica %d is made beside %d", h.index, at.partition, id, before)
 	}
-	r.births[id], r.held[at] = at.store, id
+	r.births[id] = at.store
+	r.hold(h, row)
 }
 
 // tombstone records that a replica was removed.
@@ -85,7 +89,7 @@ func (r *ringAudit) tombstone(h *host, at tombID, op rows.Op) {
 	}
 	r.tombs[at] = row.GetReplicaId()
 	if home, known := r.homes[row.GetReplicaId()]; known && home.node == h.id {
-		r.removed[row.GetReplicaId()] = true
+		r.removed[[2]uint64{at.partition, row.GetReplicaId()}] = true
 	}
 	r.w.logOf(at.partition, "node %d removed replica %d of partition %d", h.index, row.GetReplicaId(), at.partition)
 	r.w.probe(probeRemoved)
@@ -126,7 +130,7 @@ func (r *ringAudit) reread(h *host) {
 			if err := proto.Unmarshal(value, row); err != nil {
 				return err
 			}
-			r.held[at] = row.GetReplicaId()
+			r.hold(h, row)
 			r.births[row.GetReplicaId()] = at.store
 		case rowTombstone:
 			row := &messages.TombstoneRow{}

@@ -16,6 +16,7 @@ import (
 // of the table and of a partition's replicas.
 type ringAudit struct {
 	w *World
+	splitAudit
 	// table is the newest committed one; nil before there is one.
 	table *messages.Table
 	state *consistency.ActorState
@@ -23,8 +24,8 @@ type ringAudit struct {
 	homes map[uint64]replicaHome
 	// births are the disks on which replicas were created.
 	births map[uint64]string
-	// removed are the replicas that left a tombstone, by ID.
-	removed map[uint64]bool
+	// removed are the replicas that left a tombstone, by group and ID.
+	removed map[[2]uint64]bool
 	// tombs is the newest tombstone of each partition on each disk.
 	tombs map[tombID]uint64
 	// held is the replica of each partition on each disk.
@@ -43,10 +44,14 @@ type ringAudit struct {
 	changedAt int64
 }
 
-// replicaHome is the place of a replica.
+// replicaHome is the place of a replica: its node, and its partitions before any split.
 type replicaHome struct {
-	partition uint64
-	node      string
+	partition, last uint64
+	node            string
+}
+
+func (h replicaHome) has(partition uint64, node string) bool {
+	return h.partition <= partition && partition <= h.last && h.node == node
 }
 
 // tombID is one partition on one disk.
@@ -60,7 +65,7 @@ type ballot struct{ partition, term, voter uint64 }
 
 func newRingAudit(w *World) *ringAudit {
 	return &ringAudit{
-		w: w, state: &consistency.ActorState{}, homes: map[uint64]replicaHome{}, births: map[uint64]string{}, removed: map[uint64]bool{},
+		w: w, splitAudit: newSplitAudit(), state: &consistency.ActorState{}, homes: map[uint64]replicaHome{}, births: map[uint64]string{}, removed: map[[2]uint64]bool{},
 		tombs: map[tombID]uint64{}, held: map[tombID]uint64{}, votes: map[ballot]uint64{}, leaders: map[ballot]uint64{},
 		reports: map[[2]string]*silence{}, groups: map[uint64]configuration{},
 	}
@@ -161,6 +166,10 @@ func (r *ringAudit) assignment(before, after *messages.Assignment, t *committed.
 		}
 	}
 	check(p == before.GetPartition(), "the partition is another one")
+	first := ring.AssignmentOf(r.table, ring.GroupOf(r.table, p))
+	check(sameReplicas(first.GetReplicas(), after.GetReplicas()) && sameReplicas(first.GetTarget(), after.GetTarget()), "it differs from its group")
+	check(before.GetShared() || !after.GetShared(), "two groups merged")
+	check(!after.GetSplitting() || len(after.GetTarget()) == 0, "it moves during a split")
 	check(len(after.GetReplicas()) > 0, "it has no replica")
 	for _, list := range [][]*messages.ReplicaAddress{after.GetReplicas(), after.GetTarget()} {
 		nodes := map[string]bool{}
@@ -186,12 +195,12 @@ func (r *ringAudit) assignment(before, after *messages.Assignment, t *committed.
 // bind records where replicas are assigned: an ID is used once.
 func (r *ringAudit) bind(partition uint64, list []*messages.ReplicaAddress) {
 	for _, a := range list {
-		home := replicaHome{partition, a.GetNodeId()}
-		if before, known := r.homes[a.GetReplicaId()]; known && before != home {
+		if before, known := r.homes[a.GetReplicaId()]; !known {
+			r.homes[a.GetReplicaId()] = replicaHome{partition, partition + uint64(len(ring.Group(r.table, partition))) - 1, a.GetNodeId()}
+		} else if !before.has(partition, a.GetNodeId()) {
 			r.w.violate("a replica id is used once", "replica %d: partition %d on %s, and before partition %d on %s",
 				a.GetReplicaId(), partition, a.GetNodeId(), before.partition, before.node)
 		}
-		r.homes[a.GetReplicaId()] = home
 	}
 }
 

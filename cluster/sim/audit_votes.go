@@ -118,10 +118,10 @@ func (r *ringAudit) sentMessage(h *host, m raftMessage) {
 	if passedOn[m.kind] {
 		return
 	}
-	if r.removed[m.from] {
+	if r.removed[[2]uint64{m.partition, m.from}] {
 		r.w.violate("a removed replica sends nothing", "node %d: replica %d of partition %d speaks to %d in term %d", h.index, m.from, m.partition, m.to, m.term)
 	}
-	if home, known := r.homes[m.from]; known && (home.partition != m.partition || home.node != h.id) {
+	if home, known := r.homes[m.from]; known && !home.has(m.partition, h.id) {
 		r.w.violate("a replica sends only its own messages", "node %d (%s) speaks for replica %d of partition %d, which is of partition %d on %s",
 			h.index, h.id, m.from, m.partition, home.partition, home.node)
 	}

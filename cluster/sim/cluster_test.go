@@ -32,6 +32,7 @@ func swarm(seed uint64) Config {
 	if seed%3 == 1 {
 		cfg.Partitions = 2
 	}
+	cfg.SharedLogs = seed%2 == 0
 	if seed%8 == 5 {
 		cfg.Engine = newPebble
 	}

@@ -28,6 +28,8 @@ type Config struct {
 	// Partitions of the ring, without the system partition; default 8, so that every node
 	// masters some.
 	Partitions int
+	// SharedLogs puts the partitions into a few groups, which split when nodes join.
+	SharedLogs bool
 	// Replicas of each partition; default 3, or fewer when there are fewer nodes.
 	Replicas int
 	// Duration is the virtual time of the first phase if the test has no body; default two

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
 )
 
 // errDamaged is the error of a store for a block with a wrong checksum.
@@ -50,6 +51,7 @@ func injectDamage(f *injection) (string, func()) {
 // down. The node can run, but that replica cannot start.
 func (w *World) CorruptReplica(node int, partition uint64) {
 	h := w.hosts[node]
+	partition = ring.GroupOf(w.ring.table, partition)
 	key := append(binary.BigEndian.AppendUint64([]byte{prefixReplica}, partition), rowTruncated)
 	if _, found, err := h.disk.engine.Get(key); err != nil || !found {
 		w.violate("rows on disk are valid", "node %d, partition %d: there is no replica to corrupt: %v", node, partition, err)

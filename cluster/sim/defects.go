@@ -38,6 +38,8 @@ const (
 	NeedsOutcomes Need = "outcomes"
 	// NeedsMoves: nodes that join and leave; see Config.Moves.
 	NeedsMoves Need = "moves"
+	// NeedsSplits: shared logs and nodes that join; see Config.SharedLogs.
+	NeedsSplits Need = "splits"
 	// NeedsSteps: a configuration change that is interrupted at one particular step. Seeds
 	// rarely do that; the step-by-step tests of actors/replica detect these defects.
 	NeedsSteps Need = "steps"
@@ -94,11 +96,17 @@ var defects = []Defect{
 	{"send-before-persist", "votes and acknowledgments are sent after they are durable", NeedsCommands},
 	{"send-ungated", "a send is delivered after its turn is committed", NeedsSends},
 	{"sends-overtake", "sends from one actor to another arrive in order", NeedsSends},
+	{"session-shared", "each partition of a group has its own sessions", NeedsSplits},
 	{"settle-early", "a move ends when all its replicas are in place", NeedsMoves},
 	{"single-step-change", "a configuration change needs both majorities", NeedsSteps},
 	{"slave-unconfirmed", "a replica reports the true age of its state", NeedsLags},
 	{"snapshot-mixed", "a snapshot holds nothing of an earlier, failed one", NeedsCommands},
 	{"snapshot-without-sessions", "a snapshot includes stored replies", NeedsCommands},
+	{"split-late-clock", "all replicas of a new group start equal", NeedsSplits},
+	{"split-skipped", "a replica keeps the partitions of a split that it has acknowledged", NeedsSplits},
+	{"split-term-reset", "the terms of a partition never fall", NeedsSplits},
+	{"split-torn", "a split changes the old and the new replicas atomically", NeedsSplits},
+	{"split-undrained", "a log has no effects on partitions that were split off", NeedsSplits},
 	{"stale-read", "a query sees every command that was acknowledged before it", NeedsCommands},
 	{"timer-early", "a timer fires when it is due", NeedsTimers},
 	{"timer-twice", "a timer fires once", NeedsTimers},

@@ -41,7 +41,7 @@ func launchNode(h *host, l *life) (program, error) {
 		After: func(d time.Duration, f func()) { l.after(h, d, f) },
 		Work:  func(f func()) { l.work(h, f) }, Workers: &workers{h: h, l: l},
 		Synced: func() uint64 { return h.disk.number }, SyncedAtStart: h.disk.found,
-		TickInterval: cfg.Tick, Expect: uint32(h.expect), Partitions: uint32(cfg.Partitions), Replication: uint32(cfg.Replicas),
+		TickInterval: cfg.Tick, Expect: uint32(h.expect), Partitions: uint32(cfg.Partitions), Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits, Manual: cfg.Manual, Faults: l.points, Logger: h.logger(), Observer: h.observer(l),
 		Clustered: func(id string) { h.clusterID = id },
 		Fatal:     func(err error) { h.fatal(l, err) },
@@ -156,7 +156,8 @@ func (h *host) observer(l *life) node.Observer {
 // ownerStep reports whether a decision of the ring owner is a step of a move.
 func ownerStep(kind ringowner.EventKind) bool {
 	switch kind {
-	case ringowner.MoveStarted, ringowner.MoveSettled, ringowner.MoveCalledOff, ringowner.Stood, ringowner.Removed, ringowner.Registered:
+	case ringowner.MoveStarted, ringowner.MoveSettled, ringowner.MoveCalledOff, ringowner.Stood, ringowner.Removed, ringowner.Registered,
+		ringowner.SplitStarted, ringowner.SplitSettled:
 		return true
 	default:
 		return false
@@ -182,6 +183,8 @@ func (h *host) replicaEvent(e replica.Event) {
 		delete(h.masters, e.Partition)
 	case replica.EventConfiguration:
 		h.w.ring.configured(e)
+	case replica.EventSplit:
+		h.w.step("split: "+e.Detail, h, e.Partition, true)
 	case replica.EventOverstay:
 		// Handlers take no virtual time.
 		h.w.violate("no handler times out", "node %d, partition %d: %s", h.index, e.Partition, e.Actor)

@@ -64,6 +64,9 @@ func (w *World) movesOpen(t *messages.Table) string {
 	want := min(int(t.GetReplicationFactor()), eligible)
 	for _, a := range t.GetAssignments() {
 		p := a.GetPartition()
+		if a.GetSplitting() {
+			return fmt.Sprintf("the group of partition %d is splitting", p)
+		}
 		if len(a.GetTarget()) > 0 {
 			return fmt.Sprintf("partition %d is on its way from %v to %v", p, a.GetReplicas(), a.GetTarget())
 		}

@@ -19,6 +19,8 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"send-ungated":              stageSends,
 	"snapshot-mixed":            stageSnapshots,
 	"snapshot-without-sessions": stageSessions,
+	"split-skipped":             stageMissedSplit(true),
+	"split-undrained":           stageSlowSplit,
 	"stale-read":                stageStaleRead,
 	"vote-unsynced":             stagePower,
 }

@@ -13,15 +13,20 @@ import (
 )
 
 // Vary draws from the seed what a Config leaves open: the number of nodes and partitions,
-// and for one seed in four, that nodes join and leave.
+// whether these share logs, and for one seed in four,
+// that nodes join and leave.
 func Vary(cfg Config) Config {
 	r := stream(cfg.Seed, "vary")
 	nodes, partitions, moves := 3+r.IntN(3), []int{2, 4, 8}[r.IntN(3)], r.IntN(4) == 0
+	needs := func(n Need) bool {
+		return slices.ContainsFunc(defects, func(d Defect) bool { return d.Needs == n && slices.Contains(cfg.Plant, d.Name) })
+	}
+	if r.IntN(2) == 0 || needs(NeedsSplits) {
+		cfg.SharedLogs, partitions = true, 2*nodes
+	}
 	set(&cfg.Nodes, nodes)
 	set(&cfg.Partitions, partitions)
-	needed := slices.ContainsFunc(defects, func(d Defect) bool {
-		return (d.Needs == NeedsMoves || d.Needs == NeedsSteps) && slices.Contains(cfg.Plant, d.Name)
-	})
+	needed := needs(NeedsMoves) || needs(NeedsSteps) || needs(NeedsSplits)
 	cfg.Moves = cfg.Moves || needed || moves && cfg.Faults.Swarm && cfg.Faults.Every == nil
 	return cfg
 }

@@ -13,6 +13,8 @@ import (
 // Answer. A Request is never reused or copied.
 type Request struct {
 	Call *messages.Call
+	// Partition is set before the request goes to a replica.
+	Partition uint64
 	// Deadline is when the caller stops waiting, by the time of the node's ticks. 0: the
 	// coordinator sets it.
 	Deadline int64
@@ -102,6 +104,8 @@ func (r *Request) Answered() bool { return r.answered.Load() }
 // MasterChanged reports the presumed master of a partition.
 type MasterChanged struct {
 	Partition uint64
+	// Others is how many of the following partitions share its log.
+	Others int
 	// Node is the master's node ID; empty while there is none.
 	Node string
 	Term uint64

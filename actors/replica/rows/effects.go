@@ -60,6 +60,8 @@ func DecodeEffects(data []byte) (*messages.Entry, error) {
 			return decodeKnown(value, e.GetRestore())
 		case 6<<3 | varint:
 			e.Leap = int64(number)
+		case 7<<3 | varint, 7<<3 | length:
+			return decodeKnown(appendRare(nil, tag, number, value), e)
 		default:
 			return unknownField("Entry", tag)
 		}
@@ -100,6 +102,12 @@ func decodeTurn(data []byte, last, t *messages.Turn, id *messages.RequestID, cha
 			t.Digest = number
 		case 20<<3 | varint:
 			t.Version = number
+		case 29<<3 | varint:
+			t.DurationUs = uint32(number)
+		case 30<<3 | length:
+			t.Caller = shared(value, last.GetCaller())
+		case 31<<3 | varint:
+			t.Offset = uint32(number)
 		default:
 			if tag>>3 < rareTurnFields {
 				return unknownField("Turn", tag)

@@ -19,6 +19,8 @@ import (
 //	0x02 partition 'x'            messages.TombstoneRow: replicas removed from this node
 //	0x03 partition index          one log entry: uvarint term, type byte, data
 //
+// Partitions that share a log have these rows once, under the number of the first one.
+//
 // Everything under 0x04 is replicated and goes into snapshots and backups. All names
 // in a key but the last end with a zero byte: kinds, keys, and names of buckets have
 // none.
@@ -132,6 +134,9 @@ func Key(space uint64, relative []byte) []byte {
 // RelativeKey is a row's key without its space, as it is in snapshots and backups.
 func RelativeKey(key []byte) []byte { return key[1+8:] }
 
+// PartitionOf returns the partition of a row in a space, or the group of a log entry.
+func PartitionOf(key []byte) uint64 { return binary.BigEndian.Uint64(key[1:]) & (1<<PartitionBits - 1) }
+
 // IsSession reports whether a relative key is that of a session.
 func IsSession(relative []byte) bool { return len(relative) > 0 && relative[0] == rowSession }
 
@@ -176,6 +181,9 @@ func TimerPrefix(space uint64, id actors.ActorID) []byte {
 func KindTimerPrefix(space uint64, kind string) []byte {
 	return appendNames(rowKey(space, rowTimer), kind)
 }
+
+// TimerSpan returns the bounds of all timers.
+func TimerSpan(space uint64) (from, to []byte) { return rowSpan(space, rowTimer) }
 
 // TimerKey is the key of a timer.
 func TimerKey(space uint64, id actors.ActorID, name string) []byte {

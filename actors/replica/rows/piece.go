@@ -21,13 +21,36 @@ const (
 // ReadPiece reads the rows from a key on, about limit bytes, with relative keys. next is
 // the key of the row behind them; nil if they are the last.
 func ReadPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.Row, size int, next []byte, err error) {
+	return readPiece(s, from, to, limit, 1+8)
+}
+
+// ReadGroupPiece is ReadPiece for several partitions: each key starts with its partition.
+func ReadGroupPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.Row, size int, next []byte, err error) {
+	return readPiece(s, from, to, limit, 1+8-partitionBytes)
+}
+
+const partitionBytes = PartitionBits / 8
+
+// CutPartition takes a key from ReadGroupPiece apart. The partition is 0 if the key is too short.
+func CutPartition(key []byte) (partition uint64, relative []byte) {
+	if len(key) < partitionBytes {
+		return 0, nil
+	}
+	for _, b := range key[:partitionBytes] {
+		partition = partition<<8 | uint64(b)
+	}
+	return partition, key[partitionBytes:]
+}
+
+// readPiece omits the first skip bytes of each key.
+func readPiece(s Snapshot, from, to []byte, limit, skip int) (piece []*messages.Row, size int, next []byte, err error) {
 	err = s.Scan(from, to, func(key, value []byte) error {
 		if size >= limit || len(piece) == rowsInPiece {
 			next = bytes.Clone(key)
 			return ErrStop
 		}
 		size += len(key) + len(value) + rowCost
-		piece = append(piece, &messages.Row{Key: bytes.Clone(RelativeKey(key)), Value: bytes.Clone(value)})
+		piece = append(piece, &messages.Row{Key: bytes.Clone(key[skip:]), Value: bytes.Clone(value)})
 		return nil
 	})
 	if errors.Is(err, ErrStop) {

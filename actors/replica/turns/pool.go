@@ -109,8 +109,7 @@ func (p *Pool[A]) LeastRecent() (a A, ok bool) {
 
 // Expired returns idle actors that were not used for their behavior's IdleAfter, or for
 // idleAfter where it has none. It looks at some of the least recently used ones only.
-func (p *Pool[A]) Expired(now int64, idleAfter time.Duration) []A {
-	const looks = 256
+func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, looks int) []A {
 	var expired []A
 	e := p.idle.Front()
 	for i := 0; e != nil && i < looks; i++ {

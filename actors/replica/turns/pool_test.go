@@ -34,7 +34,7 @@ func TestPool(t *testing.T) {
 	if a, _ := p.LeastRecent(); a != x || y.Started != 7 {
 		t.Errorf("least recently used is %v, want x; y started at %d", a, y.Started)
 	}
-	if got := p.Expired(int64(time.Second)+2, time.Second); !slices.Equal(got, []*record{x}) {
+	if got := p.Expired(int64(time.Second)+2, time.Second, 256); !slices.Equal(got, []*record{x}) {
 		t.Errorf("%d actors expired, want x", len(got))
 	}
 	p.Remove(x)

@@ -210,6 +210,9 @@ func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
 				node, index, partition, term, e.Term)
 		}
 	default:
+		if n := len(b.entries); n > 0 && term < b.entries[n-1].Term {
+			l.World.Violate("the terms of a partition never fall", "entry %d of partition %d has term %d, the one before it %d", index, partition, term, b.entries[n-1].Term)
+		}
 		h := l.History
 		e := &Entry{Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(), before: h.Tick()}
 		b.entries = append(b.entries, e)

@@ -1,0 +1,101 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// groupOf returns the group whose replica on this node has a partition. During a split, that
+// may differ from the table. Without such a replica, it returns the partition.
+func (t *root) groupOf(partition uint64) uint64 {
+	at, found := slices.BinarySearch(t.held, partition)
+	if !found && at > 0 && lastPartition(t.rows[t.held[at-1]]) >= partition {
+		return t.held[at-1]
+	}
+	return partition
+}
+
+func lastPartition(row *messages.ReplicaRow) uint64 {
+	return row.GetPartition() + uint64(row.GetOthers())
+}
+
+// othersOf counts the partitions of a group besides its first.
+func othersOf(table *messages.Table, group uint64) uint32 {
+	return uint32(len(ring.Group(table, group)) - 1)
+}
+
+// overlaps reports whether a replica here, or one that is being created, has a partition of a
+// group in the table.
+func (t *root) overlaps(group uint64) bool {
+	if t.rows[group] != nil {
+		return true
+	}
+	last := group + uint64(othersOf(t.table, group))
+	for _, all := range []map[uint64]*messages.ReplicaRow{t.rows, t.making} {
+		for first, row := range all {
+			if first <= last && group <= lastPartition(row) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onResized runs the replicas that a split created.
+func (t *root) onResized(ctx actor.Context, m *replica.Resized) {
+	t.addReplica(m.Row)
+	for _, row := range m.Created {
+		t.cfg.Logger.Info("replica split off", "partition", row.GetPartition(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
+		t.addReplica(row)
+		t.runReplica(ctx, row.GetPartition())
+		if m.Master {
+			t.toReplica(ctx, row.GetPartition(), &replica.Campaign{})
+		}
+	}
+	t.createMissingReplicas()
+}
+
+// forgetMasters handles a replica that has ended.
+func (t *root) forgetMasters(ctx actor.Context, row *messages.ReplicaRow) {
+	for p := row.GetPartition(); p <= lastPartition(row); p++ {
+		if now := t.masterOf(p); now.node == t.self() {
+			t.learnMaster(ctx, &call.MasterChanged{Partition: p, Term: now.term})
+		}
+	}
+}
+
+// perPartition returns a report for each partition of the reported groups.
+func (t *root) perPartition(reports []*messages.ReplicaReport) []*messages.ReplicaReport {
+	var all []*messages.ReplicaReport
+	for _, group := range reports {
+		if group.GetOthers() == 0 {
+			all = append(all, group)
+			continue
+		}
+		common := proto.CloneOf(group)
+		common.Others, common.Figures, common.Troubled = 0, nil, nil
+		for i := range int(group.GetOthers()) + 1 {
+			r := proto.CloneOf(common)
+			r.Partition += uint64(i)
+			if i < len(group.GetFigures()) {
+				f := group.GetFigures()[i]
+				r.LiveActors, r.SendsWaiting, r.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()
+				r.Turns, r.Reads, r.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
+			}
+			for _, a := range group.GetTroubled() {
+				if t.partitionOf(a.GetKind(), a.GetKey()) == r.GetPartition() {
+					r.Troubled = append(r.Troubled, a)
+				}
+			}
+			all = append(all, r)
+		}
+	}
+	return all
+}

@@ -1,0 +1,198 @@
+package replica
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A group splits when the ring's table starts new groups among its partitions. No row is
+// copied, and the new replicas have the nodes and IDs of the old ones.
+//
+//  1. The master takes no more requests and finishes the pending ones.
+//  2. It drops all speculation and proposes the split entry. No turn runs until the entry
+//     is applied, so later entries have no effects on the moved partitions. If the master
+//     fails, the next one compares the table with what it has applied.
+//  3. Each replica stops serving the moved partitions when it applies the entry. One write
+//     then stores the rows up to the entry and creates the new replicas, whose logs continue
+//     after it. The write needs no sync: every promise of a new replica comes later.
+//  4. The node starts the new replicas. Those on the old master's node stand for election.
+//
+// A slave may skip the entry by a snapshot. It then deletes the moved partitions, and its node
+// creates empty replicas for them. A slave that has the entry in its log must not skip it: it may
+// belong to the only majority that has the data of the new groups. See applySplits.
+
+// Resized reports to the node that a replica has fewer partitions in the store now.
+type Resized struct {
+	Row *messages.ReplicaRow
+	// Created are the replicas that have the other partitions; none after a snapshot.
+	Created []*messages.ReplicaRow
+	// Master: the replica was the master.
+	Master bool
+}
+
+// Campaign makes a new replica stand for election until its group has a master.
+type Campaign struct{}
+
+// splitTerms is what the first term of a new group is a multiple of. Routes compare terms,
+// so the old group must never overtake the new one.
+const splitTerms = 1_000_000
+
+// appliedSplit is a split that is applied, but not in the store yet.
+type appliedSplit struct {
+	index  uint64
+	starts []uint64
+	// conf has the configuration at the entry.
+	conf *messages.AppliedRow
+}
+
+// splitDue reports whether the table has fewer partitions in this group than its log.
+func (r *Replica) splitDue() bool {
+	return r.placement.assignment != nil && r.placement.partitions < r.rows.served
+}
+
+// advanceSplit takes the master's next step.
+func (r *Replica) advanceSplit() {
+	m := r.master
+	switch {
+	case m == nil:
+		return
+	case !r.splitDue() || !m.canReconfigure() || !r.majority():
+		m.drainUntil = 0
+		return
+	case m.drainUntil == 0:
+		m.drainUntil = r.tick + r.host.cfg.Limits.TransferTicks
+		r.observe(EventSplit, r.lastIndex, "", "drain")
+	}
+	undrained := fault.Planted(r.host.cfg.Faults, "split-undrained")
+	if m.requests > 0 && r.tick < m.drainUntil && !undrained {
+		return
+	}
+	if r.ready(); r.master != m { // lastIndex is exact only when raft has nothing pending
+		return
+	}
+	entry := &messages.Entry{Term: m.term}
+	for _, pt := range r.partitions()[1:] {
+		if !ring.AssignmentOf(r.placement.table, pt.number).GetShared() {
+			entry.Split = append(entry.Split, pt.number)
+		}
+	}
+	m.drainUntil = 0
+	if !undrained {
+		m.reset(messages.Code_CODE_NOT_MASTER)
+		m.resumeAt = r.lastIndex + 1
+	}
+	if b := (&batch{entry: entry}); m.proposeBatch(b) {
+		m.moves.changeAt = b.index
+		r.observe(EventSplit, b.index, "", "propose")
+	}
+}
+
+// noteSplit handles an entry that was just applied.
+func (w *rowWriter) noteSplit(c *committed) {
+	r := w.r
+	if w.served == 1 || !rows.HasSplit(c.entry.GetData()) {
+		return
+	}
+	starts := slices.DeleteFunc(slices.Clone(c.effects().GetSplit()), func(p uint64) bool { return r.partitionAt(p) == nil })
+	if len(starts) == 0 {
+		return
+	}
+	s := appliedSplit{index: c.entry.GetIndex(), starts: starts, conf: &messages.AppliedRow{}}
+	r.withConfiguration(s.conf)
+	w.splits = append(w.splits, s)
+	r.snapshots.dropIncoming()
+	r.keepOnly(int(starts[0] - r.group))
+	r.observe(EventSplit, s.index, "", "apply")
+	r.wake()
+}
+
+// keepOnly stops serving all but the first partitions.
+func (r *Replica) keepOnly(count int) {
+	moved := r.partitions()[count:]
+	r.rows.served = count
+	r.events.drop(true)
+	r.stale.readers.dropAll()
+	if r.master != nil {
+		r.observeEach(moved, EventSlave, r.applied, "")
+	}
+	r.host.toParent(&call.MasterChanged{Partition: moved[0].number, Others: len(moved) - 1, Term: r.term})
+}
+
+// split removes the moved partitions from the applied row of the oldest split. It returns the
+// operations that create their replicas.
+func (w *rowWriter) split() (ops []rows.Op, done *Resized) {
+	r, s, whole := w.r, w.splits[0], w.base
+	w.splits = w.splits[1:]
+	withConfState(whole, confStateOf(s.conf))
+	whole.Peers, whole.TableEpoch = s.conf.GetPeers(), s.conf.GetTableEpoch()
+	whole.Splits = append(whole.Splits, &messages.LogSplit{
+		Index: s.index, Term: whole.GetTerm(), First: s.starts[0], Last: w.partitions[len(w.partitions)-1].number,
+	})
+	term := (r.term/splitTerms + 1) * splitTerms
+	if fault.Planted(r.host.cfg.Faults, "split-term-reset") {
+		term = 0
+	}
+	done = &Resized{Master: r.role == raft.StateLeader}
+	for _, start := range slices.Backward(s.starts) {
+		offset := start - r.group
+		applied := rows.Standalone(whole, w.partitions[offset].base)
+		applied.Others, whole.Others, w.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], w.partitions[:offset]
+		if fault.Planted(r.host.cfg.Faults, "split-late-clock") {
+			applied.Time = r.now()
+		}
+		row := r.replicaRow(start, applied)
+		ops, done.Created = append(ops, creation(row, term, applied)...), append(done.Created, row)
+	}
+	done.Row = r.replicaRow(r.group, whole)
+	own := []rows.Op{rows.PutMessage(rows.MetaKey(r.group, rows.MetaReplica), done.Row)}
+	if fault.Planted(r.host.cfg.Faults, "split-torn") {
+		r.host.add(ops, false, nil)
+		r.host.submit()
+		return own, done
+	}
+	return append(own, ops...), done
+}
+
+// replicaRow describes a replica with this one's ID.
+func (r *Replica) replicaRow(group uint64, a *messages.AppliedRow) *messages.ReplicaRow {
+	return &messages.ReplicaRow{Partition: group, ReplicaId: r.id, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
+}
+
+// reportResized informs the node once the current write is done, even if the replica has
+// ended by then.
+func (r *Replica) reportResized(m *Resized) {
+	r.host.add(nil, false, &appended{then: func() {
+		if len(m.Created) > 0 {
+			r.observe(EventSplit, r.applied, "", "write")
+		}
+		r.host.toParent(m)
+	}})
+}
+
+// applySplits reports whether a snapshot has to wait, because it would skip a split that is in
+// this replica's log. The snapshot proves that the entry is committed, so raft gets that news
+// as if from the sender.
+func (sn *snapshots) applySplits(c *messages.SnapshotChunk) bool {
+	r := sn.r
+	if r.rows.served > 1 {
+		r.ready() // the log has all entries only when raft has nothing pending
+	}
+	for _, s := range slices.Concat(c.GetSplits(), c.GetApplied().GetSplits()) {
+		if term, err := r.log.Term(s.GetIndex()); s.GetIndex() <= r.applied || err != nil || term != s.GetTerm() ||
+			fault.Planted(r.host.cfg.Faults, "split-skipped") {
+			continue
+		}
+		r.reached("a snapshot waited for a split")
+		r.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(r.id), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
+		return true
+	}
+	return len(r.rows.splits) > 0
+}
