@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,22 +39,67 @@ func (n *Node) turnsOf(ctx context.Context, partition uint64, id actors.ActorID,
 		end = min(end, before)
 	}
 	h := historyReader{id: id, limit: limit, page: &api.TurnPage{}}
-	from, _ := rows.LogSpan(partition)
-	if err := n.store.ScanBack(from, rows.LogKey(partition, end), h.visit(ctx)); err != nil && !errors.Is(err, rows.ErrStop) {
-		return nil, fmt.Errorf("read the log of partition %d: %w", partition, err)
-	}
-	err = n.store.Scan(from, rows.LogKey(partition, end), func(key, value []byte) error {
-		e, err := decodeLogged(value)
-		if err != nil || e == nil {
-			return err
+	spans, err := logsOf(n.store, partition, end)
+	for _, s := range slices.Backward(spans) {
+		if err == nil {
+			err = n.store.ScanBack(s.from, s.to, h.visit(ctx))
 		}
-		h.page.Begins, h.page.BeginsAt = rows.LogIndex(key), time.Unix(0, e.GetTime()).UTC()
-		return rows.ErrStop
-	})
+	}
+	for _, s := range spans {
+		if h.page.Begins == 0 && (err == nil || errors.Is(err, rows.ErrStop)) {
+			err = n.store.Scan(s.from, s.to, h.begin)
+		}
+	}
 	if err != nil && !errors.Is(err, rows.ErrStop) {
 		return nil, fmt.Errorf("read the log of partition %d: %w", partition, err)
 	}
 	return h.page, nil
+}
+
+type keySpan struct{ from, to []byte }
+
+// logsOf returns where a store has the entries of a partition before an index, the oldest
+// first and without gaps. Those before a split are in the log of the former group.
+func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
+	replicas, err := rows.List(store)
+	if err != nil {
+		return nil, err
+	}
+	var spans []keySpan
+	for _, row := range slices.Backward(replicas) {
+		group, applied := row.GetPartition(), &messages.AppliedRow{}
+		if group > partition {
+			continue
+		}
+		if err := rows.ReadMeta(store, group, rows.MetaApplied, applied); err != nil {
+			return nil, err
+		}
+		if len(spans) > 0 {
+			split := rows.SplitOf(applied, partition)
+			if split == nil {
+				continue
+			}
+			cut := &messages.TruncatedRow{}
+			newer := rows.PartitionOf(spans[0].from)
+			_, kept, err := store.Get(rows.LogKey(newer, split.GetIndex()+1))
+			if err := cmp.Or(err, rows.ReadMeta(store, newer, rows.MetaTruncated, cut)); err != nil || !kept && cut.GetIndex() != split.GetIndex() {
+				return spans, err
+			}
+			end = min(end, split.GetIndex()+1)
+		}
+		spans = slices.Insert(spans, 0, keySpan{rows.LogKey(group, 0), rows.LogKey(group, end)})
+	}
+	return spans, nil
+}
+
+// begin finds the oldest entry with effects.
+func (h *historyReader) begin(key, value []byte) error {
+	e, err := decodeLogged(value)
+	if err != nil || e == nil {
+		return err
+	}
+	h.page.Begins, h.page.BeginsAt = rows.LogIndex(key), time.Unix(0, e.GetTime()).UTC()
+	return rows.ErrStop
 }
 
 // historyReader selects the turns of one actor.
@@ -72,6 +119,9 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 		}
 		if err := ctx.Err(); err != nil {
 			return err
+		}
+		if !bytes.Contains(value, []byte(h.id.Key)) {
+			return nil
 		}
 		e, err := decodeLogged(value)
 		if err != nil {

@@ -87,25 +87,23 @@ func Run(cfg Config) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	receipts := map[uint64][]*Receipt{}
+	l := &ledger{receipts: map[uint64][]*Receipt{}, requests: map[request]place{}}
 	for _, one := range cfg.Receipts {
-		receipts[one.Partition] = append(receipts[one.Partition], one)
+		l.receipts[one.Partition] = append(l.receipts[one.Partition], one)
 	}
-	for _, p := range slices.Sorted(maps.Keys(receipts)) {
-		if groups[p] == nil {
-			add(&r.Open, "partition %d: these nodes have no replica, but there are %d receipts", p, len(receipts[p]))
+	all := arrange(groups)
+	for _, p := range slices.Sorted(maps.Keys(l.receipts)) {
+		if !slices.ContainsFunc(all, func(g *group) bool { return g.covers(p) }) {
+			add(&r.Open, "partition %d: these nodes have no replica, but there are %d receipts", p, len(l.receipts[p]))
 		}
 	}
-	for _, p := range slices.Sorted(maps.Keys(groups)) {
-		g := groups[p]
-		g.receipts, g.report, g.ttl = receipts[p], r, cfg.SessionTTL
-		if g.choose(); len(g.replicas) == 0 {
-			continue
-		}
+	for _, g := range all {
+		g.ledger, g.ttl = l, cfg.SessionTTL
 		if err := g.audit(); err != nil {
-			r.violate("partition %d: %v", p, err)
+			r.violate("partition %d: %v", g.partition, err)
 		}
-		r.Partitions++
+		maps.DeleteFunc(l.requests, func(id request, _ place) bool { return g.covers(id.partition) })
+		r.Partitions += g.count
 	}
 	if n := r.ByVersion + r.Covered; n > 0 {
 		add(&r.Missing, "%d of %d receipts were not checked for duplicates: their log entries are deleted; run the nodes with --keep-log", n, r.Receipts)
@@ -113,7 +111,7 @@ func Run(cfg Config) (*Report, error) {
 	return r, nil
 }
 
-// gather reads the replicas of each partition.
+// gather reads the replicas of each group.
 func gather(cfg *Config, r *Report) (map[uint64]*group, error) {
 	groups := map[uint64]*group{}
 	seen := map[string]string{}
@@ -136,7 +134,7 @@ func gather(cfg *Config, r *Report) (map[uint64]*group, error) {
 		for _, row := range rows {
 			p := row.GetPartition()
 			if groups[p] == nil {
-				groups[p] = &group{partition: p}
+				groups[p] = &group{partition: p, report: r}
 			}
 			c, err := replica.ReadShelved(n.Store, row)
 			if err != nil {

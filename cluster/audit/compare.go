@@ -18,22 +18,22 @@ func (g *group) compareWithLog(r *rowReader) error {
 	defer r.stop()
 	waiting := map[request][]*Receipt{}
 	for _, one := range g.turns.later {
-		id := request{string(one.Client), one.Sequence}
+		id := request{one.Partition, string(one.Client), one.Sequence}
 		waiting[id] = append(waiting[id], one)
 	}
 	left, versions := maps.Clone(g.turns.settled), map[actors.ActorID]uint64{}
 	for _, one := range g.turns.later {
 		versions[one.actor()] = 0
 	}
-	var indexes rows.IndexCheck
+	indexes := make([]rows.IndexCheck, g.count)
 	for one := r.next(); one != nil; one = r.next() {
 		g.report.Rows++
 		parsed, err := rows.Parse(&messages.Row{Key: one.key, Value: one.value})
 		if err != nil {
-			g.report.violate("partition %d: %s: %v", g.partition, r.of.node, err)
+			g.report.violate("partition %d: %s: %v", one.partition, r.of.node, err)
 			continue
 		}
-		indexes.Add(one.key, parsed)
+		indexes[one.partition-g.partition].Add(one.key, parsed)
 		switch v := parsed.Value.(type) {
 		case *messages.ActorRow:
 			id := actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}
@@ -44,21 +44,23 @@ func (g *group) compareWithLog(r *rowReader) error {
 			}
 		case *messages.SessionRow:
 			for _, a := range v.GetAnswers() {
-				g.answer(request{parsed.Client, a.GetSequence()}, a, waiting)
+				g.answer(request{one.partition, parsed.Client, a.GetSequence()}, a, waiting)
 			}
 		}
 	}
 	if r.err != nil {
 		return r.err
 	}
-	if err := indexes.Err(); err != nil {
-		g.report.violate("partition %d: %s: %v", g.partition, r.of.node, err)
+	for i := range indexes {
+		if err := indexes[i].Err(); err != nil {
+			g.report.violate("partition %d: %s: %v", g.partition+uint64(i), r.of.node, err)
+		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(left), func(a, b actors.ActorID) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
 	}) {
 		if c := left[id]; !c.gone {
-			g.report.violate("partition %d: entry %d made version %d of %s/%s, but the actor has no row", g.partition, c.index, c.version, id.Kind, id.Key)
+			g.report.violate("partition %d: entry %d made version %d of %s/%s, but the actor has no row", c.partition, c.index, c.version, id.Kind, id.Key)
 		}
 	}
 	g.byVersion(slices.Concat(slices.Collect(maps.Values(waiting))...), versions)
@@ -92,11 +94,11 @@ func (g *group) state(id actors.ActorID, row *messages.ActorRow, c *change) {
 	switch {
 	case c == nil: // before the oldest entry there is
 	case c.gone:
-		g.report.violate("partition %d: entry %d deleted %s/%s, but it has a row", g.partition, c.index, id.Kind, id.Key)
+		g.report.violate("partition %d: entry %d deleted %s/%s, but it has a row", c.partition, c.index, id.Kind, id.Key)
 	case row.GetVersion() != c.version:
-		g.report.violate("partition %d: entry %d made version %d of %s/%s, but its row has version %d", g.partition, c.index, c.version, id.Kind, id.Key, row.GetVersion())
+		g.report.violate("partition %d: entry %d made version %d of %s/%s, but its row has version %d", c.partition, c.index, c.version, id.Kind, id.Key, row.GetVersion())
 	case len(c.whole) > 0 && !bytes.Equal(c.whole, row.GetState()):
-		g.report.violate("partition %d: the row of %s/%s has another state than entry %d made", g.partition, id.Kind, id.Key, c.index)
+		g.report.violate("partition %d: the row of %s/%s has another state than entry %d made", c.partition, id.Kind, id.Key, c.index)
 	}
 }
 
@@ -105,15 +107,15 @@ func (g *group) state(id actors.ActorID, row *messages.ActorRow, c *change) {
 func (g *group) answer(id request, a *messages.Answer, waiting map[request][]*Receipt) {
 	index := a.GetIndex()
 	if e := g.log.at(index); e != nil && !g.turns.restored[index] {
-		if where, known := g.turns.requests[id]; !known || where.index != index {
-			g.report.violate("partition %d: request %d of %x was answered by entry %d according to its session, but the entry does not have it", g.partition, id.sequence, id.client, index)
+		if where, known := g.ledger.requests[id]; !known || where.index != index {
+			g.report.violate("partition %d: request %d of %x was answered by entry %d according to its session, but the entry does not have it", id.partition, id.sequence, id.client, index)
 		}
-	} else if where, again := g.turns.requests[id]; again && where.index > index && where.index <= g.committed {
-		g.report.violate("partition %d: TWICE: request %d of %x took effect in entry %d and in entry %d", g.partition, id.sequence, id.client, index, where.index)
+	} else if where, again := g.ledger.requests[id]; again && where.index > index && where.index <= g.committed {
+		g.report.violate("partition %d: TWICE: request %d of %x took effect in entry %d and in entry %d", id.partition, id.sequence, id.client, index, where.index)
 	}
 	for _, r := range waiting[id] {
 		if r.Index != index || a.GetFenced() {
-			g.report.violate("partition %d: %s: according to its session, entry %d has the answer", g.partition, r, index)
+			g.report.violate("partition %d: %s: according to its session, entry %d has the answer", r.Partition, r, index)
 			continue
 		}
 		g.report.BySession++

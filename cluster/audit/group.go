@@ -17,10 +17,14 @@ type storedReplica struct {
 	node string
 }
 
-// group has the replicas of one partition.
+// group has the replicas of one log, which count partitions share, starting with partition.
 type group struct {
 	partition uint64
+	count     int
 	replicas  []*storedReplica
+	// unsplit are the replicas that their nodes have not split off yet.
+	unsplit []uint64
+	ledger  *ledger
 	// damaged counts the unreadable replicas.
 	damaged  int
 	receipts []*Receipt
@@ -85,6 +89,9 @@ func (g *group) majority(count func(*storedReplica) bool) bool {
 			if i := slices.IndexFunc(g.replicas, func(c *storedReplica) bool { return c.ReplicaID == id }); i >= 0 {
 				found = g.replicas[i]
 			}
+			if found == nil && slices.Contains(g.unsplit, id) {
+				found = &storedReplica{Shelved: &replica.Shelved{}}
+			}
 			if count(found) {
 				n++
 			}
@@ -104,6 +111,7 @@ func (g *group) audit() error {
 		add(&g.report.Open, "partition %d: %d of %d replicas are no majority: acknowledged commands may be on the others",
 			g.partition, len(g.replicas), len(g.voters))
 	}
+	g.takeReceipts()
 	if err := g.readTurns(); err != nil {
 		return err
 	}
@@ -124,18 +132,18 @@ func (g *group) readRows() error {
 			add(&g.report.Notes, "%s: skipped the replica of partition %d, which ends with entry %d: %v", c.node, g.partition, c.Applied.GetIndex(), err)
 			continue
 		}
-		r := newRowReader(c, entries)
+		r := g.newRowReader(c, entries)
 		if first == nil {
 			first, whose = r, c
-			g.report.Copies++
+			g.report.Copies += g.count
 			if err := g.compareWithLog(r); err != nil {
 				r.stop()
 				return fmt.Errorf("%s: %w", c.node, err)
 			}
 			continue
 		}
-		g.report.Copies++
-		if err := g.compareReplicas(newRowReader(whose, first.entries), r); err != nil && !errors.Is(err, errDiffers) {
+		g.report.Copies += g.count
+		if err := g.compareReplicas(g.newRowReader(whose, first.entries), r); err != nil && !errors.Is(err, errDiffers) {
 			return fmt.Errorf("%s and %s: %w", whose.node, c.node, err)
 		}
 	}
@@ -174,8 +182,15 @@ func (g *group) compareReplicas(a, b *rowReader) error {
 	if err := cmp.Or(a.err, b.err); err != nil {
 		return err
 	}
-	if p, q := a.applied, b.applied; p.GetTurns() != q.GetTurns() || p.GetLastWork() != q.GetLastWork() {
-		return differ("%d and %d turns, newest tasks %d and %d", p.GetTurns(), q.GetTurns(), p.GetLastWork(), q.GetLastWork())
+	for offset := range g.count {
+		p, errA := rows.PartOf(a.applied, offset)
+		q, errB := rows.PartOf(b.applied, offset)
+		if err := cmp.Or(errA, errB); err != nil {
+			return err
+		}
+		if p.GetTurns() != q.GetTurns() || p.GetLastWork() != q.GetLastWork() {
+			return differ("%d and %d turns, newest tasks %d and %d", p.GetTurns(), q.GetTurns(), p.GetLastWork(), q.GetLastWork())
+		}
 	}
 	return nil
 }
@@ -192,8 +207,8 @@ func (g *group) expired(r *row, a, b *rowReader) bool {
 		return !parsed.Stream && v.GetTouched() < g.log.time-2*g.ttl
 	case *messages.EventRow:
 		for _, c := range []*rowReader{a, b} {
-			cut := c.of.Applied
-			if cmp.Or(cmp.Compare(parsed.At.GetIndex(), cut.GetEventsCutIndex()), cmp.Compare(parsed.At.GetNumber(), cut.GetEventsCutNumber())) <= 0 {
+			cut, err := rows.PartOf(c.of.Applied, int(r.partition-g.partition))
+			if err == nil && cmp.Or(cmp.Compare(parsed.At.GetIndex(), cut.GetEventsCutIndex()), cmp.Compare(parsed.At.GetNumber(), cut.GetEventsCutNumber())) <= 0 {
 				return true
 			}
 		}

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -14,7 +15,10 @@ import (
 )
 
 // row is one row of a partition; its key has no partition prefix.
-type row struct{ key, value []byte }
+type row struct {
+	partition  uint64
+	key, value []byte
+}
 
 // String describes the row.
 func (r *row) String() string {
@@ -45,11 +49,11 @@ type rowReader struct {
 
 var errStopped = errors.New("no more rows needed")
 
-func newRowReader(of *storedReplica, entries []*replica.ShelvedEntry) *rowReader {
+func (g *group) newRowReader(of *storedReplica, entries []*replica.ShelvedEntry) *rowReader {
 	r := &rowReader{of: of, entries: entries}
 	r.pull, r.stop = iter.Pull(func(yield func(*row) bool) {
-		r.applied, r.err = of.Rows(entries, func(key, value []byte) error {
-			if !yield(&row{bytes.Clone(key), bytes.Clone(value)}) {
+		r.applied, r.err = of.GroupRows(entries, g.count, func(partition uint64, key, value []byte) error {
+			if !yield(&row{partition, bytes.Clone(key), bytes.Clone(value)}) {
 				return errStopped
 			}
 			return nil
@@ -72,7 +76,7 @@ func compareRows(x, y *row) int {
 	case x == nil:
 		return 1
 	}
-	return bytes.Compare(x.key, y.key)
+	return cmp.Or(cmp.Compare(x.partition, y.partition), bytes.Compare(x.key, y.key))
 }
 
 // sameValue compares two values, which may be encoded differently.

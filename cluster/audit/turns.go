@@ -13,8 +13,6 @@ import (
 
 // turnIndex summarizes the turns in the log.
 type turnIndex struct {
-	// requests are the entries of all requests with an ID.
-	requests map[request]place
 	// newest are the newest changes of actors' states, settled those up to the newest
 	// committed entry.
 	newest, settled map[actors.ActorID]*change
@@ -26,8 +24,9 @@ type turnIndex struct {
 
 // request is a request ID.
 type request struct {
-	client   string
-	sequence uint64
+	partition uint64
+	client    string
+	sequence  uint64
 }
 
 type place struct {
@@ -37,8 +36,8 @@ type place struct {
 
 // change is what a turn did to an actor's state.
 type change struct {
-	index, version uint64
-	gone           bool
+	partition, index, version uint64
+	gone                      bool
 	// whole is the state if the log has all of it.
 	whole []byte
 }
@@ -50,7 +49,7 @@ func isStream(client string) bool { return len(client) == 12 && strings.HasPrefi
 // readTurns checks the log: every request took effect once, every change follows the one
 // before, and the command of every receipt is in its entry.
 func (g *group) readTurns() error {
-	g.turns = turnIndex{requests: map[request]place{}, newest: map[actors.ActorID]*change{}, settled: map[actors.ActorID]*change{}, restored: map[uint64]bool{}}
+	g.turns = turnIndex{newest: map[actors.ActorID]*change{}, settled: map[actors.ActorID]*change{}, restored: map[uint64]bool{}}
 	slices.SortFunc(g.receipts, func(a, b *Receipt) int { return cmp.Compare(a.Index, b.Index) })
 	waiting := g.receipts
 	before := uint64(0)
@@ -84,13 +83,15 @@ func (g *group) readTurns() error {
 		case r.Index <= g.committed:
 			g.turns.later = append(g.turns.later, r)
 		case g.complete():
-			g.report.violate("partition %d: LOST: %s: the log ends with entry %d", g.partition, r, g.log.last())
+			g.report.violate("partition %d: LOST: %s: the log ends with entry %d", r.Partition, r, g.log.last())
 		default:
-			add(&g.report.Open, "partition %d: %s: the log of the available replicas ends with entry %d", g.partition, r, g.log.last())
+			add(&g.report.Open, "partition %d: %s: the log of the available replicas ends with entry %d", r.Partition, r, g.log.last())
 		}
 	}
 	return err
 }
+
+func (g *group) partitionOf(t *messages.Turn) uint64 { return g.partition + uint64(t.GetOffset()) }
 
 // request records the entry of a request with an ID. A request that is repeated after its
 // session expired runs again, as documented.
@@ -98,13 +99,13 @@ func (g *group) request(t *messages.Turn, e *replica.ShelvedEntry) {
 	if t.GetRequest() == nil {
 		return
 	}
-	id := request{string(t.GetRequest().GetClient()), t.GetRequest().GetSequence()}
-	first, twice := g.turns.requests[id]
+	id := request{g.partitionOf(t), string(t.GetRequest().GetClient()), t.GetRequest().GetSequence()}
+	first, twice := g.ledger.requests[id]
 	if twice && (isStream(id.client) || e.Effects.GetTime()-first.time < g.ttl) {
 		g.report.violate("partition %d: TWICE: request %d of %x to %s/%s %s took effect in entry %d and in entry %d",
-			g.partition, id.sequence, id.client, t.GetKind(), t.GetKey(), t.GetMethod(), first.index, e.Index)
+			id.partition, id.sequence, id.client, t.GetKind(), t.GetKey(), t.GetMethod(), first.index, e.Index)
 	}
-	g.turns.requests[id] = place{e.Index, e.Effects.GetTime()}
+	g.ledger.requests[id] = place{e.Index, e.Effects.GetTime()}
 }
 
 // change records a change of an actor's state.
@@ -116,10 +117,10 @@ func (g *group) change(t *messages.Turn, e *replica.ShelvedEntry) {
 	last, gone := g.turns.newest[id], t.GetState().GetDeleted()
 	if last != nil && !gone && t.GetVersion() != last.version+1 {
 		g.report.violate("partition %d: entry %d makes version %d of %s/%s, and entry %d made version %d",
-			g.partition, e.Index, t.GetVersion(), id.Kind, id.Key, last.index, last.version)
+			g.partitionOf(t), e.Index, t.GetVersion(), id.Kind, id.Key, last.index, last.version)
 	}
-	g.turns.newest[id] = &change{index: e.Index, version: t.GetVersion(), gone: gone, whole: t.GetState().GetWhole()}
-	if e.Index <= g.committed {
+	g.turns.newest[id] = &change{partition: g.partitionOf(t), index: e.Index, version: t.GetVersion(), gone: gone, whole: t.GetState().GetWhole()}
+	if e.Index <= g.committed && g.covers(g.partitionOf(t)) {
 		g.turns.settled[id] = g.turns.newest[id]
 	}
 }
@@ -128,19 +129,19 @@ func (g *group) change(t *messages.Turn, e *replica.ShelvedEntry) {
 func (g *group) receipt(r *Receipt, e *replica.ShelvedEntry) {
 	found := 0
 	for _, t := range e.Effects.GetTurns() {
-		if r.isOf(t) {
+		if r.Partition == g.partitionOf(t) && r.isOf(t) {
 			found++
 		}
 	}
 	switch {
 	case e.Term != r.Term && (!r.Replayed || e.Term > r.Term):
-		g.report.violate("partition %d: LOST: %s: entry %d is of term %d", g.partition, r, e.Index, e.Term)
+		g.report.violate("partition %d: LOST: %s: entry %d is of term %d", r.Partition, r, e.Index, e.Term)
 	case found == 0:
-		g.report.violate("partition %d: LOST: %s: the entry does not have it", g.partition, r)
+		g.report.violate("partition %d: LOST: %s: the entry does not have it", r.Partition, r)
 	case found > 1 && len(r.Client) > 0:
-		g.report.violate("partition %d: TWICE: %s: the entry has it %d times", g.partition, r, found)
+		g.report.violate("partition %d: TWICE: %s: the entry has it %d times", r.Partition, r, found)
 	case !g.onMajority(e.Index):
-		g.report.violate("partition %d: %s: no majority has the entry", g.partition, r)
+		g.report.violate("partition %d: %s: no majority has the entry", r.Partition, r)
 	default:
 		g.report.ByEntry++
 	}

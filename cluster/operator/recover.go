@@ -47,7 +47,8 @@ func (o *Operator) Recover(ctx context.Context, confirm string) (*RecoverPlan, e
 			return p, fmt.Errorf("recover partition %d: %w\nthe recovery is incomplete; make a new plan and continue", r.Partition, err)
 		}
 		recovered.Assignments = append(recovered.Assignments, &messages.Assignment{
-			Partition: r.Partition, Replicas: []*messages.ReplicaAddress{{ReplicaId: best.GetReplicaId(), NodeId: best.GetNodeId()}},
+			Partition: r.Partition, Shared: best.GetPartition() != r.Partition,
+			Replicas: []*messages.ReplicaAddress{{ReplicaId: best.GetReplicaId(), NodeId: best.GetNodeId()}},
 		})
 	}
 	return p, o.updateTable(ctx, p, recovered)
@@ -55,13 +56,19 @@ func (o *Operator) Recover(ctx context.Context, confirm string) (*RecoverPlan, e
 
 // recoverReplica makes the most complete replica of a partition the only voter.
 func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *PartitionRecovery) error {
-	if r.Done {
-		return nil
-	}
 	best := r.Best()
+	if r.Done || best.GetPartition() != r.Partition {
+		return nil // a group is recovered with its first partition
+	}
+	last := r.Partition
+	for i := range p.Partitions {
+		if p.Partitions[i].Best() == best {
+			last = p.Partitions[i].Partition
+		}
+	}
 	m := &messages.RecoverCopy{
 		ClusterId: p.ClusterID, Partition: r.Partition, ReplicaId: best.GetReplicaId(),
-		LastTerm: best.GetLastTerm(), LastIndex: best.GetLastIndex(), Epoch: p.epoch,
+		LastTerm: best.GetLastTerm(), LastIndex: best.GetLastIndex(), Epoch: p.epoch, Others: new(uint32(last - r.Partition)),
 	}
 	for _, c := range r.Copies {
 		m.Term = max(m.GetTerm(), c.GetTerm()+1)
@@ -73,7 +80,7 @@ func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *Partit
 	if response.GetProblem() != "" {
 		return errors.New(response.GetProblem())
 	}
-	o.Say("recovered partition %d from the replica on %s, up to entry %d", r.Partition, ring.NameOf(p.Table, best.GetNodeId()), best.GetLastIndex())
+	o.Say("recovered %s from the replica on %s, up to entry %d", ring.Describe(p.Table, r.Partition), ring.NameOf(p.Table, best.GetNodeId()), best.GetLastIndex())
 	return nil
 }
 

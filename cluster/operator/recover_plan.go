@@ -167,7 +167,7 @@ func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) 
 		r := PartitionRecovery{Partition: a.GetPartition()}
 		for _, n := range answered {
 			for _, c := range n.GetCopies() {
-				if c.GetPartition() == a.GetPartition() && c.GetApplied() > 0 {
+				if c.GetPartition() <= a.GetPartition() && a.GetPartition() <= c.GetPartition()+uint64(c.GetOthers()) && c.GetApplied() > 0 {
 					r.Copies = append(r.Copies, c)
 				}
 			}
@@ -183,18 +183,34 @@ func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) 
 		if r.Done || !hasMajority(r.Copies) {
 			r.Voters = p.voters(a, &r)
 			for i, c := range r.Copies {
-				if !r.Done && c.GetMaster() != 0 {
+				if !r.Done && c.GetMaster() != 0 && !a.GetShared() {
 					p.Obstacles = append(p.Obstacles, fmt.Sprintf("%s still follows a master of partition %d; wait a few seconds and make a new plan", r.Names[i], r.Partition))
 				}
 			}
+			p.checkMissedSplit(&r)
 			p.Partitions = append(p.Partitions, r)
 		}
 	}
 }
 
+// checkMissedSplit reports a partition whose data is only in a replica from before a split, if
+// the partitions before it continue elsewhere. A replica can only keep its first partitions.
+func (p *RecoverPlan) checkMissedSplit(r *PartitionRecovery) {
+	best := r.Best()
+	if best == nil || best.GetPartition() == r.Partition {
+		return
+	}
+	if n := len(p.Partitions); n == 0 || p.Partitions[n-1].Best() != best || p.Partitions[n-1].Partition != r.Partition-1 {
+		p.Obstacles = append(p.Obstacles, fmt.Sprintf("only %[1]s has partition %[2]d, and it has missed a split; restart a lost node, "+
+			"or stop the other nodes with partition %[3]d to recover both from %[1]s", r.Names[0], r.Partition, r.Partition-1))
+	}
+}
+
 // compareLogs sorts replicas by their logs, the most complete first, as raft compares them.
+// A log that was split off continues the one it came from.
 func compareLogs(a, b *messages.CopyReport) int {
 	return -cmp.Or(
+		cmp.Compare(a.GetPartition(), b.GetPartition()),
 		cmp.Compare(a.GetLastTerm(), b.GetLastTerm()), cmp.Compare(a.GetLastIndex(), b.GetLastIndex()),
 		cmp.Compare(a.GetCommit(), b.GetCommit()), -cmp.Compare(a.GetReplicaId(), b.GetReplicaId()),
 	)
@@ -210,7 +226,7 @@ func hasMajority(replicas []*messages.CopyReport) bool {
 	newest := replicas[0]
 	for _, c := range replicas {
 		left[c.GetReplicaId()] = true
-		if c.GetApplied() > newest.GetApplied() {
+		if c.GetPartition() == newest.GetPartition() && c.GetApplied() > newest.GetApplied() {
 			newest = c
 		}
 	}
