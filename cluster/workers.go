@@ -100,7 +100,25 @@ func (w *workers) Start(j *turns.Job) bool {
 // startLocked starts queued jobs while there are free slots, and up to extra more without
 // one.
 func (w *workers) startLocked(extra int) {
-	for skipped := 0; skipped < len(w.order) && w.running < w.most && (len(w.holders) < w.slots || extra > 0); {
+	for {
+		if len(w.holders) >= w.slots {
+			extra--
+		}
+		k, j := w.takeLocked(extra >= 0)
+		if j == nil {
+			break
+		}
+		go w.run(k, j)
+	}
+	if len(w.order) > 0 && !w.watching {
+		w.watching = true
+		go w.watch()
+	}
+}
+
+// takeLocked takes the next job that may start; nil if there is none.
+func (w *workers) takeLocked(withoutSlot bool) (*workerKind, *turns.Job) {
+	for skipped := 0; skipped < len(w.order) && w.running < w.most && (len(w.holders) < w.slots || withoutSlot); {
 		k := w.order[0]
 		w.order = w.order[1:]
 		if k.running >= w.mostPerKind {
@@ -108,7 +126,6 @@ func (w *workers) startLocked(extra int) {
 			skipped++
 			continue
 		}
-		skipped = 0
 		next := k.queue[0]
 		k.queue[0] = queuedJob{}
 		k.queue = k.queue[1:]
@@ -123,29 +140,25 @@ func (w *workers) startLocked(extra int) {
 		k.running++
 		if len(w.holders) < w.slots {
 			w.holders[next.job] = now
-		} else {
-			extra--
 		}
-		go w.run(k, next.job)
+		return k, next.job
 	}
-	if len(w.order) > 0 && !w.watching {
-		w.watching = true
-		go w.watch()
-	}
+	return nil, nil
 }
 
+// run runs a job, then further ones: a new goroutine would have to grow its stack again.
 func (w *workers) run(k *workerKind, j *turns.Job) {
-	j.Run()
-	j.Done()
-	// Others go first: Go's scheduler would prefer the next handler, which is a new
-	// goroutine, to the node's loop.
-	runtime.Gosched()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.running--
-	k.running--
-	delete(w.holders, j)
-	w.startLocked(0)
+	for j != nil {
+		j.Run()
+		j.Done()
+		runtime.Gosched() // the node's loop goes first
+		w.mu.Lock()
+		w.running--
+		k.running--
+		delete(w.holders, j)
+		k, j = w.takeLocked(false)
+		w.mu.Unlock()
+	}
 }
 
 func (w *workers) status() api.WorkersStatus {
@@ -189,8 +202,10 @@ func (w *workers) watch() {
 			maps.DeleteFunc(w.holders, func(_ *turns.Job, since time.Time) bool { return now.Sub(since) >= slotTime })
 			w.startLocked(extra)
 			extra = min(2*extra, w.most) // until the processors are busy
+			ticker.Reset(slotTime)
 		} else {
 			extra = max(extra/2, 1)
+			ticker.Reset(4 * slotTime) // each check interrupts a handler
 		}
 		w.mu.Unlock()
 	}

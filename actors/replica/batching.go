@@ -51,6 +51,15 @@ type (
 	roundTimer struct{ at int64 }
 )
 
+// commitTicks is the interval of appends that carry only the commit index. They are rare while
+// turns wait for a round, which will carry it.
+func (r *Replica) commitTicks() uint64 {
+	if r.master != nil && r.master.open.collected > 0 {
+		return uint64(r.host.cfg.Limits.ElectionTicks)
+	}
+	return 1
+}
+
 // checkRound schedules a roundCheck behind the replicas that have work now, so that their
 // turns join the round.
 func (h *Host) checkRound() {

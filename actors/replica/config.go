@@ -103,7 +103,7 @@ type Limits struct {
 	// never.
 	GatherAbove time.Duration
 	// GatherMax limits that wait, which is the time to commit. Results of slow handlers wait
-	// up to eight times as long while more of them are queued for a worker. Default 4 ms.
+	// up to twelve times as long while more of them are queued for a worker. Default 4 ms.
 	GatherMax time.Duration
 	// EntryBytes is the size at which a log entry is closed and the next one opened.
 	// Default 512 KiB.

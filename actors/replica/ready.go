@@ -111,8 +111,8 @@ func (r *Replica) send(m *pb.Message) {
 		return
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next
-		// append carry too; one per tick is enough. But new groups wait for the commit of a split.
-		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && last == r.tick && !r.splitDue() {
+		// append carry too; a few are enough. But new groups wait for the commit of a split.
+		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && r.tick-last < r.commitTicks() && !r.splitDue() {
 			return
 		}
 		r.peers.sentEmpty[m.GetTo()] = r.tick

@@ -23,7 +23,7 @@ type rounds struct {
 }
 
 // backlogFactor times Limits.GatherMax is how long turns of slow handlers wait at most.
-const backlogFactor = 8
+const backlogFactor = 12
 
 // collect adds turns to the next round.
 func (g *rounds) collect(turns int, urgent bool, now int64) {
@@ -41,8 +41,11 @@ func (g *rounds) collect(turns int, urgent bool, now int64) {
 func (g *rounds) startsAt(backlog int) int64 {
 	since, most := g.since, int64(g.limits.GatherMax)
 	switch {
+	case !g.urgent && 2*g.collected < g.concurrency && backlog == 0:
+		// The callers of the last round will soon keep the workers busy again.
+		return since + min(3*g.latency, backlogFactor*most)
 	case backlog == 0:
-	case g.collected >= 3*backlog:
+	case g.collected >= 3*backlog && 2*g.collected >= g.concurrency:
 		return since // the workers will soon need the next requests of these callers
 	case g.urgent:
 		since = g.urgentSince

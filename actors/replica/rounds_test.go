@@ -22,7 +22,9 @@ func TestRoundStart(t *testing.T) {
 		{name: "half are back", last: 20, took: 2 * ms, fast: 10, want: 10 * ms},
 		{name: "a round is in flight", last: 20, inFlight: 10, took: 2 * ms, fast: 10, want: 12 * ms},
 		{name: "a partition is stuck", last: 20, inFlight: 19, took: time.Hour, fast: 1, want: 14 * ms},
-		{name: "workers are behind", last: 20, took: 2 * ms, slow: 5, backlog: 15, want: 32 * ms},
+		{name: "workers are behind", last: 20, took: 2 * ms, slow: 5, backlog: 15, want: 48 * ms},
+		{name: "the last slow turns", last: 20, took: 2 * ms, slow: 5, want: 6 * ms},
+		{name: "a lone slow caller", last: 1, took: 2 * ms, slow: 1, want: 0},
 		{name: "workers are almost done", last: 20, took: 2 * ms, slow: 15, backlog: 5, want: 0},
 		{name: "a fast turn among slow ones", last: 20, took: 2 * ms, slow: 5, fast: 1, backlog: 15, want: 12 * ms},
 	}
