@@ -162,7 +162,7 @@ func (m *master) queryCommitted(req *call.Request, method *actors.Method) {
 	m.finished(req)
 	s := &m.r.stale
 	now := s.now()
-	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, until: now + staleTimeout})
+	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, slept: s.ages.slept, until: now + staleTimeout})
 	m.r.wake()
 }
 

@@ -276,3 +276,22 @@ func TestAgeOfIsolatedSlave(t *testing.T) {
 		})
 	}
 }
+
+// A clock that jumps while a stale read waits makes the state too old for that read.
+func TestClockJumpsDuringStaleRead(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{})
+	g.add("x")
+	n := g.nodes[g.slaveNode()]
+	var got *messages.Reply
+	n.system.Root.Send(n.pid, &call.Request{
+		Call: &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: g.master().applied + 1},
+		Done: func(m *messages.Reply) { got = m },
+	})
+	g.ticks(5)
+	g.ahead[n.id] = int64(time.Hour)
+	g.add("x")
+	g.until("an answer", func() bool { return got != nil })
+	if got.GetCode() != messages.Code_CODE_OK || got.GetLagMs() > 1000 {
+		t.Errorf("a read that allows a second: %v", got)
+	}
+}

@@ -54,6 +54,8 @@ type staleRead struct {
 	// since is when it arrived, by the clock of ages; until is its deadline, by the steady
 	// clock.
 	since, until int64
+	// slept is ageClock.slept as of since.
+	slept int64
 	// tries counts how often it ran on a state that changed in the meantime.
 	tries int
 }
@@ -124,6 +126,7 @@ func (s *staleReads) take(req *call.Request) bool {
 		s.r.trace(req)
 	}
 	rd.since = s.now()
+	rd.slept = s.ages.slept
 	timeout := staleTimeout
 	if ms := c.GetTimeoutMs(); ms > 0 {
 		timeout = int64(ms) * 1e6
@@ -289,8 +292,15 @@ func (s *staleReads) run(rd *staleRead) {
 func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
 	reply.Partition, reply.Term = s.r.numberOf(rd.req), s.r.term
 	if index != 0 {
+		now := s.now()
+		if leap := s.ages.slept - rd.slept; leap > 0 && rd.req.Call.GetMaxLagMs() > 0 {
+			// The state has aged while the request waited, maybe beyond its limit.
+			rd.since, rd.slept = rd.since+leap, s.ages.slept
+			s.readers.again(rd)
+			return
+		}
 		reply.Index = index
-		reply.LagMs = uint32(min(max((s.now()-fresh)/1e6, 0), 1<<31))
+		reply.LagMs = uint32(min(max((now-fresh)/1e6, 0), 1<<31))
 	}
 	if lead := s.r.leader(); lead != s.r.host.cfg.NodeID || index != 0 {
 		reply.MasterNode = lead // the master's own view of itself may be outdated
