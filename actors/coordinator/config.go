@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 )
 
 // Name returns the name of a partition's coordinator, the same on every node.
@@ -41,6 +42,10 @@ type Config struct {
 	// GroupOf returns the group whose replica on this node has the partition. nil: the
 	// partition is its own group.
 	GroupOf func(partition uint64) uint64
+	// Idle is set while the coordinator has no requests and needs no ticks. It then gets the
+	// time from Tick with its next message. Both are used on the loop, and may be nil.
+	Idle *bool
+	Tick func() *call.Tick
 	// Faults may be nil.
 	Faults fault.Points
 	// Observe receives the coordinator's events, in its mailbox. It must not block. It

@@ -77,6 +77,10 @@ func Producer(cfg Config) actor.Producer {
 // Receive implements actor.Actor.
 func (c *coordinator) Receive(ctx actor.Context) {
 	c.ctx = ctx
+	if idle := c.cfg.Idle; idle != nil && *idle {
+		newest := c.cfg.Tick()
+		c.now, c.tick, *idle = newest.Now, newest.Number, false
+	}
 	switch m := ctx.Message().(type) {
 	case *call.Request:
 		c.onRequest(m)

@@ -29,6 +29,9 @@ func (c *coordinator) onTick(m *call.Tick) {
 		c.backlog.expire(c.expireQueued)
 		c.sendQueued()
 	}
+	if c.cfg.Idle != nil {
+		*c.cfg.Idle = c.backlog.len()+len(c.inFlight.local)+len(c.inFlight.remote) == 0 && c.probe == 0
+	}
 }
 
 // setTimes sets the times of requests that arrived before the first tick.

@@ -20,6 +20,15 @@ func (t *root) toCoordinators(ctx actor.Context, m any) {
 	}
 }
 
+// tickCoordinators sends a tick to the coordinators that have requests.
+func (t *root) tickCoordinators(ctx actor.Context, m *call.Tick) {
+	for p, pid := range *t.n.coordinators.Load() {
+		if pid != nil && !t.idleCoordinators[p] {
+			ctx.Send(pid, m)
+		}
+	}
+}
+
 // onRoutedCall spawns the coordinator of a partition at its first request.
 func (t *root) onRoutedCall(ctx actor.Context, m *routedCall) {
 	pids := *t.n.coordinators.Load()
@@ -43,7 +52,9 @@ func (t *root) newCoordinator(ctx actor.Context, p uint64) *actor.PID {
 	binary.BigEndian.PutUint64(client[8:], t.rng.Uint64())
 	pid := t.spawn(ctx, coordinator.Name(p), t.props(coordinator.Producer(coordinator.Config{
 		Partition: p, Self: t.self(), ClientID: client, Limits: t.cfg.CoordinatorLimits,
-		Names: t.nameOf, Missing: t.missing, GroupOf: t.groupOf, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Coordinator, Tracer: t.cfg.Tracer,
+		Names: t.nameOf, Missing: t.missing, GroupOf: t.groupOf,
+		Idle: &t.idleCoordinators[p], Tick: func() *call.Tick { return &call.Tick{Now: t.now, Number: t.number} },
+		Faults: t.cfg.Faults, Observe: t.cfg.Observer.Coordinator, Tracer: t.cfg.Tracer,
 	})))
 	if pid != nil {
 		ctx.Send(pid, &call.Tick{Now: t.now, Number: t.number})

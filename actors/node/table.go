@@ -73,6 +73,7 @@ func (t *root) useTable(ctx actor.Context, table *messages.Table) {
 	if pids := *t.n.coordinators.Load(); len(pids) < partitions {
 		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)
 		t.n.coordinators.Store(&pids)
+		t.idleCoordinators = make([]bool, partitions)
 	}
 	t.changed = true
 	m := &call.TableChanged{Table: table}

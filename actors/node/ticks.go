@@ -16,7 +16,9 @@ type ticking struct {
 	// busyUntil is the tick until which the node reports more often, because the table has
 	// changed. Reports of a few groups are cheap.
 	busyUntil uint64
-	now       int64 // by Config.Steady
+	// idleCoordinators are those that need no ticks, by partition.
+	idleCoordinators []bool
+	now              int64 // by Config.Steady
 }
 
 const busyReportTicks = 4
@@ -52,7 +54,7 @@ func (t *root) onTick(ctx actor.Context) {
 		}
 		if t.number == passed {
 			t.toReplicas(ctx, m)
-			t.toCoordinators(ctx, m)
+			t.tickCoordinators(ctx, m)
 		}
 		t.updateRestarted(ctx)
 		t.continueCheck(ctx)
