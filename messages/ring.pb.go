@@ -782,7 +782,9 @@ type RingEvent struct {
 	Partition *uint64 `protobuf:"varint,4,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
 	Node      string  `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
 	// A human-readable sentence with the decision and its reason.
-	Text          string `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	// How many of the following partitions were in the group of partition.
+	Others        uint32 `protobuf:"varint,7,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -857,6 +859,13 @@ func (x *RingEvent) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *RingEvent) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
 }
 
 // RingChange is the reply to a command on the ring's table.
@@ -954,14 +963,15 @@ const file_ring_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12'\n" +
 	"\x05table\x18\x04 \x01(\v2\x11.ringmaster.TableR\x05table\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12&\n" +
-	"\x0fnext_replica_id\x18\x06 \x01(\x04R\rnextReplicaId\"\xa2\x01\n" +
+	"\x0fnext_replica_id\x18\x06 \x01(\x04R\rnextReplicaId\"\xba\x01\n" +
 	"\tRingEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12!\n" +
 	"\tpartition\x18\x04 \x01(\x04H\x00R\tpartition\x88\x01\x01\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x12\n" +
-	"\x04text\x18\x06 \x01(\tR\x04textB\f\n" +
+	"\x04text\x18\x06 \x01(\tR\x04text\x12\x16\n" +
+	"\x06others\x18\a \x01(\rR\x06othersB\f\n" +
 	"\n" +
 	"_partition\"\"\n" +
 	"\n" +

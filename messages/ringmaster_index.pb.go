@@ -336,7 +336,9 @@ type FindActors struct {
 	// Maximum number of actors; 0 means 1000, the limit.
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Only count them, without limit.
-	Count         bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	Count bool `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	// How many of the following partitions may answer too, if they share the log.
+	Others        uint32 `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -404,6 +406,13 @@ func (x *FindActors) GetCount() bool {
 		return x.Count
 	}
 	return false
+}
+
+func (x *FindActors) GetOthers() uint32 {
+	if x != nil {
+		return x.Others
+	}
+	return 0
 }
 
 // ListIndexes requests the state of a kind's indexes in a partition.
@@ -618,14 +627,15 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"IndexField\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\x05R\x04path\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\x05R\x04type\x12!\n" +
-	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\"x\n" +
+	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\"\x90\x01\n" +
 	"\n" +
 	"FindActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05where\x18\x02 \x01(\tR\x05where\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\fR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
-	"\x05count\x18\x05 \x01(\bR\x05count\"!\n" +
+	"\x05count\x18\x05 \x01(\bR\x05count\x12\x16\n" +
+	"\x06others\x18\x06 \x01(\rR\x06others\"!\n" +
 	"\vListIndexes\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\">\n" +
 	"\tIndexList\x121\n" +

@@ -792,7 +792,9 @@ type FoundActors struct {
 	Actors []*FoundActor `protobuf:"bytes,2,rep,name=actors,proto3" json:"actors,omitempty"`
 	Count  uint64        `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
 	// The position to continue after; empty: there are no more actors.
-	Next          []byte `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
+	Next []byte `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
+	// The answers of the following partitions. Their index is ready and omitted.
+	Others        []*FoundActors `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -851,6 +853,13 @@ func (x *FoundActors) GetCount() uint64 {
 func (x *FoundActors) GetNext() []byte {
 	if x != nil {
 		return x.Next
+	}
+	return nil
+}
+
+func (x *FoundActors) GetOthers() []*FoundActors {
+	if x != nil {
+		return x.Others
 	}
 	return nil
 }
@@ -4634,12 +4643,13 @@ const file_wire_proto_rawDesc = "" +
 	"\vstate_bytes\x18\x03 \x01(\x04R\n" +
 	"stateBytes\x12)\n" +
 	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
-	"\x06values\x18< \x03(\tR\x06values\"\x96\x01\n" +
+	"\x06values\x18< \x03(\tR\x06values\"\xc7\x01\n" +
 	"\vFoundActors\x12-\n" +
 	"\x05index\x18\x01 \x01(\v2\x17.ringmaster.IndexStatusR\x05index\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.ringmaster.FoundActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x12\n" +
-	"\x04next\x18\x04 \x01(\fR\x04next\"W\n" +
+	"\x04next\x18\x04 \x01(\fR\x04next\x12/\n" +
+	"\x06others\x18\x05 \x03(\v2\x17.ringmaster.FoundActorsR\x06others\"W\n" +
 	"\n" +
 	"FoundActor\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\fR\bposition\x12-\n" +
@@ -5079,52 +5089,53 @@ var file_wire_proto_depIdxs = []int32{
 	6,  // 10: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
 	59, // 11: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
 	8,  // 12: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	6,  // 13: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	60, // 14: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	13, // 15: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	11, // 16: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	12, // 17: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	15, // 18: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	17, // 19: ringmaster.EventList.events:type_name -> ringmaster.Event
-	15, // 20: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	15, // 21: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	61, // 22: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	54, // 23: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 24: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	62, // 25: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 26: ringmaster.Reply.code:type_name -> ringmaster.Code
-	62, // 27: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 28: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	20, // 29: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	23, // 30: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	63, // 31: ringmaster.Route.members:type_name -> ringmaster.Member
-	26, // 32: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	64, // 33: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	65, // 34: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	63, // 35: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	29, // 36: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	43, // 37: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	31, // 38: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	30, // 39: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	41, // 40: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	42, // 41: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	66, // 42: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	38, // 43: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	39, // 44: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	40, // 45: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	67, // 46: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	67, // 47: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	31, // 48: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	68, // 49: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	69, // 50: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	70, // 51: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	70, // 52: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	53, // 53: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	54, // [54:54] is the sub-list for method output_type
-	54, // [54:54] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	7,  // 13: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	6,  // 14: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	60, // 15: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	13, // 16: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	11, // 17: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	12, // 18: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	15, // 19: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	17, // 20: ringmaster.EventList.events:type_name -> ringmaster.Event
+	15, // 21: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	15, // 22: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	61, // 23: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	54, // 24: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 25: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	62, // 26: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 27: ringmaster.Reply.code:type_name -> ringmaster.Code
+	62, // 28: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 29: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	20, // 30: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	23, // 31: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	63, // 32: ringmaster.Route.members:type_name -> ringmaster.Member
+	26, // 33: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	64, // 34: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	65, // 35: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	63, // 36: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	29, // 37: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	43, // 38: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	31, // 39: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	30, // 40: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	41, // 41: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	42, // 42: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	66, // 43: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	38, // 44: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	39, // 45: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	40, // 46: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	67, // 47: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	67, // 48: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	31, // 49: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	68, // 50: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	69, // 51: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	70, // 52: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	70, // 53: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	53, // 54: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }

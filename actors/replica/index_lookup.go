@@ -24,11 +24,38 @@ func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors
 	if err != nil {
 		return nil, err
 	}
-	found := &messages.FoundActors{}
+	left := &lookupBudget{entries: pt.r.budget(), states: pt.r.budget(), bytes: pt.r.host.cfg.Limits.AnswerBytes}
+	found, err := pt.findIn(ask, matching, left)
+	if err != nil || !found.GetIndex().GetReady() {
+		return found, err
+	}
+	others := pt.r.partitions()[pt.offset+1:]
+	for _, other := range others[:min(uint64(len(others)), uint64(ask.GetOthers()))] {
+		if left.entries.spent() || left.states.spent() || left.bytes < 0 {
+			break
+		}
+		more, err := other.findIn(ask, matching, left)
+		if err != nil || !more.GetIndex().GetReady() {
+			return found, err
+		}
+		more.Index, found.Others = nil, append(found.Others, more)
+	}
+	return found, nil
+}
+
+// lookupBudget limits what one question reads, and the size of its answer.
+type lookupBudget struct {
+	entries, states *budget
+	bytes           int
+}
+
+// findIn returns the answer of one partition.
+func (pt *partition) findIn(ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
+	found = &messages.FoundActors{}
 	if found.Index, err = pt.declaredIndex(ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	if err := pt.collect(ask, matching, found); !errors.Is(err, rows.ErrStop) {
+	if err := pt.collect(ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
 		found.Next = nil
 		return found, err
 	}
@@ -36,30 +63,29 @@ func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors
 }
 
 // collect adds the actors of a range to an answer. It returns rows.ErrStop if there are more.
-func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, found *messages.FoundActors) error {
-	kind, left, limit := ask.GetKind(), pt.r.budget(), listMax
+func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
+	kind, limit := ask.GetKind(), listMax
 	if n := int(ask.GetLimit()); n > 0 {
 		limit = min(n, listMax)
 	}
-	head, size := len(rows.IndexEntryKey(kind, nil)), 0
+	head := len(rows.IndexEntryKey(kind, nil))
 	var entries [][]byte
 	// States are read after the scan: a store need not allow reads during one.
 	scanned := pt.scanIndex(rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To), func(key, _ []byte) error {
-		if left.spent() || len(entries) == limit || size > pt.r.host.cfg.Limits.AnswerBytes {
+		if left.entries.spent() || len(entries) == limit || left.bytes < 0 {
 			return rows.ErrStop
 		}
-		left.spend(len(key))
+		left.entries.spend(len(key))
 		if ask.GetCount() {
 			found.Next = append(found.Next[:0], key[head:]...)
 			found.Count++
 		} else {
-			entries, size = append(entries, bytes.Clone(key[head:])), size+2*len(key)
+			entries, left.bytes = append(entries, bytes.Clone(key[head:])), left.bytes-2*len(key)
 		}
 		return nil
 	})
-	left = pt.r.budget()
 	for _, entry := range entries {
-		if left.spent() {
+		if left.states.spent() {
 			return rows.ErrStop
 		}
 		key := index.Key(entry)
@@ -67,7 +93,7 @@ func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, fo
 		if err != nil {
 			return err
 		}
-		left.spend(len(row.GetState()))
+		left.states.spend(len(row.GetState()))
 		found.Next = entry
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: entry, Actor: &messages.ListedActor{
 			Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),

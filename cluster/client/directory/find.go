@@ -70,15 +70,53 @@ func (l *lookup) collect(ctx context.Context, cancel func()) (found []*messages.
 	clear(l.parts)
 	limit := int(l.ask.GetLimit())
 	size := min(limit, 2*limit/len(l.parts)+4)
-	for open := l.incomplete(nil); len(open) > 0; open, size = l.incomplete(found), limit {
+	runs := (len(l.parts) + runLength - 1) / runLength
+	if err := eachPartition(uint64(runs), func(i uint64) error { return l.readRun(ctx, int(i)*runLength, size) }, cancel); err != nil {
+		return nil, err
+	}
+	var open []int
+	for i, p := range l.parts {
+		if p == nil {
+			open = append(open, i)
+		}
+	}
+	for ; ; size = limit {
 		if err := eachPartition(uint64(len(open)), func(i uint64) error { return l.read(ctx, open[i], size) }, cancel); err != nil {
 			return nil, err
 		}
 		if found, err = l.merge(); err != nil {
 			return nil, err
 		}
+		if open = l.incomplete(found); len(open) == 0 {
+			return found, nil
+		}
 	}
-	return found, nil
+}
+
+// runLength is the most partitions that answer one question.
+const runLength = 32
+
+// readRun reads consecutive parts, with one question for those that share a log. It leaves out
+// partitions with logs of their own, which are better asked in parallel, and unfinished answers.
+func (l *lookup) readRun(ctx context.Context, i, size int) error {
+	for end := min(i+runLength, len(l.parts)); i < end; {
+		ask, answer := proto.CloneOf(l.ask), &messages.FoundActors{}
+		ask.Limit, ask.Others = uint32(size), uint32(end-i-1)
+		reply, err := l.reader.ask(ctx, uint64(i+1), &messages.Question{Question: &messages.Question_Find{Find: ask}}, l.fresh, l.timeout, answer)
+		if err != nil {
+			return err
+		}
+		for _, part := range slices.Insert(answer.GetOthers(), 0, answer) {
+			if i < end && (len(part.GetNext()) == 0 || len(part.GetActors()) >= size) {
+				l.parts[i], l.lags[i], part.Index = part, reply.GetLagMs(), answer.GetIndex()
+			}
+			i++
+		}
+		if len(answer.GetOthers()) == 0 {
+			break
+		}
+	}
+	return nil
 }
 
 // alternatives returns the indexes that the partitions chose for a first page, if they differ.
@@ -100,7 +138,7 @@ func (l *lookup) incomplete(found []*messages.FoundActor) []int {
 	limit := int(l.ask.GetLimit())
 	var open []int
 	for i, p := range l.parts {
-		if p == nil || len(p.GetNext()) > 0 && (len(found) < limit || bytes.Compare(p.GetNext(), found[limit-1].GetPosition()) < 0) {
+		if len(p.GetNext()) > 0 && (len(found) < limit || bytes.Compare(p.GetNext(), found[limit-1].GetPosition()) < 0) {
 			open = append(open, i)
 		}
 	}
