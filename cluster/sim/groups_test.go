@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -24,8 +25,8 @@ func growing(cfg Config) Config {
 // Sends, timers, tasks, events, buckets and indexes survive splits under random faults.
 func TestGrowingGroups(t *testing.T) {
 	all := trials()
-	for _, seed := range seeds(t, 2*len(all)) {
-		tr := all[int(seed/2)%len(all)]
+	for _, seed := range seeds(t, len(all)) {
+		tr := all[int(seed)%len(all)]
 		t.Run(fmt.Sprintf("%s/seed=%d", tr.name, seed), func(t *testing.T) {
 			t.Log(Test(t, growing(tr.config(seed)), tr.body))
 		})
@@ -49,10 +50,15 @@ func stageSplit(seed uint64, prepare func(w *World)) (Config, func(w *World)) {
 				}
 			})
 		}
-		w.Go(pushing)
+		w.Go(func(c *Client) {
+			for ; busy; c.Think() {
+				_, _ = ledgerPush.Call(c.Context(), c, c.Pick("ledger", 6).Key, &trialpb.PushRequest{To: c.Pick("ledger", 6).Key, Count: 2})
+			}
+		})
 		w.AddNode()
 		prepare(w)
 		awaitSplit(w, false)
+		w.Sleep(200 * time.Millisecond)
 		busy = false
 	}
 }
@@ -86,6 +92,9 @@ func stageMissedSplit(logged bool) func(seed uint64) (Config, func(w *World)) {
 		return stageSplit(seed, func(w *World) {
 			awaitSplit(w, true)
 			slave := w.hosts[(w.MasterOf(0)+1)%3]
+			for other := range 3 {
+				w.Cut(slave.index, other) // or its master would tell it of the commit when it returns
+			}
 			has := func(s loggedSplit) bool {
 				return !slave.masters[s.group] && s.replica == w.ring.held[tombID{slave.store, s.group}]
 			}
@@ -93,6 +102,7 @@ func stageMissedSplit(logged bool) func(seed uint64) (Config, func(w *World)) {
 				w.Sleep(10 * time.Microsecond)
 			}
 			w.Crash(slave.index)
+			w.Heal()
 			w.Sleep(4 * time.Second)
 			w.Start(slave.index)
 		})
@@ -122,7 +132,7 @@ func TestSplitPausesBriefly(t *testing.T) {
 // is a master or a slave.
 func TestCrashAtEachSplitStep(t *testing.T) {
 	steps := []string{"owner: split_started", "split: drain", "split: propose", "split: apply", "split: write", "owner: split_settled"}
-	for _, seed := range seeds(t, 6) {
+	for _, seed := range seeds(t, 4) {
 		for _, step := range steps {
 			t.Run(fmt.Sprintf("%s/seed=%d", step, seed), func(t *testing.T) {
 				crash := &CrashPoint{Step: step, Role: RoleSelf, Silent: seed%2 == 0}

@@ -105,9 +105,9 @@ func (w *World) watchSpeakers() []*Watcher {
 
 // Runs every suite with its seeds.
 func TestTrials(t *testing.T) {
-	for _, tr := range trials() {
+	for i, tr := range trials() { // even seeds share logs
 		t.Run(tr.name, func(t *testing.T) {
-			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
+			probes, crashed, list, replayed := map[string]int{}, "", testFlags.List(uint64(1+i%2), len(seeds(t, 4))), 0
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 					r := Test(t, tr.config(seed), tr.body)

@@ -1,0 +1,47 @@
+package ring
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+)
+
+func TestGroupsOfGrowingClusters(t *testing.T) {
+	tests := []struct {
+		partitions    uint32
+		nodes, groups []int
+	}{
+		{256, []int{3, 4, 5, 6, 7, 3}, []int{3, 12, 12, 12, 24, 24}},
+		{256, []int{1, 2, 3}, []int{1, 2, 6}},
+		{256, []int{5, 4, 100}, []int{5, 10, 100}},
+		{4096, []int{1, 3}, []int{16, 16}},
+		{8, []int{3, 4}, []int{3, 8}},
+		{1, []int{1, 3}, []int{1, 1}},
+	}
+	for _, test := range tests {
+		table := NewSharedTable("c", members(test.nodes[0], nil, nil), test.partitions, 3)
+		for i, n := range test.nodes {
+			all := members(n, nil, nil)
+			for _, p := range Splits(table, all) {
+				table.Assignments[p].Shared = false
+			}
+			if got := len(Groups(table)) - 1; got != test.groups[i] || len(Splits(table, all)) > 0 {
+				t.Errorf("%d partitions on %v nodes: %d groups and further splits at %v, want %d", test.partitions, test.nodes[:i+1], got, Splits(table, all), test.groups[i])
+			}
+			table.Assignments = PlanOf(table, all).Assignments
+			masters := map[string]int{}
+			for p, a := range table.GetAssignments() {
+				first := PreferredMaster(table, GroupOf(table, uint64(p)))
+				if a.GetPartition() != uint64(p) || !proto.Equal(first, a.GetReplicas()[0]) {
+					t.Fatalf("partition %d is %v, but its group prefers %v", p, a, first)
+				}
+				masters[first.GetNodeId()]++
+			}
+			if most := slices.Max(slices.Collect(maps.Values(masters))); most > int(test.partitions)*13/10/n+2 {
+				t.Errorf("%d partitions on %v nodes: one node masters %d", test.partitions, test.nodes[:i+1], most)
+			}
+		}
+	}
+}
