@@ -24,7 +24,7 @@ func BenchmarkWrites(b *testing.B) {
 
 func benchmarkWrites(b *testing.B, inFlight int) {
 	cfg := testConfig(b)
-	cfg.Partitions, cfg.Dir = 64, b.TempDir()
+	cfg.Partitions, cfg.Dir = DefaultPartitions, b.TempDir()
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	l, err := StartLocal(b.Context(), 3, cfg)
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 	DefaultListen       = "127.0.0.1:7420"
 	DefaultPeerListen   = "127.0.0.1:7421"
 	DefaultGossipListen = "127.0.0.1:7422"
-	DefaultPartitions   = 64
+	DefaultPartitions   = 256
 	DefaultReplicas     = 3
 	DefaultTickInterval = 50 * time.Millisecond
 	DefaultDrainTimeout = 30 * time.Second
@@ -65,10 +65,12 @@ type Config struct {
 	// It has no effect on nodes that join or rejoin an existing cluster. Default: 1
 	// without Join; with Join 0, which never forms a cluster.
 	Expect int
-	// Partitions is the number of partitions, fixed when the cluster forms. Default 64:
-	// enough for 3 masters on each of about 20 nodes. More partitions make each batch of
-	// writes smaller.
+	// Partitions is the number of partitions, fixed when the cluster forms. Default 256:
+	// enough to balance 64 nodes. Lists and index lookups ask every partition.
 	Partitions int
+	// SeparateLogs gives each partition of a new cluster its own log. By default, partitions
+	// share a few logs, which is faster.
+	SeparateLogs bool
 	// Replicas is the number of replicas of each partition, fixed when the cluster forms.
 	// Default 3: one node may fail. A cluster of fewer nodes has fewer replicas until
 	// others join.

@@ -330,7 +330,7 @@ func (n *Node) startEngine() error {
 		Workers:     n.workers,
 		Synced:      n.store.Synced, SyncedAtStart: n.store.SyncedAtStart(), RejoinWait: n.cfg.RejoinWait, Checked: n.decided,
 		TickInterval: n.cfg.TickInterval, Expect: uint32(n.cfg.Expect),
-		Partitions: uint32(n.cfg.Partitions), Replication: uint32(n.cfg.Replicas),
+		Partitions: uint32(n.cfg.Partitions), Replication: uint32(n.cfg.Replicas), SharedLogs: !n.cfg.SeparateLogs,
 		Faults: n.cfg.Faults, Logger: n.logger, Clustered: n.clustered, Fatal: n.fail,
 		Awake: func() { notify(awake) }, Observer: n.observer(), Tracer: n.engineTracer(),
 	})

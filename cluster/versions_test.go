@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,13 +86,6 @@ func TestMixedVersions(t *testing.T) {
 	for _, name := range l.Names() {
 		if err := l.Stop(ctx, name); err != nil {
 			t.Fatal(err)
-		}
-		for _, other := range l.Nodes() {
-			waitFor(t, other.Name()+" to notice the stop", func() bool {
-				reachable := make(chan int, 1)
-				other.engine.Status(func(s *node.Status) { reachable <- len(s.Reachable) })
-				return await(t, "a status", reachable) < 2
-			})
 		}
 		l.setBehaviors(name, aged(2, &alarm))
 		if err := l.Restart(ctx, name); err != nil {

@@ -127,7 +127,7 @@ func (n *Node) partitions(s *node.Status, table *messages.Table) []api.Partition
 	list := make([]api.PartitionStatus, 0, len(masters))
 	for i, master := range masters {
 		id := uint64(i)
-		p := api.PartitionStatus{ID: id, Role: api.RoleNone, Master: ring.NameOf(table, master), MasterID: master}
+		p := api.PartitionStatus{ID: id, Group: ring.GroupOf(table, id), Role: api.RoleNone, Master: ring.NameOf(table, master), MasterID: master}
 		if i < len(s.Terms) {
 			p.Term = s.Terms[i]
 		}

@@ -85,6 +85,7 @@ the nodes of a running cluster.`,
 	f.StringVar(&n.Zone, "zone", "", "failure domain (rack, data center); replicas spread across zones")
 	f.Uint32Var(&n.Weight, "weight", 1, "capacity relative to other nodes")
 	f.IntVar(&n.Partitions, "partitions", cluster.DefaultPartitions, "number of partitions in a new cluster")
+	f.BoolVar(&n.SeparateLogs, "separate-logs", false, "give each partition of a new cluster its own log (slower)")
 	f.IntVar(&n.Replicas, "replicas", cluster.DefaultReplicas, "replicas per partition in a new cluster")
 	f.StringVar(&n.certsDir, "certs-dir", "", "directory with ca.crt, node.crt, node.key and gossip.key")
 	f.StringVar(&n.AccessFile, "access-file", "", "file with tokens and roles; default: access.yaml in --certs-dir, if it exists")

@@ -376,6 +376,10 @@ func rebalanceText(p *page, r *api.RebalanceView) {
 		if p.wide {
 			row = append(row, strings.Join(m.From, " "), strings.Join(m.To, " "), m.Reason)
 		}
+		if n := len(rows); n > 0 && m.Group != 0 && m.Group == r.Moves[i-1].Group {
+			rows[n-1][0] = fmt.Sprintf("%d-%d", m.Group, m.Partition)
+			continue
+		}
 		rows = append(rows, row)
 	}
 	p.linef("")

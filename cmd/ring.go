@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -172,12 +173,13 @@ func partitionsText(p *page, list []operator.Partition) {
 			strconv.FormatUint(part.Commit, 10), strconv.FormatUint(part.Applied, 10),
 		})
 		if p.wide {
-			rows[len(rows)-1] = append(rows[len(rows)-1], size(part.Bytes), fmt.Sprintf("%.0f", part.CallsPerSec), strings.Join(part.Target, " "), part.MoveReason)
+			rows[len(rows)-1] = append(rows[len(rows)-1], size(part.Bytes), fmt.Sprintf("%.0f", part.CallsPerSec), strings.Join(part.Target, " "), part.MoveReason,
+				strconv.FormatUint(cmp.Or(part.Group, part.ID), 10))
 		}
 	}
 	head := []string{"ID", "MASTER", "REPLICAS", "STATE", "LAG", "TERM", "COMMIT", "APPLIED"}
 	if p.wide {
-		head = append(head, "SIZE", "CALLS/S", "TARGET", "REASON")
+		head = append(head, "SIZE", "CALLS/S", "TARGET", "REASON", "GROUP")
 	}
 	p.table(head, rows)
 }

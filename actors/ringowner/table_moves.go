@@ -30,8 +30,12 @@ const (
 
 // emit emits a ring event. Its epoch is that of the changed table.
 func emit(tx *actors.Tx[*messages.Table], kind, node string, partition *uint64, format string, args ...any) {
+	others := 0
+	if partition != nil {
+		others = len(ring.Group(tx.State, *partition)) - 1
+	}
 	tx.Emit(&messages.RingEvent{
-		Kind: kind, Time: tx.Now().UnixNano(), Epoch: tx.State.GetEpoch() + 1, Partition: partition, Node: node,
+		Kind: kind, Time: tx.Now().UnixNano(), Epoch: tx.State.GetEpoch() + 1, Partition: partition, Others: uint32(others), Node: node,
 		Text: strings.TrimSpace(fmt.Sprintf(format, args...)),
 	})
 }

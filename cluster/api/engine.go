@@ -226,8 +226,10 @@ type SupervisedStatus struct {
 // PartitionStatus is the state of a partition as this node sees it. Partition 0 holds the
 // ring's table.
 type PartitionStatus struct {
-	ID   uint64 `json:"id"`
-	Term uint64 `json:"term"`
+	ID uint64 `json:"id"`
+	// Group is the first of the partitions that share its log.
+	Group uint64 `json:"group,omitempty"`
+	Term  uint64 `json:"term"`
 	// Role is the role of this node's replica: "master", "slave", "learner" or "stopped";
 	// "none" if the table places no replica here.
 	Role string `json:"role"`

@@ -43,6 +43,8 @@ const (
 
 // MoveView is the move of one partition.
 type MoveView struct {
+	// Group is the first of the partitions that share a log and move together.
+	Group     uint64 `json:"group,omitempty"`
 	Partition uint64 `json:"partition"`
 	// From and To are the nodes with a replica before and after the move, Added and Removed
 	// the nodes that get or lose one.
@@ -215,6 +217,7 @@ func timeOf(nanos int64) time.Time {
 func moveOf(table *messages.Table, m *messages.OwnerMove) MoveView {
 	v := changeOf(table, m.GetFrom(), m.GetTo())
 	v.Partition, v.Reason, v.Step, v.Since = m.GetPartition(), m.GetReason(), m.GetStep(), timeOf(m.GetSince())
+	v.Group = ring.GroupOf(table, v.Partition)
 	nodes := map[uint64]string{}
 	for _, r := range m.GetTo() {
 		nodes[r.GetReplicaId()] = ring.NameOf(table, r.GetNodeId())

@@ -31,7 +31,9 @@ type RingEventView struct {
 	Epoch uint64 `json:"epoch"`
 	// Partition and Node are the ones concerned, if any.
 	Partition *uint64 `json:"partition,omitempty"`
-	Node      string  `json:"node,omitempty"`
+	// Others is how many of the following partitions were in its group.
+	Others uint64 `json:"others,omitempty"`
+	Node   string `json:"node,omitempty"`
 	// Text describes the change and its reason.
 	Text string `json:"text"`
 }
@@ -125,7 +127,7 @@ func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *RingEven
 	}
 	v := &RingEventView{
 		Position: string(at), Time: time.Unix(0, row.GetTime()).UTC(), Type: e.GetKind(), Epoch: e.GetEpoch(),
-		Partition: e.Partition, Node: e.GetNode(), Text: e.GetText(),
+		Partition: e.Partition, Others: uint64(e.GetOthers()), Node: e.GetNode(), Text: e.GetText(),
 	}
 	if e.GetTime() != 0 {
 		v.Time = timeOf(e.GetTime())
@@ -140,7 +142,7 @@ func (f *eventFilter) matches(e TimelineEvent) bool {
 	switch {
 	case e.Time.Before(f.since), !f.until.IsZero() && e.Time.After(f.until):
 		return false
-	case f.node != "" && e.Node != f.node, f.partition != nil && (e.Partition == nil || *e.Partition != *f.partition):
+	case f.node != "" && e.Node != f.node, f.partition != nil && (e.Partition == nil || *f.partition < *e.Partition || *f.partition > *e.Partition+e.Others):
 		return false
 	}
 	return len(f.types) == 0 || slices.ContainsFunc(f.types, func(t string) bool { return isType(e.Type, t) })

@@ -34,7 +34,9 @@ type TimelineEvent struct {
 	// Partition and Node are the ones concerned, if any.
 	Partition *uint64 `json:"partition,omitempty"`
 	Node      string  `json:"node,omitempty"`
-	Text      string  `json:"text"`
+	// Others is that of a RingEventView.
+	Others uint64 `json:"others,omitempty"`
+	Text   string `json:"text"`
 }
 
 // TimelineView is the response of GET /v1/history.
@@ -58,7 +60,7 @@ type TimelineQuery struct {
 
 // InTimeline returns the event as the history shows it.
 func (v *RingEventView) InTimeline() TimelineEvent {
-	e := TimelineEvent{Time: v.Time, Type: v.Type, Level: LevelInfo, Partition: v.Partition, Node: v.Node, Text: v.Text}
+	e := TimelineEvent{Time: v.Time, Type: v.Type, Level: LevelInfo, Partition: v.Partition, Others: v.Others, Node: v.Node, Text: v.Text}
 	if v.Type == "standing" || v.Type == "member-removed" || v.Type == "move-called-off" {
 		e.Level = LevelWarning
 	}

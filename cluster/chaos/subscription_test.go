@@ -16,7 +16,7 @@ func TestSubscriptionSurvivesKills(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "ringmaster")
 	execute(t, filepath.Join("..", ".."), "go", "build", "-o", program, "./cmd/ringmaster")
-	p, err := StartProcesses(t.Context(), ProcessConfig{Program: program, Dir: dir, Nodes: 3, Partitions: 4})
+	p, err := StartProcesses(t.Context(), ProcessConfig{Program: program, Dir: dir, Nodes: 3, Partitions: 6})
 	t.Cleanup(func() { _ = p.Close() })
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,8 @@ type Partition struct {
 	ID     uint64 `json:"id"`
 	Term   uint64 `json:"term"`
 	Master string `json:"master"`
+	// Group is the first of the partitions that share its log.
+	Group uint64 `json:"group,omitempty"`
 	// State is one of the constants below.
 	State string `json:"state"`
 	// Lag is how many log entries the slowest slave lacks.
@@ -63,7 +65,7 @@ const behindMin = 1000
 // mergePartition combines what the nodes report about a partition.
 func mergePartition(seen *api.PartitionStatus, views map[string]*api.Status, up map[string]bool) Partition {
 	p := Partition{
-		ID: seen.ID, Term: seen.Term, Replicas: []Replica{}, Target: seen.Target, MoveReason: seen.MoveReason, MoveSince: seen.MoveSince,
+		ID: seen.ID, Group: seen.Group, Term: seen.Term, Replicas: []Replica{}, Target: seen.Target, MoveReason: seen.MoveReason, MoveSince: seen.MoveSince,
 		Voters: seen.Replicas,
 	}
 	if up[seen.Master] {
