@@ -33,7 +33,7 @@ const limitsHead = `# Limits
 Every limit with its default and reason, generated from the source.
 
 Set limits of a behavior with options of ` + "`actors.Define`" + `. Set the others in ` + "`cluster.Config`" + `, which has those of
-the API, coordinators and replicas as APILimits, CoordinatorLimits and ReplicaLimits. Only KeptLogBytes has a flag, --keep-log.
+the API, coordinators and replicas as APILimits, CoordinatorLimits and ReplicaLimits. Only two have flags: --keep-log and --move-rate.
 `
 
 // limitsOf lists the structs with limits, in page order. If only is empty, the page shows

@@ -28,6 +28,7 @@ type nodeConfig struct {
 	gossipKeyFile string
 	joinToken     string
 	keepLog       int
+	moveRate      int
 	debugListen   string
 	log           logging
 	// given reports whether a flag was set.
@@ -117,7 +118,8 @@ func (n *nodeConfig) ringFlags(c *cobra.Command) {
 	f.StringVar(&n.Rebalance, "rebalance", api.RebalanceAuto, "auto: move replicas automatically; manual: wait for 'rebalance apply'; same value on all nodes")
 	f.DurationVar(&n.ReplaceAfter, "replace-after", cluster.DefaultReplaceAfter, "downtime before a node's replicas are rebuilt elsewhere; same value on all nodes")
 	f.DurationVar(&n.JoinStable, "join-stable", cluster.DefaultJoinStable, "uninterrupted uptime before a node receives replicas; same value on all nodes")
-	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent partition moves, cluster-wide; same value on all nodes")
+	f.Var(byteSize{&n.moveRate, 1 << 20}, "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
+	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent moves of groups, cluster-wide; same value on all nodes")
 	f.DurationVar(&n.FinalizeAfter, "finalize-after", cluster.DefaultFinalizeAfter, "time on a newer version before the upgrade finalizes automatically; negative: only by 'upgrade finalize'; same value on all nodes")
 	mayBeNegative(f, "finalize-after")
 	f.DurationVar(&n.RejoinWait, "rejoin-wait", cluster.DefaultRejoinWait, "how long a starting node waits for peers to confirm its data is current")
@@ -167,6 +169,7 @@ func (n *nodeConfig) complete(a *app) (err error) {
 	}
 	completeTracing(&n.Config)
 	n.Behaviors, n.Version, n.ReplicaLimits.KeptLogBytes = a.behaviors, version, n.keepLog<<20
+	n.ReplicaLimits.SnapshotRate = n.moveRate << 20
 	if n.certsDir != "" {
 		if err := n.openCertificates(); err != nil {
 			return err

@@ -85,7 +85,8 @@ type Config struct {
 }
 
 // Limits limits what a replica keeps and waits for. A zero field means its default. Times
-// are counted in ticks of the node.
+// are counted in ticks of the node. Partitions that share a log pool their activations, readers,
+// watches and kept log.
 type Limits struct {
 	// ElectionTicks without a message from a master make a slave stand for election; raft
 	// adds up to as much again at random. Default 12.
@@ -93,7 +94,7 @@ type Limits struct {
 	// HeartbeatTicks between two heartbeats of a master; up to twice as many on an idle
 	// node. Default 3.
 	HeartbeatTicks int
-	// RoundsInFlight limits the proposals of a partition that wait for their commit;
+	// RoundsInFlight limits the proposals of a group that wait for their commit;
 	// further turns collect for the next one. Default 2: more rounds only make smaller
 	// ones.
 	RoundsInFlight int
@@ -130,18 +131,19 @@ type Limits struct {
 	// one. So it can answer stale queries, with their age, after the majority is lost.
 	// Default 600, half a minute.
 	AgeTicks uint64
-	// FlushTicks after its newest change a partition writes its rows to the store; after
+	// FlushTicks after its newest change a group writes its rows to the store; after
 	// any change, if committed states are being read or the log is too long. Default 20.
 	FlushTicks uint64
-	// BusyFlushTicks between two writes of rows while a partition changes all the time:
+	// BusyFlushTicks between two writes of rows while a group changes all the time:
 	// most changes are to actors that soon change again. Default 100.
 	BusyFlushTicks uint64
 	// FlushBytes of committed entries cause an earlier write of rows. Default 8 MiB.
 	FlushBytes int
-	// LogBytes is how much log a partition keeps in memory. Default 1 MiB.
+	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
+	// of it stays on disk for each partition after the first. Default 1 MiB.
 	LogBytes int
 	// LogBytesMax is the most it keeps on disk for a slave that lags or is away; one that
-	// needs more gets a snapshot. Default 16 MiB.
+	// needs more gets a snapshot. It counts for each of up to 16 partitions. Default 16 MiB.
 	LogBytesMax int
 	// KeptLogBytes is how much of its cut-off log a partition keeps in the store, on each
 	// node: 'ringmaster audit' can then prove older receipts by their entries.
@@ -178,7 +180,7 @@ type Limits struct {
 	// SnapshotWindow is how many pieces may be in flight. Default 8.
 	SnapshotWindow int
 	// SnapshotRate is how many bytes of snapshots a node sends in a second, in total.
-	// Default 32 MiB: a partition of 2 GB takes a minute, a gigabit link and its disk keep
+	// Default 32 MiB: a group of 2 GB takes a minute, a gigabit link and its disk keep
 	// three quarters of their capacity, and reading and writing the rows takes a fraction
 	// of a core.
 	SnapshotRate int
@@ -199,8 +201,8 @@ type Limits struct {
 	// restarting node. Default 600, half a minute: a restart takes seconds, and until then
 	// the sender's disk keeps the old rows.
 	SnapshotAwayTicks uint64
-	// SnapshotLogBytes is the most log that a partition keeps on disk for slaves that receive a
-	// snapshot or catch up after one; without it, the slaves of a busy partition would
+	// SnapshotLogBytes is the most log that a group keeps on disk for slaves that receive a
+	// snapshot or catch up after one; without it, the slaves of a busy group would
 	// never catch up. Default 1 GiB.
 	SnapshotLogBytes int
 	// PanicsBeforeBackoff is how many panics and timeouts of an actor within a minute cause

@@ -46,8 +46,8 @@ type Limits struct {
 	// silent. Default: 3 s, so two reports may be lost.
 	ReportAge time.Duration
 	// TransfersMax limits the mastership transfers in progress, and those started per
-	// Interval. Each one pauses its partition for some milliseconds, so the default of 4
-	// has little impact, and still balances 64 partitions within six seconds.
+	// Interval. Each one pauses its group for some milliseconds, so the default of 4
+	// has little impact, and still balances 64 groups within six seconds.
 	TransfersMax int
 	// TransferTimeout is when a transfer counts as failed. Default: 3 s; the master
 	// itself stops trying after one election timeout.
@@ -55,8 +55,8 @@ type Limits struct {
 	// BackoffMax limits the pause before a failed transfer is retried, which starts at
 	// Interval and doubles. Default: 1 min.
 	BackoffMax time.Duration
-	// MovesMax limits the concurrent moves of partitions. A move copies a whole
-	// partition, and the sending masters need most of their time for requests. Partitions
+	// MovesMax limits the concurrent moves of groups. A move copies a whole
+	// group, and the sending masters need most of their time for requests. Groups
 	// below 8 MiB count in proportion to their size, empty ones as 1/32. Default: 4.
 	MovesMax int
 	// MovesPerNode limits the moves that copy to or from one node, or remove from it.
@@ -74,8 +74,8 @@ type Limits struct {
 	ForgetAfter time.Duration
 	// JoinStable is how long a member must report without a gap before it receives
 	// replicas. Default: 10 s, and a quarter of that while partitions lack replicas, or
-	// share logs and have little data. It doubles with each recent interruption, up to JoinStableMax (10 min), so that an
-	// unstable member does not cause constant moves.
+	// share logs and have little data. It doubles with each recent interruption, up to
+	// JoinStableMax (10 min), so that an unstable member does not cause constant moves.
 	JoinStable, JoinStableMax time.Duration
 	// FailuresMax is the number of replicas that may fail for good on one node within
 	// FailurePeriod. Then the node is quarantined: it receives no more replicas. Default:
