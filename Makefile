@@ -167,7 +167,7 @@ dashboardtest: ## test the dashboard in chromium, with generated data and real n
 screenshots: ## take the screenshots of the documentation
 	cd cluster/dashboard/web && npm ci --no-fund --no-audit && node test/screenshots.mjs
 
-model: ## check the Promela model of a partition; needs spin
+model: ## check the Promela models; needs spin
 	docs/model/check
 
 clean: ## remove build results

@@ -42,7 +42,7 @@ type load struct {
 
 // measure warms a system up and returns its calls per second.
 func (l load) measure(ctx context.Context, s system) (float64, error) {
-	from := time.Now().Add(time.Second)
+	from := time.Now().Add(3 * time.Second)
 	until := from.Add(l.duration)
 	var calls atomic.Int64
 	var callers sync.WaitGroup
