@@ -9,9 +9,10 @@ import (
 )
 
 // dueSplits returns the partitions that must start new groups to balance the members. An
-// approved plan is applied first.
+// approved plan is applied first, and members that are dead or leaving are removed first: others
+// may take their place.
 func (o *owner) dueSplits() []uint64 {
-	if o.table.GetApproved() != nil {
+	if o.table.GetApproved() != nil || slices.ContainsFunc(o.table.GetStandings(), func(s *messages.Standing) bool { return excluded(s.GetState()) }) {
 		return nil
 	}
 	return o.plan().splits
