@@ -232,7 +232,7 @@ func discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 func (m *master) proposeStep(pt *partition, a *Restore) {
 	r := m.r
 	if !m.shut {
-		m.reset(messages.Code_CODE_NOT_MASTER) // actors in memory have the state from before the restore
+		m.reset() // actors in memory have the state from before the restore
 		m.shut = true
 	}
 	fault.Here(r.host.cfg.Faults, "replica.restoreStep")

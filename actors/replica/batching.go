@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
 
 // due reports whether the open batch is to be proposed now.
 func (m *master) due() bool {
@@ -25,18 +29,9 @@ func (m *master) due() bool {
 	return false
 }
 
-// newest returns the newest batch that is not committed; nil if all is.
-func (m *master) newest() *batch {
-	switch {
-	case len(m.open.entry.GetTurns()) > 0:
-		return m.open
-	case len(m.queue) > 0:
-		return m.queue[len(m.queue)-1]
-	case len(m.inFlight) > 0:
-		return m.inFlight[len(m.inFlight)-1]
-	default:
-		return nil
-	}
+// addTurn adds a turn to the open batch.
+func (m *master) addTurn(e *messages.Turn) {
+	m.open.entry.Turns, m.parts[e.GetOffset()].newest = append(m.open.entry.Turns, e), m.open
 }
 
 // waitingBatch is a batch that waits for the node's next round.

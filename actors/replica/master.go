@@ -83,6 +83,8 @@ type master struct {
 type masterPart struct {
 	*partition
 	indexes indexes
+	// newest is the newest uncommitted batch with a turn of the partition; nil: there is none.
+	newest *batch
 	// lastTask is the newest ID of a task, speculation included.
 	lastTask uint64
 	// called counts the unanswered requests of clients, caused those of actors, timers and tasks.
@@ -152,7 +154,7 @@ func (m *master) forget() {
 	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), nil
 	for i := range m.parts {
 		part := &m.parts[i]
-		part.indexes, part.active = indexes{m: m, pt: part.partition}, 0
+		part.indexes, part.active, part.newest = indexes{m: m, pt: part.partition}, 0, nil
 	}
 }
 
@@ -255,14 +257,15 @@ func (r *Replica) dropMaster() {
 	m.noteEnded()
 	r.at("replica.stepDown")
 	r.observeEach(r.partitions(), EventSlave, r.applied, "")
-	m.reset(messages.Code_CODE_NOT_MASTER)
+	m.reset()
 	r.events.drop(false)
 	r.transfers.current = nil
 }
 
 // reset drops all speculation. Requests whose effects were never proposed did not run; only
 // the log shows the outcome of the others.
-func (m *master) reset(unrun messages.Code) {
+func (m *master) reset() {
+	const unrun = messages.Code_CODE_NOT_MASTER
 	m.generation++
 	m.dropPause(unrun)
 	for _, a := range m.active.Sorted() {
@@ -402,7 +405,7 @@ func (m *master) proposeBatch(b *batch) bool {
 		r.logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.queue = append([]*batch{b}, m.queue...)
 		m.resumeAt = r.lastIndex
-		m.reset(messages.Code_CODE_NOT_MASTER)
+		m.reset()
 		m.resume()
 		return false
 	}
@@ -451,7 +454,10 @@ func (m *master) settle(b *batch) {
 	m.r.observe(EventCommit, b.index, "", "")
 	fault.Here(m.r.host.cfg.Faults, "replica.committed")
 	for _, t := range b.entry.GetTurns() {
-		m.parts[t.GetOffset()].turns++
+		part := &m.parts[t.GetOffset()]
+		if part.turns++; part.newest == b {
+			part.newest = nil
+		}
 	}
 	for _, a := range b.answers {
 		a.batch = nil

@@ -134,7 +134,7 @@ func (m *master) fence(pt *partition, s *session, id *messages.RequestID) {
 	a := s.add(e, m.clock.sessionTime(), 0, m.r.host.cfg.Limits.StoredReplyBytes)
 	a.batch = b
 	b.answers = append(b.answers, a)
-	b.entry.Turns = append(b.entry.Turns, e)
+	m.addTurn(e)
 	b.bytes += 96
 	m.r.wake()
 }

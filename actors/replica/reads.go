@@ -37,7 +37,7 @@ type read struct {
 	answered  bool
 	confirmed bool
 	gated     gated
-	// saw is the newest batch that was not committed when the query ran.
+	// saw is the partition's newest batch that was not committed when the query ran.
 	saw *batch
 	// failed is the command whose error this is; nil for a query. Until it is answered,
 	// repetitions of the request wait for the same answer.
@@ -65,7 +65,7 @@ func (rs *reads) arriveQuestion(req *call.Request, ask func()) {
 
 // executed takes the reply of a query that ran.
 func (rs *reads) executed(rd *read, g gated) {
-	rd.executed, rd.gated, rd.saw = true, g, rs.m.newest()
+	rd.executed, rd.gated, rd.saw = true, g, rs.m.partOf(g.req).newest
 	if rd.saw != nil {
 		rd.saw.urgent = true
 	}

@@ -155,7 +155,7 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 		stored.batch = b
 		b.answers = append(b.answers, stored)
 	}
-	b.entry.Turns = append(b.entry.Turns, e)
+	m.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + 96 + moreBytes(e)
 	b.more, b.urgent = b.more || hasMore(e), b.urgent || !t.slow
 	if fault.Planted(m.r.host.cfg.Faults, "ungated-reply") {

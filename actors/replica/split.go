@@ -86,7 +86,7 @@ func (r *Replica) advanceSplit() {
 	}
 	m.drainUntil = 0
 	if !undrained {
-		m.reset(messages.Code_CODE_NOT_MASTER)
+		m.reset()
 		m.resumeAt = r.lastIndex + 1
 	}
 	if b := (&batch{entry: entry}); m.proposeBatch(b) {

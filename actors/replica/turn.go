@@ -227,7 +227,7 @@ func (m *master) refused(t *turn, reply *messages.Reply) {
 		return
 	}
 	m.endRunning(t)
-	b := m.newest()
+	b := m.partOf(t.req).newest
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
 		g := gated{req, cloneReply(reply)}
 		if b == nil {
