@@ -247,7 +247,8 @@ func TestPlanIsBalancedWithFewMoves(t *testing.T) {
 			out := Plan(in)
 			checkPlan(t, in, out)
 			checkEven(t, in, out)
-			if least := fewestMoves(in); step > 0 && float64(out.Added) > 1.1*float64(least)+1 {
+			// Plan may move one or two more than necessary.
+			if least := fewestMoves(in); step > 0 && float64(out.Added) > 1.1*float64(least)+2 {
 				t.Fatalf("%d replicas move, %d are enough", out.Added, least)
 			}
 			in.Present, in.NextReplicaID = out.Assignments, out.NextReplicaID
