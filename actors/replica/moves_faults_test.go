@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -31,6 +32,10 @@ var moves = []struct {
 
 // TestMovesWithDeaths kills each node at each point of a move, and starts it again.
 func TestMovesWithDeaths(t *testing.T) {
+	occurrences := 1
+	if os.Getenv("LONG") != "" {
+		occurrences = 2
+	}
 	for _, m := range moves {
 		t.Run(m.name, func(t *testing.T) {
 			points := map[string]bool{}
@@ -76,7 +81,7 @@ func TestMovesWithDeaths(t *testing.T) {
 					continue
 				}
 				for i := range m.nodes {
-					for nth := 1; nth <= 2 && run(string(rune('A'+i)), point, nth); nth++ {
+					for nth := 1; nth <= occurrences && run(string(rune('A'+i)), point, nth); nth++ {
 					}
 				}
 			}

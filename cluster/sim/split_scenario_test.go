@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -62,8 +63,11 @@ func splits() []split {
 // Five nodes are split in every way under load, with three and with five replicas of each
 // partition.
 func TestSplits(t *testing.T) {
-	for _, s := range splits() {
-		for _, replicas := range []int{3, 5} {
+	for i, s := range splits() {
+		for j, replicas := range []int{3, 5} {
+			if os.Getenv("LONG") == "" && j != i%2 {
+				continue
+			}
 			t.Run(fmt.Sprintf("%s with %d replicas", s.name, replicas), func(t *testing.T) {
 				for _, seed := range seeds(t, 2) {
 					s.run(t, seed, replicas)
