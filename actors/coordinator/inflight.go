@@ -130,6 +130,7 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 		MinIndex:       c.GetMinIndex(),
 		Delete:         c.GetDelete(),
 		Trace:          traceOf(r),
+		Caller:         c.GetCaller(),
 	}
 }
 
