@@ -47,6 +47,10 @@ func newSlowKind(name string) (slowKind, *actors.Behavior) {
 	)
 }
 
+// probeInterval spaces the cheap calls. Without it, the variant that answers them sooner would
+// get many times more of them, at the expense of the commands that are counted.
+const probeInterval = 10 * time.Millisecond
+
 // BenchmarkHandlers has 64 callers of 64 actors whose handlers compute, while others call
 // actors with cheap handlers. The loop runs all handlers itself in the variants "loop".
 func BenchmarkHandlers(b *testing.B) {
@@ -82,7 +86,10 @@ func benchmarkHandlers(b *testing.B, took time.Duration, loopOnly bool) {
 	measure := func(into chan []time.Duration, call func(key string) error) {
 		cheap.Go(func() {
 			var all []time.Duration
+			next := time.NewTicker(probeInterval)
+			defer next.Stop()
 			for i := 0; i == 0 || left.Load() > 0; i++ {
+				<-next.C
 				began := time.Now()
 				if err := call(fmt.Sprintf("other%d", i%16)); err != nil {
 					b.Error(err)
