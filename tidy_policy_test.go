@@ -34,7 +34,7 @@ var importRules = []importRule{
 	{"actors/supervisor", []string{"messages", "actors", "actors/fault", "actors/internal/call"}},
 	// Reads and writes rows without raft or actors at work, for tools as for replicas.
 	{"actors/replica/rows", []string{"messages", "actors", "actors/index"}},
-	{"actors/replica/turns", []string{"messages", "actors", "actors/loop"}},
+	{"actors/replica/turns", []string{"messages", "actors", "actors/loop", "actors/internal/call"}},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
 	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/cron", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},

@@ -107,7 +107,7 @@ func Name(partition uint64) string { return fmt.Sprintf("replica/%d", partition)
 func (h *Host) Props(row *messages.ReplicaRow) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor {
 		return newReplica(h, row)
-	}, actor.WithDispatcher(h.cfg.Loop))
+	}, call.OnLoop(h.cfg.Loop))
 }
 
 func newReplica(h *Host, row *messages.ReplicaRow) *Replica {

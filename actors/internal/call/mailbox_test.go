@@ -1,6 +1,7 @@
 package call
 
 import (
+	"log/slog"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,5 +27,36 @@ func TestMessageBeforeTheActorIsConnected(t *testing.T) {
 	l.Drain(nil)
 	if got != 1 {
 		t.Errorf("got %d messages, want 1", got)
+	}
+}
+
+// Messages keep their order while the queue grows and shrinks, and those behind a panic reach
+// the restarted actor.
+func TestMailboxKeepsOrderAcrossPanics(t *testing.T) {
+	const count = 1000
+	l := loop.New()
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	sent, received, starts := 1, 0, 0
+	pid := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			starts++
+		case int:
+			if received++; m != received || starts != 1+(m-1)/400 {
+				t.Errorf("message %d is number %d, after %d starts", received, m, starts)
+			}
+			for range min(1+m%2, count-sent) {
+				sent++
+				ctx.Send(ctx.Self(), sent)
+			}
+			if m%400 == 0 {
+				panic("planned")
+			}
+		}
+	}, OnLoop(l)))
+	system.Root.Send(pid, 1)
+	l.Drain(nil)
+	if received != count {
+		t.Errorf("got %d messages, want %d", received, count)
 	}
 }

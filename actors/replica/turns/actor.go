@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
 )
 
@@ -30,7 +31,7 @@ func (c *Config) Spawn(b *actors.Behavior, id actors.ActorID, replica *actor.PID
 		config: c, replica: replica, readOnly: readOnly,
 	}
 	a.guest = loop.Guest{Name: a.name, Blocks: a.blocks}
-	props := actor.PropsFromProducer(func() actor.Actor { return a }, actor.WithDispatcher(c.Loop.User()))
+	props := actor.PropsFromProducer(func() actor.Actor { return a }, call.OnLoop(c.Loop.User()))
 	return c.System.Root.Spawn(props)
 }
 

@@ -2,7 +2,6 @@ package turns
 
 import (
 	"cmp"
-	"container/list"
 	"maps"
 	"slices"
 	"time"
@@ -24,8 +23,12 @@ type Activation struct {
 	// waited is how many ticks after Started the batch still waited for a worker.
 	waited uint64
 
-	idleSince int64         // nanoseconds of the steady clock
-	place     *list.Element // among the idle ones
+	idleSince int64 // nanoseconds of the steady clock
+	// member is the struct that embeds this one; nil while it is in no pool.
+	member any
+	// older and newer are its neighbors while it is idle.
+	idle         bool
+	older, newer *Activation
 }
 
 func (a *Activation) activation() *Activation { return a }
@@ -48,7 +51,8 @@ type Member interface {
 type Pool[A Member] struct {
 	active  map[actors.ActorID]A
 	running []A
-	idle    list.List // least recently used first
+	// oldest and newest are the ends of the list of idle actors.
+	oldest, newest *Activation
 }
 
 // Len is the number of active actors.
@@ -57,19 +61,21 @@ func (p *Pool[A]) Len() int { return len(p.active) }
 // Get finds an active actor. The result is the zero value if there is none.
 func (p *Pool[A]) Get(id actors.ActorID) A { return p.active[id] }
 
-// Add adds an actor that is about to run.
+// Add adds an actor that is about to run. Its ID must not be in the pool.
 func (p *Pool[A]) Add(a A) {
 	if p.active == nil {
 		p.active = map[actors.ActorID]A{}
 	}
-	p.active[a.activation().ID] = a
+	v := a.activation()
+	p.active[v.ID], v.member = a, a
 }
 
 // Remove removes an actor, which may still be running.
 func (p *Pool[A]) Remove(a A) {
 	p.Use(a)
-	if id := a.activation().ID; p.active[id] == a {
-		delete(p.active, id)
+	if v := a.activation(); p.active[v.ID] == a {
+		delete(p.active, v.ID)
+		v.member = nil
 	}
 }
 
@@ -83,26 +89,42 @@ func (p *Pool[A]) Sorted() []A {
 
 // Use marks an actor as not idle: it is about to run.
 func (p *Pool[A]) Use(a A) {
-	if v := a.activation(); v.place != nil {
-		p.idle.Remove(v.place)
-		v.place = nil
+	v := a.activation()
+	if !v.idle {
+		return
 	}
+	if v.older != nil {
+		v.older.newer = v.newer
+	} else {
+		p.oldest = v.newer
+	}
+	if v.newer != nil {
+		v.newer.older = v.older
+	} else {
+		p.newest = v.older
+	}
+	v.idle, v.older, v.newer = false, nil, nil
 }
 
 // Idle marks an actor as idle. It reports whether that is a change.
 func (p *Pool[A]) Idle(a A, now int64) bool {
 	v := a.activation()
-	if v.place != nil || p.active[v.ID] != a {
+	if v.idle || p.active[v.ID] != a {
 		return false
 	}
-	v.place, v.idleSince = p.idle.PushBack(a), now
+	if p.newest != nil {
+		p.newest.newer = v
+	} else {
+		p.oldest = v
+	}
+	v.idle, v.idleSince, v.older, p.newest = true, now, p.newest, v
 	return true
 }
 
 // LeastRecent returns the idle actor that was not used for longest.
 func (p *Pool[A]) LeastRecent() (a A, ok bool) {
-	if e := p.idle.Front(); e != nil {
-		a, ok = e.Value.(A)
+	if p.oldest != nil {
+		a, ok = p.oldest.member.(A)
 	}
 	return a, ok
 }
@@ -111,10 +133,8 @@ func (p *Pool[A]) LeastRecent() (a A, ok bool) {
 // idleAfter where it has none. It looks at some of the least recently used ones only.
 func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, looks int) []A {
 	var expired []A
-	e := p.idle.Front()
-	for i := 0; e != nil && i < looks; i++ {
-		if a, ok := e.Value.(A); ok {
-			v := a.activation()
+	for v := p.oldest; v != nil && looks > 0; v, looks = v.newer, looks-1 {
+		if a, ok := v.member.(A); ok {
 			after := idleAfter
 			if own := v.Behavior.IdleAfter(); own > 0 {
 				after = own
@@ -123,7 +143,6 @@ func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, looks int) []A {
 				expired = append(expired, a)
 			}
 		}
-		e = e.Next()
 	}
 	return expired
 }
