@@ -159,7 +159,7 @@ func (m *master) admit(t *turn) bool {
 	}
 	s.seen = true
 	s.raise(id.GetLowWater())
-	if a := s.answers[id.GetSequence()]; a != nil {
+	if a := s.answers.get(id.GetSequence()); a != nil {
 		m.replay(t, a)
 		return false
 	}
@@ -168,7 +168,7 @@ func (m *master) admit(t *turn) bool {
 		m.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
 		return false
 	}
-	if first := s.running[id.GetSequence()]; first != nil {
+	if first := s.running.get(id.GetSequence()); first != nil {
 		if !t.repeats(first.digest, first.content()) {
 			m.conclude(t, conflict())
 			return false
@@ -184,10 +184,7 @@ func (m *master) admit(t *turn) bool {
 		m.conclude(t, s.fullReply())
 		return false
 	}
-	if s.running == nil {
-		s.running = map[uint64]*turn{}
-	}
-	s.running[id.GetSequence()] = t
+	s.running.add(id.GetSequence(), t)
 	t.session = s
 	return true
 }

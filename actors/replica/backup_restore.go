@@ -372,7 +372,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 func restoredSession(client string, row *messages.SessionRow, later int64, index uint64) *session {
 	s := sessionOf(client, row)
 	s.touched += later
-	for _, a := range s.answers {
+	for _, a := range s.answers.all {
 		a.index = index
 	}
 	return s

@@ -25,6 +25,8 @@ type indexes struct {
 	// missing are the declared indexes that the partition lacks, by kind. They are created once
 	// the kind has an actor, so an empty partition stays empty and accepts a restore.
 	missing map[string][]*index.Index
+	// checked is a behavior that is not in missing. It saves most turns the lookup.
+	checked *actors.Behavior
 	// searched: the kinds of the missing indexes were searched for actors.
 	searched bool
 	loadedAt uint64 // tick
@@ -70,8 +72,9 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	if len(ix.all)+len(ix.missing) == 0 || !done.Deleted && !writesState(a, done) {
 		return
 	}
-	if !done.Deleted && ix.missing[a.ID.Kind] != nil && ix.m.r.writesLevel2() {
+	if !done.Deleted && ix.checked != a.Behavior && ix.m.r.writesLevel2() {
 		ix.create(a.ID.Kind)
+		ix.checked = a.Behavior
 	}
 	existed, exists := a.version > 0, !done.Deleted
 	for _, x := range ix.all {

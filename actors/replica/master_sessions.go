@@ -38,13 +38,13 @@ func (m *master) forgetSessions(index uint64) {
 	}
 	for client, s := range m.sessions {
 		newest := uint64(0)
-		for _, a := range s.answers {
+		for _, a := range s.answers.all {
 			if a.batch != nil {
 				newest = index + 1
 			}
 			newest = max(newest, a.index)
 		}
-		if len(s.running) == 0 && newest <= index && newest > 0 {
+		if s.running.count == 0 && newest <= index && newest > 0 {
 			delete(m.sessions, client)
 		}
 	}

@@ -432,7 +432,7 @@ func (m *master) admitDelivery(t *turn, d *messages.Delivery) bool {
 		return true
 	}
 	s := m.session(t.pt, t.req.Call.GetRequest().GetClient())
-	if after < s.lowWater || s.answers[after] != nil || s.running[after] != nil {
+	if after < s.lowWater || s.answers.get(after) != nil || s.running.get(after) != nil {
 		return true
 	}
 	m.answer(t.req, turns.TooEarly(after))

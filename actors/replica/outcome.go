@@ -69,7 +69,7 @@ func (m *master) tryOutcome(req *call.Request) bool {
 		}
 		return a.batch == nil
 	}
-	if s.running[id.GetSequence()] != nil {
+	if s.running.get(id.GetSequence()) != nil {
 		m.r.reached("an outcome was asked for while the request ran")
 		return false
 	}
@@ -77,7 +77,7 @@ func (m *master) tryOutcome(req *call.Request) bool {
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.lowWater, id.GetLowWater())
 	tooOld := ask.GetAgeMs() > uint64(m.r.host.cfg.Limits.SessionTTL)/1e6
 	if passed || unknown && id.GetLowWater() > 1 || tooOld {
-		if unknown && len(s.running) == 0 {
+		if unknown && s.running.count == 0 {
 			delete(m.sessions, sessionID{pt.offset, s.client}) // nothing to remember
 		}
 		// A master that was cut off may not know what its successor does.
@@ -101,11 +101,11 @@ func (m *master) tryOutcome(req *call.Request) bool {
 // knownAnswer finds the answer to a request. The row of an expired session is kept for a
 // while and is still valid.
 func (pt *partition) knownAnswer(s *session, id *messages.RequestID) *answer {
-	if a := s.answers[id.GetSequence()]; a != nil {
+	if a := s.answers.get(id.GetSequence()); a != nil {
 		return a
 	}
 	if old := pt.storedSession(s.client); old != nil {
-		return old.answers[id.GetSequence()]
+		return old.answers.get(id.GetSequence())
 	}
 	return nil
 }

@@ -1,8 +1,8 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -18,13 +18,13 @@ type session struct {
 	client   string
 	touched  int64
 	lowWater uint64
-	answers  map[uint64]*answer
+	answers  numbered[answer]
 	// replyBytes is the size of the replies and rejections in answers.
 	replyBytes int
 	// seen is set once this master admitted a request of the session.
 	seen bool
 	// running are the pending requests of this master.
-	running map[uint64]*turn
+	running numbered[turn]
 }
 
 // A session is one row, which has to fit into a piece of a snapshot even if its client
@@ -38,13 +38,13 @@ const (
 )
 
 // full reports whether a session has as many answers and pending requests as it may.
-func (s *session) full() bool { return len(s.answers)+len(s.running) >= sessionAnswers }
+func (s *session) full() bool { return s.answers.count+s.running.count >= sessionAnswers }
 
 // fullReply refuses a request of a full session.
 func (s *session) fullReply() *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
 		"the session has too many unconfirmed answers (%d); the request did not run; raise low_water with each request, or start a new session",
-		len(s.answers)+len(s.running))}
+		s.answers.count+s.running.count)}
 }
 
 // answer is one stored answer.
@@ -65,7 +65,7 @@ type answer struct {
 func (a *answer) bytes() int { return len(a.reply) + len(a.rejection.GetMessage()) }
 
 func newSession(client string) *session {
-	return &session{client: client, lowWater: 1, answers: map[uint64]*answer{}}
+	return &session{client: client, lowWater: 1}
 }
 
 func sessionOf(client string, row *messages.SessionRow) *session {
@@ -76,7 +76,7 @@ func sessionOf(client string, row *messages.SessionRow) *session {
 			sequence: a.GetSequence(), index: a.GetIndex(), reply: a.GetReply(),
 			rejection: a.GetRejection(), digest: a.GetDigest(), content: a.GetContent(), dropped: a.GetReplyDropped(), fenced: a.GetFenced(),
 		}
-		s.answers[a.GetSequence()] = known
+		s.answers.add(a.GetSequence(), known)
 		s.replyBytes += known.bytes()
 	}
 	return s
@@ -100,7 +100,7 @@ func (s *session) add(t *messages.Turn, time int64, index uint64, replyMax int) 
 		}
 	}
 	if a.sequence >= s.lowWater || a.sequence == 0 {
-		s.answers[a.sequence] = a
+		s.answers.add(a.sequence, a)
 		s.replyBytes += a.bytes()
 	}
 	return a
@@ -108,9 +108,8 @@ func (s *session) add(t *messages.Turn, time int64, index uint64, replyMax int) 
 
 // forget drops the answer to a request, if there is one.
 func (s *session) forget(sequence uint64) {
-	if a := s.answers[sequence]; a != nil {
+	if a := s.answers.remove(sequence); a != nil {
 		s.replyBytes -= a.bytes()
-		delete(s.answers, sequence)
 	}
 }
 
@@ -119,12 +118,12 @@ func (s *session) raise(lowWater uint64) {
 	if lowWater <= s.lowWater {
 		return
 	}
-	if lowWater-s.lowWater <= uint64(len(s.answers)) {
+	if lowWater-s.lowWater <= uint64(s.answers.count) {
 		for q := s.lowWater; q < lowWater; q++ {
 			s.forget(q)
 		}
 	} else {
-		for q := range s.answers {
+		for q := range s.answers.all {
 			if q != 0 && q < lowWater {
 				s.forget(q)
 			}
@@ -135,11 +134,11 @@ func (s *session) raise(lowWater uint64) {
 
 func (s *session) row() *messages.SessionRow {
 	row := &messages.SessionRow{Touched: s.touched, LowWater: s.lowWater}
-	for _, q := range slices.Sorted(maps.Keys(s.answers)) {
-		a := s.answers[q]
+	for q, a := range s.answers.all {
 		row.Answers = append(row.Answers, &messages.Answer{
 			Sequence: q, Reply: a.reply, Rejection: a.rejection, Digest: a.digest, Content: a.content, Index: a.index, ReplyDropped: a.dropped, Fenced: a.fenced,
 		})
 	}
+	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })
 	return row
 }

@@ -24,10 +24,10 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 	for q := range uint64(count) {
 		add(q+1, 1)
 	}
-	if size := proto.Size(s.row()); size > 9<<20 || len(s.answers) != count {
-		t.Errorf("a row of %d bytes with %d answers, want all of them and at most 9 MiB", size, len(s.answers))
+	if size := proto.Size(s.row()); size > 9<<20 || s.answers.count != count {
+		t.Errorf("a row of %d bytes with %d answers, want all of them and at most 9 MiB", size, s.answers.count)
 	}
-	if s.answers[1].dropped || !s.answers[count].dropped {
+	if s.answers.get(1).dropped || !s.answers.get(count).dropped {
 		t.Error("the newest replies are to be left out, and the older ones kept")
 	}
 	if a := add(count+1, count); a.dropped || s.replyBytes != len(a.reply) {
@@ -39,7 +39,7 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 			Rejection: &messages.Rejection{Code: "no", Message: strings.Repeat("x", 1024)}, Digest: math.MaxUint64, Content: math.MaxUint64,
 		}, 1, q, 4<<10)
 	}
-	last := s.answers[count+1+sessionAnswers]
+	last := s.answers.get(count + 1 + sessionAnswers)
 	if size := proto.Size(s.row()); size > actors.TurnBytesMax || last.rejection.GetCode() != "no" || last.rejection.GetMessage() != "" || !last.dropped {
 		t.Errorf("a row of %d bytes that ends with %+v, want at most %d and a rejection without text", size, last, actors.TurnBytesMax)
 	}
@@ -58,7 +58,7 @@ func TestFullSession(t *testing.T) {
 	next := command(t, "x", "Add", 1, sessionAnswers+1)
 	s := g.master().master.session(g.master().partitions()[0], next.GetRequest().GetClient())
 	for q := uint64(2); q <= sessionAnswers; q++ {
-		s.answers[q] = &answer{sequence: q, index: 1}
+		s.answers.add(q, &answer{sequence: q, index: 1})
 	}
 	if got := askMaster(g, next); got.GetCode() != messages.Code_CODE_INVALID || !strings.Contains(got.GetMessage(), "raise low_water") {
 		t.Errorf("a request too many: got %v", got)

@@ -53,7 +53,7 @@ func (m *master) abandon(t *turn, reply *messages.Reply) {
 
 func (m *master) endRunning(t *turn) {
 	if t.session != nil {
-		delete(t.session.running, t.req.Call.GetRequest().GetSequence())
+		t.session.running.remove(t.req.Call.GetRequest().GetSequence())
 		t.session = nil
 	}
 }
