@@ -155,5 +155,5 @@ func (n *Node) watchLoads() {
 		return
 	}
 	n.nextSample = now.Add(loadWindow)
-	n.engine.Status(func(s *node.Status) { n.stats.sample(s.Replicas, time.Now()) })
+	n.engine.Replicas(func(reports []*messages.ReplicaReport) { n.stats.sample(reports, time.Now()) })
 }

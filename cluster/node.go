@@ -429,4 +429,4 @@ func (n *Node) versions() []*messages.KindVersion {
 	return list
 }
 
-func (n *Node) clusterID() string { return n.store.Identity().GetClusterId() }
+func (n *Node) clusterID() string { return n.store.ClusterID() }

@@ -14,7 +14,10 @@ import (
 
 // reporting collects the reports of this node's replicas.
 type reporting struct {
-	round   uint64
+	// round numbers the rounds; began is the tick at which the newest one started.
+	round, began uint64
+	// totals: the round omits the figures of single partitions.
+	totals  bool
 	waiting int
 	reports []*messages.ReplicaReport
 	asked   []func([]*messages.ReplicaReport)
@@ -24,14 +27,15 @@ type reporting struct {
 type rotation struct{ asked, relays int }
 
 // gather asks every replica for a report, and calls then, on the loop, with the reports
-// in the order of the partitions.
-func (t *root) gather(ctx actor.Context, then func([]*messages.ReplicaReport)) {
+// in the order of the partitions. With totals, the caller needs no figures of single partitions.
+func (t *root) gather(ctx actor.Context, totals bool, then func([]*messages.ReplicaReport)) {
 	r := &t.report
 	r.asked = append(r.asked, then)
-	if r.waiting > 0 && r.round+t.ticksPerSecond() > t.number {
+	totals = totals && (r.totals || r.waiting == 0) // an earlier caller may need them
+	if r.waiting > 0 && r.totals == totals && r.began+t.ticksPerSecond() > t.number {
 		return // a round is in progress
 	}
-	*r = reporting{round: t.number, asked: r.asked}
+	*r = reporting{round: r.round + 1, began: t.number, totals: totals, asked: r.asked}
 	r.reports = t.missingReplicaReports()
 	for _, p := range t.held {
 		id, others := t.rows[p].GetReplicaId(), t.rows[p].GetOthers()
@@ -46,7 +50,7 @@ func (t *root) gather(ctx actor.Context, then func([]*messages.ReplicaReport)) {
 		}
 		r.waiting++
 		round := r.round
-		ctx.Send(pid, &replica.Report{Reply: func(rep *messages.ReplicaReport) { t.gathered(round, rep) }})
+		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { t.gathered(round, rep) }})
 	}
 	t.gatherDone()
 }
@@ -77,7 +81,7 @@ func (t *root) gatherDone() {
 // dead.
 func (t *root) startReport(ctx actor.Context) {
 	system, self := t.cfg.System.Root, ctx.Self()
-	t.gather(ctx, func(reports []*messages.ReplicaReport) {
+	t.gather(ctx, true, func(reports []*messages.ReplicaReport) {
 		report := &messages.NodeReport{Member: t.cfg.Self, Epoch: t.table.GetEpoch(), Replicas: reports, Draining: t.draining, Unreachable: t.unreachable()}
 		owner := t.masterOf(ring.SystemPartition).node
 		reached := slices.DeleteFunc(t.others(), func(node string) bool { return !t.up[node] })

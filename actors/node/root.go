@@ -146,6 +146,8 @@ func (t *root) Receive(ctx actor.Context) {
 		t.onGivenUp(ctx, m)
 	case *drain:
 		t.onDrain(ctx, m)
+	case *replicasRequest:
+		t.onReplicas(ctx, m)
 	case *statusRequest:
 		t.onStatus(ctx, m)
 	case *replica.Flush:

@@ -10,12 +10,26 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+type replicasRequest struct {
+	reply func([]*messages.ReplicaReport)
+}
+
+// Replicas is Status for a caller that needs only Status.Replicas. It does not ask the ring
+// owner for the health of the cluster.
+func (n *Node) Replicas(reply func([]*messages.ReplicaReport)) {
+	n.root.Send(n.pid, &replicasRequest{reply})
+}
+
+func (t *root) onReplicas(ctx actor.Context, m *replicasRequest) {
+	t.gather(ctx, false, func(reports []*messages.ReplicaReport) { m.reply(t.perPartition(reports)) })
+}
+
 func (t *root) onStatus(ctx actor.Context, m *statusRequest) {
 	t.withHealth(ctx, func() { t.answerStatus(ctx, m) })
 }
 
 func (t *root) answerStatus(ctx actor.Context, m *statusRequest) {
-	t.gather(ctx, func(reports []*messages.ReplicaReport) {
+	t.gather(ctx, false, func(reports []*messages.ReplicaReport) {
 		s := &Status{
 			ClusterID: t.clusterID, Draining: t.avoidsMasterships(), Replicas: t.perPartition(reports), Waiting: t.waiting(),
 			Standing: ring.MemberState(t.table, t.self()), Former: t.former,

@@ -23,6 +23,9 @@ type ticking struct {
 
 const busyReportTicks = 4
 
+// idleAnnounceSeconds is how often an idle node repeats its masterships.
+const idleAnnounceSeconds = 10
+
 // catchUp ends idle mode for messages that may need the next tick, so that no actor uses
 // an old time.
 func (t *root) catchUp(ctx actor.Context) {
@@ -30,7 +33,7 @@ func (t *root) catchUp(ctx actor.Context) {
 		return
 	}
 	switch ctx.Message().(type) {
-	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport:
+	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicasRequest:
 		return // these are periodic
 	}
 	t.onTick(ctx)
@@ -92,7 +95,9 @@ func (t *root) onSecond(ctx actor.Context) {
 	if t.number%t.ticksPerSecond() != 0 || t.clusterID == "" {
 		return
 	}
-	t.announceAll(ctx)
+	if !t.n.idle.Load() || t.number < t.busyUntil || t.number/t.ticksPerSecond()%idleAnnounceSeconds == 0 {
+		t.announceAll(ctx)
+	}
 	if !t.checking() {
 		t.startReport(ctx)
 	}

@@ -171,7 +171,7 @@ func (g *group) settleTable() {
 	if r == nil {
 		return
 	}
-	rep := r.report()
+	rep := r.report(false)
 	a := g.assignment()
 	if len(a.GetTarget()) == 0 || rep.GetTableEpoch() != g.table.GetEpoch() || len(rep.GetOutgoing())+len(rep.GetLearners()) > 0 {
 		return

@@ -194,7 +194,7 @@ func TestMoveToDeadNode(t *testing.T) {
 	if got := g.master().log.bytes; got > 4000+2000 {
 		t.Errorf("the log of %d bytes waits for a node that is gone", got)
 	}
-	rep := g.master().report()
+	rep := g.master().report(false)
 	if len(rep.GetCopies()) != 1 || rep.GetCopies()[0].GetStep() != "waiting for its node" {
 		t.Errorf("copies %v", rep.GetCopies())
 	}

@@ -96,7 +96,9 @@ type Flush struct{}
 
 // Report requests a replica's own view; Reply is called on the loop.
 type Report struct {
-	Reply func(*messages.ReplicaReport)
+	// Totals omits the figures of each partition of a group.
+	Totals bool
+	Reply  func(*messages.ReplicaReport)
 }
 
 // Name returns the name of a group's replica actor.
@@ -196,7 +198,7 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.rows.flush()
 		r.wake()
 	case *Report:
-		m.Reply(r.report())
+		m.Reply(r.report(m.Totals))
 	case *Hold:
 		r.pauseForBackup(m)
 	case *Release:
@@ -461,7 +463,7 @@ func (r *Replica) peerChanged(p *call.PeerChanged) {
 	}
 }
 
-func (r *Replica) report() *messages.ReplicaReport {
+func (r *Replica) report(totals bool) *messages.ReplicaReport {
 	rep := &messages.ReplicaReport{
 		Partition: r.group, ReplicaId: r.id, Term: r.term, Applied: r.applied,
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
@@ -470,7 +472,10 @@ func (r *Replica) report() *messages.ReplicaReport {
 		rep.Troubled, rep.Outdated = m.failures.Report(r.tick, m.backoffOf), m.outdated
 		rep.Established = r.appliedTerm == r.term && r.placement.assignment.GetSplitting()
 	}
-	r.reportFigures(rep)
+	r.reportTotals(rep)
+	if !totals && rep.GetOthers() > 0 {
+		rep.Figures = r.figures()
+	}
 	r.reportMembers(rep)
 	return rep
 }

@@ -37,36 +37,40 @@ func (r *Replica) size() uint64 {
 	return total
 }
 
-// reportFigures adds sizes and counts to a report.
-func (r *Replica) reportFigures(rep *messages.ReplicaReport) {
+// reportTotals adds the size and the counts of the group to a report.
+func (r *Replica) reportTotals(rep *messages.ReplicaReport) {
 	rep.Bytes, rep.Others = r.size(), uint32(r.rows.served-1)
-	figures := make([]messages.PartitionFigures, r.rows.served)
 	if m := r.master; m != nil {
 		rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.Len()), uint64(m.outbox.count()), uint64(len(m.tasks.open))
-		figures = m.figures()
-	}
-	for i, pt := range r.partitions() {
-		f := &figures[i]
-		f.Bytes = pt.bytes + uint64(r.log.bytes/r.rows.served)
-		rep.Turns += f.GetTurns()
-		rep.Reads += f.GetReads()
-		if rep.GetOthers() > 0 {
-			rep.Figures = append(rep.Figures, f)
+		for i := range r.rows.served {
+			rep.Turns += m.parts[i].turns
+			rep.Reads += m.parts[i].queries
 		}
 	}
 }
 
-// figures returns the counts of each partition.
-func (m *master) figures() []messages.PartitionFigures {
-	all := make([]messages.PartitionFigures, len(m.parts))
-	for i := range all {
-		all[i].LiveActors, all[i].Turns, all[i].Reads = m.parts[i].active, m.parts[i].turns, m.parts[i].queries
+// figures returns the size and the counts of each partition.
+func (r *Replica) figures() []*messages.PartitionFigures {
+	var all []*messages.PartitionFigures
+	for _, pt := range r.partitions() {
+		all = append(all, &messages.PartitionFigures{Bytes: pt.bytes + uint64(r.log.bytes/r.rows.served)})
+	}
+	m := r.master
+	if m == nil {
+		return all
+	}
+	for i, f := range all {
+		f.LiveActors, f.Turns, f.Reads = m.parts[i].active, m.parts[i].turns, m.parts[i].queries
 	}
 	for id, st := range m.outbox.streams {
-		all[id.from].SendsWaiting += st.undelivered
+		if r.serves(id.from) {
+			all[id.from].SendsWaiting += st.undelivered
+		}
 	}
 	for id := range m.tasks.open {
-		all[id.offset].WorksOpen++
+		if r.serves(id.offset) {
+			all[id.offset].WorksOpen++
+		}
 	}
 	return all
 }

@@ -36,7 +36,7 @@ func TestTextsOfFailuresCanBeSent(t *testing.T) {
 			}
 		}
 	}
-	report := g.master().report()
+	report := g.master().report(false)
 	if _, err := proto.Marshal(report); err != nil || len(report.GetTroubled()) != turns.ReportedMax || proto.Size(report) > turns.ReportedMax*512 {
 		t.Errorf("a report of %d bytes with %d actors, %v", proto.Size(report), len(report.GetTroubled()), err)
 	}

@@ -86,10 +86,10 @@ func (o *owner) planFor(members []*messages.Member) ring.PlanResult {
 	return ring.PlanFrom(o.table, members, destination)
 }
 
-// reaches reports whether every partition is at the goal.
+// reaches reports whether every group is at the goal.
 func (o *owner) reaches(g *goal) bool {
 	for i, a := range o.table.GetAssignments() {
-		if i >= len(g.nodes) || !slices.Equal(g.nodes[i], nodesOf(destination(a))) {
+		if i >= len(g.nodes) || !a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(destination(a))) {
 			return false
 		}
 	}

@@ -128,6 +128,14 @@ func (s *Store) Pressure() float64 {
 // Identity returns a copy of the node's identity.
 func (s *Store) Identity() *messages.Identity { return s.engine.Identity() }
 
+// ClusterID returns the cluster ID of the identity, without copying its ring table.
+func (s *Store) ClusterID() string {
+	i := &s.engine.identity
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.durable.GetClusterId()
+}
+
 // UpdateIdentity changes the node's identity, and returns when the change is durable. It
 // waits for the disk, so actors use SubmitIdentity.
 func (s *Store) UpdateIdentity(update func(*messages.Identity)) error {
