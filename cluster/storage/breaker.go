@@ -78,9 +78,13 @@ func (b *breaker) ReuseForWrite(oldname, newname string, category vfs.DiskWriteC
 	return b.make(newname, func() (vfs.File, error) { return b.FS.ReuseForWrite(oldname, newname, category) })
 }
 
-// Link implements vfs.FS.
+// Link implements vfs.FS. Some file systems have no hard links, so a failure only makes Pebble
+// copy the file.
 func (b *breaker) Link(oldname, newname string) error {
-	return b.change("link", newname, func() error { return b.FS.Link(oldname, newname) })
+	if b.cut() || b.FS.Link(oldname, newname) != nil {
+		return errors.ErrUnsupported
+	}
+	return nil
 }
 
 // Rename implements vfs.FS.

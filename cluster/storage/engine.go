@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -19,6 +20,7 @@ import (
 // UpdateIdentity from one at a time.
 type Engine struct {
 	cfg     Config
+	opts    *pebble.Options
 	db      *pebble.DB
 	lock    *pebble.Lock
 	failure failure
@@ -36,6 +38,9 @@ type Engine struct {
 	open   sync.RWMutex
 	closed bool
 	views  views
+	// bulks has each *bulk with an open file as a key. bulkNumber names the files.
+	bulks      sync.Map
+	bulkNumber atomic.Uint64
 
 	// hadTables is set if the directory had tables before this start, so it had an
 	// identity, too.
@@ -75,7 +80,8 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
-	if e.db, err = pebble.Open(e.cfg.Dir, e.options()); err != nil {
+	e.opts = e.options()
+	if e.db, err = pebble.Open(e.cfg.Dir, e.opts); err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "open the store", err)
 	}
 	e.failure.armed.Store(true)
@@ -109,6 +115,7 @@ func (e *Engine) options() *pebble.Options {
 	}
 	// Data in level 0 is rewritten soon, so compressing it costs more than it saves.
 	opts.Levels[0].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
+	opts.EnsureDefaults()
 	return opts
 }
 
@@ -149,6 +156,9 @@ func (e *Engine) unwatch() error {
 func (e *Engine) closeDB() (err error) {
 	defer e.failure.guard(&err)
 	e.views.closeAll()
+	for b := range e.bulks.Range {
+		b.(*bulk).remove()
+	}
 	// After a failure the batch may still be in use by Pebble's log, so it is left to the
 	// garbage collector.
 	if e.batch != nil && e.failure.err() == nil {

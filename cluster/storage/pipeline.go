@@ -12,6 +12,7 @@ import (
 // writer, the waiter, and back to the free list.
 type group struct {
 	writes []*rows.Write
+	bulks  []queuedBulk
 	batch  *pebble.Batch
 	// start is when the writer took the group.
 	start time.Time
@@ -34,9 +35,25 @@ func (s *Store) write() {
 			return
 		}
 		g.start = time.Now()
-		g.number, g.err = s.engine.apply(g.batch, g.writes, wantsSync(g.writes))
+		g.number, g.err = s.apply(g)
 		s.applied <- g
 	}
+}
+
+// apply applies the writes and bulks of a group in order; see Engine.apply.
+func (s *Store) apply(g *group) (number uint64, err error) {
+	applied := 0
+	for _, b := range g.bulks {
+		if _, err := s.engine.apply(g.batch, g.writes[applied:b.after], false); err != nil {
+			return 0, err
+		}
+		g.batch.Reset()
+		applied = b.after
+		if err := s.engine.ingest(b.bulk); err != nil {
+			return 0, err
+		}
+	}
+	return s.engine.apply(g.batch, g.writes[applied:], wantsSync(g.writes))
 }
 
 // wait is the waiter: it waits for the groups in order and calls Done. A later group is
@@ -71,13 +88,14 @@ func (s *Store) wait() {
 func (q *queue) take(g *group) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for len(q.writes) == 0 {
+	for len(q.writes)+len(q.bulks) == 0 {
 		if q.closed {
 			return false
 		}
 		q.wake.Wait()
 	}
 	q.writes, g.writes = g.writes[:0], q.writes
+	q.bulks, g.bulks = nil, q.bulks
 	return true
 }
 

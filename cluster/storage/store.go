@@ -30,9 +30,16 @@ type queue struct {
 	mu     sync.Mutex
 	wake   sync.Cond // signals the writer: there are writes, or the queue is closed
 	writes []*rows.Write
+	bulks  []queuedBulk
 	closed bool
 	// bytes counts from Submit until Done, including writes that the writer has taken.
 	bytes atomic.Int64
+}
+
+// queuedBulk is a submitted bulk, and the number of queued writes before it.
+type queuedBulk struct {
+	bulk  *bulk
+	after int
 }
 
 // Open opens the store in cfg.Dir, creates it if necessary, and increments the boot
