@@ -327,6 +327,7 @@ func (n *Node) startEngine() error {
 		ReplicaLimits: n.cfg.ReplicaLimits, CoordinatorLimits: n.cfg.CoordinatorLimits, Manual: n.cfg.Rebalance == RebalanceManual,
 		OwnerLimits: ringowner.Limits{FinalizeAfter: n.cfg.FinalizeAfter, ReplaceAfter: n.cfg.ReplaceAfter, JoinStable: n.cfg.JoinStable, MovesMax: n.cfg.MovesMax},
 		Work:        (&taskPool{most: n.cfg.Works}).run,
+		Background:  func(f func()) { go f() },
 		Workers:     n.workers,
 		Synced:      n.store.Synced, SyncedAtStart: n.store.SyncedAtStart(), RejoinWait: n.cfg.RejoinWait, Checked: n.decided,
 		TickInterval: n.cfg.TickInterval, Expect: uint32(n.cfg.Expect),

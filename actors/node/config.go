@@ -57,6 +57,9 @@ type Config struct {
 	// Work runs f once, soon, outside the loop. It runs the tasks that behaviors start
 	// outside of a turn, which may take long. Nil: tasks fail.
 	Work func(f func())
+	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
+	// waits for user code. Nil: the loop reads snapshots itself.
+	Background func(f func())
 	// Workers runs slow turns outside the loop; nil: the loop runs all turns.
 	Workers turns.Workers
 	// Synced returns the number of the newest synced write of the store that is durable.

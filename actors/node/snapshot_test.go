@@ -126,7 +126,7 @@ func TestSnapshotCrashAtEveryWrite(t *testing.T) {
 	}
 	old, switched, partly := 0, 0, 0
 	for n := 1; ; n += step {
-		w := behind(t, replica.Limits{SnapshotChunkBytes: 100, SnapshotWindow: 1})
+		w := behind(t, replica.Limits{SnapshotChunkBytes: 100, SnapshotWindow: 1, SnapshotBulkPieces: 8})
 		before := map[uint64]*held{}
 		for p := range uint64(w.parts + 1) {
 			before[p] = w.nodes["N1"].disk.holds(t, p)

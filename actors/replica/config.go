@@ -63,6 +63,9 @@ type Config struct {
 	Submit func(c *messages.Call, done func(*messages.Reply))
 	// Work runs f once, soon, on another goroutine. Nil: tasks fail.
 	Work func(f func())
+	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
+	// waits for user code. Nil: the loop reads snapshots itself.
+	Background func(f func())
 	// Workers runs the turns of slow handlers outside the loop. Nil: the loop runs all.
 	Workers turns.Workers
 	// Table returns the newest table of the ring that the node has, or nil. If Table is
@@ -179,6 +182,10 @@ type Limits struct {
 	SnapshotChunkBytes int
 	// SnapshotWindow is how many pieces may be in flight. Default 8.
 	SnapshotWindow int
+	// SnapshotBulkPieces is how many received pieces become one table file of the store. After a
+	// restart, up to that many are sent again. A snapshot starts with an eighth as many ordinary
+	// writes, so that a small one needs no file. Default 128, or 32 MiB.
+	SnapshotBulkPieces int
 	// SnapshotRate is how many bytes of snapshots a node sends in a second, in total.
 	// Default 32 MiB: a group of 2 GB takes a minute, a gigabit link and its disk keep
 	// three quarters of their capacity, and reading and writing the rows takes a fraction
@@ -282,6 +289,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.Readers, 256)
 	set(&l.SnapshotChunkBytes, 256<<10)
 	set(&l.SnapshotWindow, 8)
+	set(&l.SnapshotBulkPieces, 128)
 	set(&l.SnapshotRate, 32<<20)
 	set(&l.SnapshotsSent, 2)
 	set(&l.SnapshotsReceived, 1)

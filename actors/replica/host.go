@@ -347,14 +347,28 @@ func (h *Host) submit() {
 		h.cfg.System.Root.Send(h.inbox, &passDone{dones: d.dones})
 		d = &passDone{}
 	}
-	system, inbox := h.cfg.System, h.inbox
-	w.Done = func(err error) {
-		d.err = err
-		system.Root.Send(inbox, d)
-	}
+	w.Done = h.notify(d)
 	h.submitted++
 	d.number = h.submitted
 	fault.Here(h.cfg.Faults, "replica.beforeSubmit")
 	h.cfg.Store.Submit(w)
 	fault.Here(h.cfg.Faults, "replica.afterSubmit")
+}
+
+// notify returns the Done of a write, which sends d to the inbox.
+func (h *Host) notify(d *passDone) func(error) {
+	system, inbox := h.cfg.System, h.inbox
+	return func(err error) {
+		d.err = err
+		system.Root.Send(inbox, d)
+	}
+}
+
+// submitBulk submits a bulk after the writes of this pass so far.
+func (h *Host) submitBulk(b rows.Bulk) {
+	if h.submit(); h.failed {
+		b.Discard()
+		return
+	}
+	b.Submit()
 }

@@ -212,6 +212,8 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.wake()
 	case *messages.SnapshotAck:
 		r.snapshots.acknowledged(m)
+	case *piecesRead:
+		r.snapshots.sendAll()
 	case *actor.Started:
 		r.start(ctx)
 	case *actor.Stopping, *actor.Restarting:

@@ -5,13 +5,14 @@ package replica
 //
 // The master reads the rows of the partition from an unchanging view of its store and sends
 // them in pieces: a few at a time, within its node's rate. The slave writes each piece into
-// the next generation of rows (see package rows) and acknowledges it once it is written.
+// the next generation of rows (see package rows) and acknowledges it once it is written. Most
+// pieces of a large snapshot go through a rows.Bulk, so that they do not delay other writes.
 // The last piece carries raft's message. If raft accepts it, one synced write makes the new
 // generation live and drops the old one together with the log. A crash before that leaves
 // the old state complete, and rows in the next generation that the next start removes.
 //
 // A lost piece is sent again with all pieces after it: they are taken in order. A stream
-// survives broken links and restarts of the slave: its progress is written with each piece,
+// survives broken links and restarts of the slave: its progress is written after its rows,
 // and a restarted slave reports where its store ends. It does not survive its master's
 // term: another master's rows are of another index and cut into different pieces. A stream
 // that makes no progress or is refused fails, and raft starts another one.
@@ -76,10 +77,11 @@ func (sn *snapshots) ticked() {
 	sn.incomingTicked()
 }
 
-// stop ends all outgoing snapshots of a replica that stops.
+// stop ends all snapshots of a replica that stops.
 func (sn *snapshots) stop() {
 	for _, id := range sortedKeys(sn.outgoing) {
 		sn.dropOutgoing(id)
 	}
 	clear(sn.trailing)
+	sn.incoming.discardBulk()
 }

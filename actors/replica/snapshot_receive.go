@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"fmt"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -17,10 +18,14 @@ type incoming struct {
 	index    uint64
 	attempt  attempt
 	next     uint64 // number of the piece that is expected
-	written  uint64 // number of pieces in the store
+	written  uint64 // number of pieces that may be acknowledged
 	rows     uint64
 	checksum uint64
 	touched  uint64 // tick of the last piece
+	// lastKey is the key of the newest row, as sent.
+	lastKey []byte
+	// bulk has the newest pieces, which a restart loses; nil: there are none.
+	bulk rows.Bulk
 	// parked: no piece arrived for a while, or none since a restart. It waits for its
 	// master and does not count toward the limit of the node.
 	parked bool
@@ -31,12 +36,6 @@ type incoming struct {
 	installed bool
 	// dropped: the stream ended before raft got it.
 	dropped bool
-}
-
-// stagedPiece is a piece in a pending write.
-type stagedPiece struct {
-	of     *incoming
-	number uint64
 }
 
 // receive handles a piece. Pieces are taken in order; one that arrives early is sent again
@@ -74,6 +73,7 @@ func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 		return
 	}
 	sn.stage(c, in)
+	fault.Here(r.host.cfg.Faults, "replica.snapshotStaged")
 	if m != nil {
 		sn.complete(m)
 	}
@@ -107,6 +107,11 @@ func (sn *snapshots) beginIncoming(c *messages.SnapshotChunk) bool {
 		return false
 	}
 	r.host.streams.receiving++
+	if sn.newest != (attempt{}) {
+		// Never mix in the remains of another stream. Before the first one, sweep has removed
+		// them; a needless deletion would keep the store from placing bulks in its last level.
+		r.host.add(sn.clearStaging(), false, nil)
+	}
 	sn.newest = attemptOf(c)
 	sn.incoming = &incoming{from: c.GetFromReplica(), index: c.GetIndex(), attempt: sn.newest, touched: r.tick}
 	return true
@@ -152,6 +157,10 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 		if p, _ := placeOf(c, row); p < c.GetPartition() || p > c.GetPartition()+uint64(c.GetOthers()) {
 			return nil, fmt.Errorf("piece %d has a row of partition %d, which is in another group", c.GetNumber(), p)
 		}
+		if bytes.Compare(row.GetKey(), in.lastKey) <= 0 {
+			return nil, fmt.Errorf("the rows of piece %d are out of order", c.GetNumber())
+		}
+		in.lastKey = row.GetKey()
 	}
 	in.next++
 	in.rows += uint64(len(c.GetRows()))
@@ -173,54 +182,6 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 	}
 	in.applied = c.GetApplied()
 	return m, nil
-}
-
-// stage writes a piece and the progress of the stream into the next generation. The first
-// piece clears it, so that remains of a failed stream are never mixed in.
-func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
-	r := sn.r
-	ops := make([]rows.Op, 0, len(c.GetRows())+3)
-	if c.GetNumber() == 0 {
-		ops = append(ops, sn.clearStaging()...)
-	}
-	for _, row := range c.GetRows() {
-		p, key := placeOf(c, row)
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
-	}
-	if !c.GetLast() { // the last piece is installed or dropped at once
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaIncoming), &messages.IncomingRow{
-			FromReplica: in.from, Term: in.attempt.term, Index: in.index, Attempt: in.attempt.number,
-			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: r.rows.staging(),
-		}))
-	}
-	r.host.add(ops, false, &appended{r: r, staged: &stagedPiece{of: in, number: c.GetNumber()}})
-	fault.Here(r.host.cfg.Faults, "replica.snapshotStaged")
-}
-
-// clearStaging removes all rows of the next generation, and the progress of their stream.
-func (sn *snapshots) clearStaging() []rows.Op {
-	r := sn.r
-	from, to := r.rows.span(r.rows.staging())
-	if fault.Planted(r.host.cfg.Faults, "snapshot-mixed") {
-		to = from
-	}
-	return []rows.Op{
-		{Kind: rows.DeleteRange, Key: from, Value: to},
-		{Kind: rows.Delete, Key: rows.MetaKey(r.group, rows.MetaIncoming)},
-	}
-}
-
-// pieceWritten acknowledges a piece that is in the store. The last one is written together
-// with the installation.
-func (sn *snapshots) pieceWritten(p *stagedPiece) {
-	r := sn.r
-	in := p.of
-	in.written = p.number + 1
-	if !in.dropped {
-		r.host.sendTo(r.peers.node[in.from], &messages.SnapshotAck{
-			Partition: r.group, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: p.number,
-		})
-	}
 }
 
 // complete passes raft the message that installs the snapshot. The pieces need not be
@@ -251,6 +212,7 @@ func (sn *snapshots) dropIncoming() {
 	}
 	r.reached("a snapshot ended before all of it had come")
 	in.dropped = true
+	in.discardBulk()
 	sn.incoming = nil
 	if !in.parked {
 		r.host.streams.receiving--

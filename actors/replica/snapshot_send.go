@@ -17,7 +17,7 @@ import (
 // outgoing is a snapshot on its way to a slave.
 type outgoing struct {
 	to      uint64
-	view    rows.Snapshot
+	reader  *pieceReader
 	message *pb.Message
 	applied *messages.AppliedRow
 	attempt uint64
@@ -90,7 +90,7 @@ func (sn *snapshots) start(m *pb.Message) {
 	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), r.group))
 	sn.attempts++
 	o := &outgoing{
-		to: m.GetTo(), view: view, message: m, applied: applied, marks: []mark{{from: from}},
+		to: m.GetTo(), reader: newPieceReader(r, view, applied), message: m, applied: applied, marks: []mark{{from: from}},
 		began: r.tick, touched: r.tick, attempt: sn.attempts,
 	}
 	sn.outgoing[o.to] = o
@@ -128,7 +128,7 @@ func (sn *snapshots) dropOutgoing(to uint64) bool {
 	if !o.away {
 		sn.r.host.streams.sending--
 	}
-	sn.r.closeView(o.view)
+	o.reader.close()
 	return true
 }
 
@@ -170,7 +170,7 @@ func (sn *snapshots) resumeOutgoing(to uint64) {
 	sn.sendPieces(o)
 }
 
-// piecesAtOnce limits the pieces sent in one go: reading and encoding one takes about a
+// piecesAtOnce limits the pieces sent in one go: encoding one takes up to a
 // millisecond of the node's loop. An answer allows two more, so a window fills soon.
 const piecesAtOnce = 2
 
@@ -189,7 +189,11 @@ func (sn *snapshots) sendPieces(o *outgoing) {
 		if o.away || o.done() || o.next >= o.acked+window || !sn.maySpend(o) {
 			return
 		}
-		piece, size, err := sn.piece(o)
+		read, ready := o.reader.take(o.next, o.marks[o.next].from)
+		if !ready {
+			return
+		}
+		piece, err := sn.piece(o, read)
 		if err != nil {
 			r.logger.Error("cannot read the rows for a snapshot; raft will retry", "to_replica", o.to, "error", err)
 			sn.failOutgoing(o.to)
@@ -197,11 +201,18 @@ func (sn *snapshots) sendPieces(o *outgoing) {
 		}
 		o.next++
 		o.sent = r.tick
-		o.spent += size
-		o.bytes += uint64(size)
-		r.host.streams.left -= size
+		o.spent += read.size
+		o.bytes += uint64(read.size)
+		r.host.streams.left -= read.size
 		fault.Here(r.host.cfg.Faults, "replica.snapshotPiece")
 		r.host.sendTo(r.peers.node[o.to], piece)
+	}
+}
+
+// sendAll continues all outgoing snapshots.
+func (sn *snapshots) sendAll() {
+	for _, id := range sortedKeys(sn.outgoing) {
+		sn.sendPieces(sn.outgoing[id])
 	}
 }
 
@@ -219,46 +230,34 @@ func (sn *snapshots) maySpend(o *outgoing) bool {
 	return s.left > 0 && o.spent <= perTick/max(1, s.sending)
 }
 
-// piece reads the next piece; size is what it counts for. A piece that is read
-// again is the same: the view does not change.
-func (sn *snapshots) piece(o *outgoing) (c *messages.SnapshotChunk, size int, err error) {
+// piece returns the message for the next piece. A piece that is read again is the same: the
+// view does not change.
+func (sn *snapshots) piece(o *outgoing, read pieceRows) (c *messages.SnapshotChunk, err error) {
 	r := sn.r
+	if read.err != nil {
+		return nil, read.err
+	}
 	c = &messages.SnapshotChunk{
 		Partition: r.group, FromReplica: r.id, ToReplica: o.to, Term: o.message.GetTerm(),
 		Index: o.index(), Attempt: o.attempt, Number: o.next, Others: uint32(len(o.applied.GetOthers())),
+		Rows: read.rows, Checksum: read.checksum,
 	}
 	if o.next == 0 {
 		c.Splits = o.applied.GetSplits()
 	}
-	read := rows.ReadPiece
-	if c.GetOthers() > 0 {
-		read = rows.ReadGroupPiece
-	}
 	at := o.marks[o.next]
-	_, end := rows.GroupSpan(o.applied.GetGeneration(), r.group, rows.Count(o.applied))
-	var next []byte
-	if c.Rows, size, next, err = read(o.view, at.from, end, r.host.cfg.Limits.SnapshotChunkBytes); err != nil {
-		return nil, 0, err
-	}
-	if fault.Planted(r.host.cfg.Faults, "snapshot-without-sessions") {
-		c.Rows = slices.DeleteFunc(c.Rows, func(row *messages.Row) bool {
-			_, key := placeOf(c, row)
-			return rows.IsSession(key)
-		})
-	}
-	c.Checksum = rows.Checksum(c.Rows)
-	after := mark{from: next, rows: at.rows + uint64(len(c.Rows)), checksum: rows.RunningChecksum(at.checksum, c.Checksum)}
+	after := mark{from: read.next, rows: at.rows + uint64(len(c.Rows)), checksum: rows.RunningChecksum(at.checksum, c.Checksum)}
 	if o.next == o.read() {
 		o.marks = append(o.marks, after)
 	}
-	if next == nil {
+	if read.next == nil {
 		o.pieces = o.next + 1
 		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, o.applied, after.rows, after.checksum
 		if c.RaftMessage, err = proto.Marshal(o.message); err != nil {
-			return nil, 0, err
+			return nil, err
 		}
 	}
-	return c, size, nil
+	return c, nil
 }
 
 // acknowledged handles an answer of the receiver and sends more pieces.

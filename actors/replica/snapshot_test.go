@@ -67,6 +67,11 @@ func TestIncomingRefusesDamage(t *testing.T) {
 		{"two pieces change places", func(s []*messages.SnapshotChunk) []*messages.SnapshotChunk {
 			s[0], s[1] = s[1], s[0]
 			return s
+		}, "out of order"},
+		{"a piece is from another stream", func(s []*messages.SnapshotChunk) []*messages.SnapshotChunk {
+			s[1].Rows[0] = row("c", "9")
+			s[1].Checksum = rows.Checksum(s[1].GetRows())
+			return s
 		}, "4 rows with checksum"},
 		{"the applied row is another", func(s []*messages.SnapshotChunk) []*messages.SnapshotChunk {
 			s[2].Applied.Index = 49

@@ -66,6 +66,7 @@ func drawMore(r *rand.Rand, l *replica.Limits, c *coordinator.Limits) {
 	l.SnapshotLogBytes = maybeSmall(r, 4000, 100_000)
 	l.PanicsBeforeBackoff, l.PoisonAfter = maybeSmall(r, 1, 5), maybeSmall(r, 1, 5)
 	c.MaxHeldBytes = maybeSmall(r, 200, 8000)
+	l.SnapshotBulkPieces = maybeSmall(r, 1, 16)
 }
 
 // maybeSmall draws from [from, to] in half of the cases; otherwise it returns 0, the

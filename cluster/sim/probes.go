@@ -85,6 +85,7 @@ var probes = []Probe{
 	{"a snapshot waited for a split", false},
 	{"a snapshot was aborted", false},
 	{"a snapshot was refused because others came", false},
+	{"a snapshot was written in bulk", false},
 	{"a snapshot went on after pieces were lost", false},
 	{"a snapshot went on over a new link", false},
 	{"a task ended under a later master than its own", false},
