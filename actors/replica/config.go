@@ -210,7 +210,7 @@ type Limits struct {
 	SnapshotAwayTicks uint64
 	// SnapshotLogBytes is the most log that a group keeps on disk for slaves that receive a
 	// snapshot or catch up after one; without it, the slaves of a busy group would
-	// never catch up. Default 1 GiB.
+	// never catch up. During a move, every replica keeps it. Default 1 GiB.
 	SnapshotLogBytes int
 	// PanicsBeforeBackoff is how many panics and timeouts of an actor within a minute cause
 	// no pause; after that the actor backs off. Default 3.

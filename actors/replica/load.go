@@ -48,13 +48,17 @@ func (r *Replica) load() error {
 	return r.startRaft()
 }
 
+// inFlightBytes limits the entries on their way to a slave. When it catches up, heartbeats wait
+// behind them on the link and on both loops, and must still arrive before an election starts.
+const inFlightBytes = 2 << 20
+
 func (r *Replica) startRaft() error {
 	limits := r.host.cfg.Limits
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID: r.id, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
 		Storage: storedLog{r.log, r}, Applied: r.applied, AsyncStorageWrites: true,
-		MaxSizePerMsg: 1 << 20, MaxCommittedSizePerReady: 4 << 20,
-		MaxInflightMsgs: 256, MaxInflightBytes: 16 << 20,
+		MaxSizePerMsg: inFlightBytes / 8, MaxCommittedSizePerReady: 4 << 20,
+		MaxInflightMsgs: 256, MaxInflightBytes: inFlightBytes,
 		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
 		DisableConfChangeValidation: fault.Planted(r.host.cfg.Faults, "single-step-change"),
 		// Effects may be proposed only where they were computed.

@@ -28,7 +28,8 @@ func (r *Replica) cutLog() {
 	if r.memberLacks(cut) {
 		keep = max(keep, min(r.rows.served, logSharesMax)*limits.LogBytesMax)
 	}
-	if r.snapshots.need(cut) {
+	// Any replica may be the master when a learner needs the entries after its snapshot.
+	if r.snapshots.need(cut) || len(r.conf.state.GetLearners()) > 0 {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
 	first, _ := r.log.FirstIndex()

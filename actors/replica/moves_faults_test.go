@@ -89,6 +89,41 @@ func TestMovesWithDeaths(t *testing.T) {
 	}
 }
 
+// The master fails just after a long snapshot. Its successor still has the log that follows it.
+func TestNewMasterRepeatsNoSnapshot(t *testing.T) {
+	g := newGroup(t, 4, 3, Limits{FlushTicks: 1, LogBytes: 400, LogBytesMax: 400, SnapshotChunkBytes: 30, SnapshotRate: 400})
+	for i := range 20 {
+		g.add(fmt.Sprintf("k%d", i))
+	}
+	g.ticks(10)
+	installed, killed := 0, ""
+	g.crash = func(node, point string) bool {
+		if point == "replica.snapshotInstall" && node == "D" {
+			installed++
+		}
+		if point != "replica.snapshotSent" || killed != "" {
+			return false
+		}
+		killed = node
+		return true
+	}
+	g.lost = func(_, to string, _ any) bool {
+		return to == "D" && installed > 0 && (killed == "" || g.master() == nil)
+	}
+	g.move("A", "B", "D")
+	g.until("the end of the snapshot", func() bool {
+		g.add("k0")
+		return killed != ""
+	})
+	g.until("another master", func() bool { return g.master() != nil })
+	g.start(killed)
+	g.arrived()
+	g.verify()
+	if installed != 1 {
+		t.Errorf("the new replica installed %d snapshots, want 1", installed)
+	}
+}
+
 // TestMoveCalledOff gives a move up after each number of ticks.
 func TestMoveCalledOff(t *testing.T) {
 	for after := range 30 {

@@ -178,9 +178,9 @@ func (r *Replica) Receive(ctx actor.Context) {
 	case *messages.ReplicaGone:
 		r.removal.answered(m)
 	case *messages.TransferMastership:
-		// The next master would restart the snapshots in progress. A transfer for balance
-		// is requested again later.
-		if len(r.snapshots.outgoing) == 0 && !r.keepsFrom(m.GetToReplica()) {
+		// The next master would restart the snapshots in progress, and may lack the entries
+		// after one. A transfer for balance is requested again later.
+		if len(r.snapshots.outgoing)+len(r.snapshots.trailing) == 0 && !r.keepsFrom(m.GetToReplica()) {
 			r.transfers.start(m.GetToReplica())
 		}
 		r.wake()
