@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients nats upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients nats upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -132,6 +132,9 @@ cover: ## show test coverage
 
 bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
+
+scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
+	$(GO) test ./internal/scalebench -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
 peerbench: ## compare slow handlers with Proto.Actor's virtual actors, on three processes each
 	cd internal/peerbench && $(GO) run -mod=mod .

@@ -103,6 +103,7 @@ var importRules = []importRule{
 	{"internal/released/generate", nil},
 	// Only tests: they plant mistakes in programs.
 	{"internal/mistakes", []string{"..."}},
+	{"internal/scalebench", []string{"..."}},
 	{"internal/cputime", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},

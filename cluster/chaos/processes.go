@@ -279,6 +279,15 @@ func (p *Processes) expect(n *process) int {
 	return p.cfg.Nodes
 }
 
+// PID returns the ID of a node's process; 0 if it is down or unknown.
+func (p *Processes) PID(node string) int {
+	n, err := p.node(node)
+	if err != nil {
+		return 0
+	}
+	return n.pid()
+}
+
 // pid is the ID of the node's process; 0: it is down.
 func (n *process) pid() int {
 	n.mu.Lock()

@@ -1,0 +1,139 @@
+package scalebench
+
+import (
+	"flag"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster"
+)
+
+var (
+	runs      = flag.Int("runs", 3, "runs of which the median is reported")
+	kills     = flag.Int("kills", 15, "nodes that BenchmarkFailover kills, one after the other")
+	gigabytes = flag.Float64("gigabytes", 1, "data in BenchmarkMoves; it needs up to 4.5 times as much disk space")
+	rate      = flag.Int("rate", 0, "writes per second in BenchmarkMoves; 0: as many as the callers can make")
+	moveRate  = flag.String("move-rate", "0", "--move-rate of the nodes in BenchmarkMoves")
+)
+
+// compare runs two variants in turn, and reports their medians and the ratio of these.
+func compare(b *testing.B, unit string, base, other func() float64) {
+	b.Helper()
+	var bases, others []float64
+	for range *runs {
+		bases, others = append(bases, base()), append(others, other())
+	}
+	b.Logf("%s of each run: %.0f, base %.0f", unit, others, bases)
+	b.ReportMetric(percentile(bases, 50), "base-"+unit)
+	b.ReportMetric(percentile(others, 50), unit)
+	b.ReportMetric(percentile(others, 50)/percentile(bases, 50), "ratio")
+}
+
+// BenchmarkCPU compares the nodes' CPU time per write with that of a single partition.
+func BenchmarkCPU(b *testing.B) {
+	with := func(partitions int) func() float64 {
+		return func() float64 {
+			n := start(b, partitions)
+			l := n.load(*active, 0)
+			before := n.cpu(n.Nodes()...)
+			writes := len(l.measure().took)
+			used := n.cpu(n.Nodes()...) - before
+			l.stop()
+			n.check(n.Close())
+			return float64(used.Microseconds()) / float64(writes)
+		}
+	}
+	compare(b, "us/write", with(1), with(cluster.DefaultPartitions))
+}
+
+// BenchmarkInactive compares writes to a million stored actors with writes to active ones.
+func BenchmarkInactive(b *testing.B) {
+	with := func(keys int) func() float64 {
+		return func() float64 {
+			n := start(b, cluster.DefaultPartitions)
+			n.fill(keys, valueBytes)
+			l := n.load(keys, 0)
+			s := l.measure()
+			l.stop()
+			n.check(n.Close())
+			return s.perSecond
+		}
+	}
+	compare(b, "writes/s", with(*active), with(1_000_000))
+}
+
+// BenchmarkIdle reports the most CPU time and memory that a node of an idle cluster uses.
+func BenchmarkIdle(b *testing.B) {
+	n := start(b, cluster.DefaultPartitions)
+	pause(*warmup)
+	before := map[string]time.Duration{}
+	for _, name := range n.Nodes() {
+		before[name] = n.cpu(name)
+	}
+	period := 3 * *duration
+	pause(period)
+	cpu, memory := time.Duration(0), 0
+	for name, used := range before {
+		cpu, memory = max(cpu, n.cpu(name)-used), max(memory, n.resident(name))
+	}
+	b.ReportMetric(100*cpu.Seconds()/period.Seconds(), "%core")
+	b.ReportMetric(float64(memory>>20), "MiB")
+}
+
+// BenchmarkJoin measures the time from the start of two more nodes until they master their share.
+func BenchmarkJoin(b *testing.B) {
+	var took []time.Duration
+	for range *runs {
+		n := start(b, cluster.DefaultPartitions)
+		n.fill(*active, valueBytes)
+		took = append(took, n.grow(time.Minute))
+		n.check(n.Close())
+	}
+	b.ReportMetric(percentile(took, 50).Seconds(), "s")
+}
+
+// BenchmarkMoves measures calls while two nodes join three that hold much data.
+func BenchmarkMoves(b *testing.B) {
+	const size = 1000
+	count := int(*gigabytes * 1e9 / size)
+	n := start(b, cluster.DefaultPartitions, "--move-rate", *moveRate)
+	n.fill(count, size)
+	l := n.load(*active, *rate)
+	samples := map[string]sample{}
+	samples["before"] = l.during(func() { pause(3 * *duration) })
+	samples["moving"] = l.during(func() { b.ReportMetric(n.grow(time.Hour).Seconds(), "s") })
+	samples["after"] = l.during(func() { pause(3 * *duration) })
+	l.stop()
+	n.verify(*active, count, size)
+	var course []float64
+	for part := range slices.Chunk(samples["moving"].took, len(samples["moving"].took)/30+1) {
+		course = append(course, sample{took: part}.millis(99))
+	}
+	b.Logf("p99 in ms in the course of the moves: %.0f", course)
+	for name, s := range samples {
+		b.ReportMetric(s.perSecond, name+"-writes/s")
+		b.ReportMetric(s.millis(99), name+"-p99-ms")
+		b.ReportMetric(s.millis(100), name+"-max-ms")
+	}
+}
+
+// BenchmarkFailover measures the longest call after each kill -9 of a node.
+func BenchmarkFailover(b *testing.B) {
+	n := start(b, cluster.DefaultPartitions)
+	l := n.load(*active, 0)
+	var longest []float64
+	for i := range *kills {
+		name := n.Nodes()[i%3]
+		s := l.during(func() {
+			n.check(n.Kill(name))
+			pause(2 * time.Second)
+			n.check(n.Start(b.Context(), name))
+			n.until("the node to get its share back", time.Minute, func() bool { return n.whole() && n.balanced() })
+		})
+		longest = append(longest, s.millis(100))
+	}
+	l.stop()
+	b.ReportMetric(percentile(longest, 50), "p50-ms")
+	b.ReportMetric(percentile(longest, 100), "max-ms")
+}
