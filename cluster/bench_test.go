@@ -9,13 +9,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // BenchmarkWrites measures durable, replicated writes to three nodes in one process, each with
-// its own directory, and 64 partitions. A fixed number of calls is always in flight, spread
-// over the clients of the nodes.
+// its own directory. A client keeps a fixed number of calls in flight, over TCP.
 func BenchmarkWrites(b *testing.B) {
 	for _, inFlight := range []int{1, 64, 256, 1024} {
 		b.Run(fmt.Sprintf("inflight=%d", inFlight), func(b *testing.B) { benchmarkWrites(b, inFlight) })
@@ -42,8 +42,8 @@ func benchmarkWrites(b *testing.B, inFlight int) {
 	}
 	var next, failed atomic.Int64
 	done := make(chan struct{}, inFlight)
-	var call func(c *Client)
-	call = func(c *Client) {
+	var call func(c *client.Client)
+	call = func(c *client.Client) {
 		n := next.Add(1)
 		if n > int64(b.N) {
 			done <- struct{}{}
@@ -57,10 +57,14 @@ func benchmarkWrites(b *testing.B, inFlight int) {
 			call(c)
 		})
 	}
-	nodes := l.Nodes()
+	c, err := client.Dial(ctx, l.Addrs())
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer c.Close()
 	b.ResetTimer()
-	for i := range inFlight {
-		call(nodes[i%len(nodes)].Client())
+	for range inFlight {
+		call(c)
 	}
 	for range inFlight {
 		<-done

@@ -208,6 +208,8 @@ type Config struct {
 
 	// loopOnly runs all handlers on the loop, to compare with workers.
 	loopOnly bool
+	// observe receives the steps of requests, for benchmarks.
+	observe func(replica.Event)
 }
 
 // ErrConfig is in errors about an invalid Config.

@@ -35,7 +35,7 @@ const supervisedMax = 2 * partitionsMax
 
 // observer passes the engine's events to the stats.
 func (n *Node) observer() node.Observer {
-	return node.Observer{Supervisor: n.stats.supervise, RingOwner: n.stats.own, Panicked: n.stats.panicked, Subscription: n.delivery.Wake}
+	return node.Observer{Replica: n.cfg.observe, Supervisor: n.stats.supervise, RingOwner: n.stats.own, Panicked: n.stats.panicked, Subscription: n.delivery.Wake}
 }
 
 const (
