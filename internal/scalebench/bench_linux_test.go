@@ -99,6 +99,7 @@ func BenchmarkMoves(b *testing.B) {
 	count := int(*gigabytes * 1e9 / size)
 	n := start(b, cluster.DefaultPartitions, "--move-rate", *moveRate)
 	n.fill(count, size)
+	n.verify(0, min(*active, count), size) // activates the actors one at a time, while the caches are empty
 	l := n.load(*active, *rate)
 	samples := map[string]sample{}
 	samples["before"] = l.during(func() { pause(3 * *duration) })
@@ -110,7 +111,7 @@ func BenchmarkMoves(b *testing.B) {
 	for part := range slices.Chunk(samples["moving"].took, len(samples["moving"].took)/30+1) {
 		course = append(course, sample{took: part}.millis(99))
 	}
-	b.Logf("p99 in ms in the course of the moves: %.0f", course)
+	b.Logf("p99 in ms in the course of the moves: %.0f, before: %.0f", course, samples["before"].millis(99))
 	for name, s := range samples {
 		b.ReportMetric(s.perSecond, name+"-writes/s")
 		b.ReportMetric(s.millis(99), name+"-p99-ms")

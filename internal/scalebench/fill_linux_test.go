@@ -77,7 +77,7 @@ func rowsOf(partition uint64, keys []int, size int) (puts []rows.Op) {
 func (n *nodes) verify(from, to, size int) {
 	c := n.dial()
 	defer c.Close()
-	for key := from; key < to; key += 1 + (to-from)/5000 {
+	for key := from; key < to; key += max(1, (to-from)/10_000) {
 		reply, err := register.Read.Call(n.b.Context(), c, strconv.Itoa(key), &registerpb.ReadRequest{})
 		n.check(err)
 		if want := valueOf(key, size); reply.GetValue() != want {

@@ -1,7 +1,6 @@
 package scalebench
 
 import (
-	"errors"
 	"flag"
 	"math/rand/v2"
 	"runtime/debug"
@@ -39,7 +38,9 @@ type load struct {
 
 	mu   sync.Mutex
 	took []time.Duration
-	err  error
+	// problem is the newest error of the failed calls.
+	failed  int
+	problem string
 }
 
 func (n *nodes) dial() *client.Client {
@@ -81,8 +82,8 @@ func (l *load) call(began time.Time, again bool) {
 		l.mu.Lock()
 		l.took = append(l.took, now.Sub(began))
 		if reply.GetCode() != messages.Code_CODE_OK {
-			l.err = errors.New(reply.GetMessage())
-			l.stopped.Store(true)
+			l.failed++
+			l.problem = reply.GetMessage()
 		}
 		l.mu.Unlock()
 		if again && !l.stopped.Load() {
@@ -96,7 +97,9 @@ func (l *load) stop() {
 	l.stopped.Store(true)
 	l.running.Wait()
 	l.client.Close()
-	l.nodes.check(l.err)
+	if l.failed > 0 {
+		l.nodes.b.Errorf("%d calls failed, the last one with: %s", l.failed, l.problem)
+	}
 }
 
 // sample describes the calls that ended in a period.
@@ -116,10 +119,9 @@ func (l *load) during(f func()) sample {
 
 func (l *load) take() []time.Duration {
 	l.mu.Lock()
-	took, err := l.took, l.err
+	took := l.took
 	l.took = nil
 	l.mu.Unlock()
-	l.nodes.check(err)
 	return took
 }
 
