@@ -103,17 +103,9 @@ func (c *Checker) CheckWithin(ops []*Op, timeout time.Duration) (Verdict, error)
 // the first three to return of those that do not fit behind it.
 func (v Verdict) Stuck(ops []*Op) (last *Op, unexplained []*Op) {
 	explained := map[*Op]bool{}
-	for _, partials := range v.Info.PartialLinearizationsOperations() {
-		for _, partial := range partials {
-			if len(partial) <= len(explained) {
-				continue
-			}
-			clear(explained)
-			for _, o := range partial {
-				if op, ok := o.Input.(*Op); ok {
-					explained[op], last = true, op
-				}
-			}
+	for _, o := range v.longestOrder() {
+		if op, ok := o.Input.(*Op); ok {
+			explained[op], last = true, op
 		}
 	}
 	for _, op := range ops {
@@ -123,6 +115,21 @@ func (v Verdict) Stuck(ops []*Op) (last *Op, unexplained []*Op) {
 	}
 	slices.SortFunc(unexplained, func(a, b *Op) int { return cmp.Compare(a.Return, b.Return) })
 	return last, unexplained[:min(3, len(unexplained))]
+}
+
+// longestOrder returns the longest valid order. Porcupine lists orders randomly, so ties go
+// to the earlier calls: a seed must always give the same report.
+func (v Verdict) longestOrder() []porcupine.Operation {
+	orders := slices.Concat(v.Info.PartialLinearizationsOperations()...)
+	if len(orders) == 0 {
+		return nil
+	}
+	earlier := func(a, b porcupine.Operation) int {
+		return cmp.Or(cmp.Compare(a.Call, b.Call), cmp.Compare(a.ClientId, b.ClientId))
+	}
+	return slices.MinFunc(orders, func(a, b []porcupine.Operation) int {
+		return cmp.Or(len(b)-len(a), slices.CompareFunc(a, b, earlier))
+	})
 }
 
 // Draw writes the history and its longest valid order as an HTML page.

@@ -1,6 +1,7 @@
 package consistency
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,6 +101,21 @@ func TestChecker(t *testing.T) {
 				t.Errorf("got linearizable %v, undecided %v, want %v", v.OK, v.Undecided, test.want)
 			}
 		})
+	}
+}
+
+// Of several longest orders, Stuck always names the one whose calls began first.
+func TestStuckRepeats(t *testing.T) {
+	b := counter.Behavior()
+	ops := historyOf(t, b, []operation{add(1, 1, 10, 1), add(1, 2, 11, 1), add(1, 3, 12, 1)})
+	for range 100 {
+		v, err := NewChecker(b).Check(ops)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last, unexplained := v.Stuck(ops); last != ops[0] || !slices.Equal(unexplained, ops[1:]) {
+			t.Fatalf("stuck after client %d with %d calls left, want client 0 and the other two", last.Client, len(unexplained))
+		}
 	}
 }
 
