@@ -97,7 +97,7 @@ func (e *Engine) options() *pebble.Options {
 	// Pebble deducts its memtables from the cache: the current one, and one kept for reuse.
 	reserved := 2 * e.cfg.MemTableBytes
 	opts := &pebble.Options{
-		FS:                          newBreaker(e.failure.fs, &e.failure),
+		FS:                          newBreaker(tunedFS{e.failure.fs}, &e.failure),
 		Lock:                        e.lock,
 		Logger:                      pebbleLog{&e.failure},
 		EventListener:               e.failure.listener(),
@@ -107,14 +107,25 @@ func (e *Engine) options() *pebble.Options {
 		CacheSize:                   int64(e.cfg.CacheBytes + reserved),
 		DisableAutomaticCompactions: e.cfg.DisableCompactions,
 		DisableTableStats:           e.cfg.DisableCompactions,
+		// Keys are hashed, so each flush overlaps all of the next level. Pebble's defaults are for
+		// memtables of 4 MiB, and would rewrite that level after every second flush.
+		L0CompactionThreshold: 8,
+		L0StopWritesThreshold: 24,
+		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
 	}
 	opts.Experimental.CompactionScheduler = newCompactions()
-	for i := range opts.Levels {
+	// The other levels inherit these options.
+	opts.Levels[0] = pebble.LevelOptions{
 		// The filter answers most lookups of actors that do not exist.
-		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		FilterPolicy: bloom.FilterPolicy(10),
+		// Compactions and moves pay for each block, and compete with calls for the processors.
+		BlockSize: 16 << 10, IndexBlockSize: 64 << 10,
+		Compression: func() *sstable.CompressionProfile { return sstable.NoCompression },
 	}
-	// Data in level 0 is rewritten soon, so compressing it costs more than it saves.
-	opts.Levels[0].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
+	opts.TargetFileSizes[0] = 8 << 20
+	for i := 1; i < len(opts.TargetFileSizes); i++ {
+		opts.TargetFileSizes[i] = min(2*opts.TargetFileSizes[i-1], 64<<20)
+	}
 	opts.EnsureDefaults()
 	return opts
 }

@@ -1,0 +1,43 @@
+package storage
+
+import "github.com/cockroachdb/pebble/v2/vfs"
+
+const (
+	// paddingBytes is how many zeros a log gets at a time.
+	paddingBytes = 256 << 10
+	// smallSync is the most that a sync may add for padding to pay off: padded bytes are written twice.
+	smallSync = 16 << 10
+	// unpaddedSyncs small syncs come before any padding, so a padded log always has a durable record.
+	unpaddedSyncs = 16
+)
+
+// paddedLog writes zeros ahead of a write-ahead log. A sync that extends a file must also write
+// its metadata, which takes about as long again. Pebble treats the zeros like the old content
+// of a reused log: they mark its end.
+type paddedLog struct {
+	vfs.File
+	// end is where the next record goes, synced the end at the last sync.
+	end, synced, size int64
+	smallSyncs        int
+}
+
+// Write implements vfs.File.
+func (f *paddedLog) Write(p []byte) (int, error) {
+	n, err := f.File.Write(p)
+	f.end += int64(n)
+	return n, err
+}
+
+// SyncData implements vfs.File.
+func (f *paddedLog) SyncData() error {
+	if added := f.end - f.synced; added > 0 && added <= smallSync {
+		if f.smallSyncs++; f.smallSyncs > unpaddedSyncs && f.end > f.size {
+			if _, err := f.WriteAt(make([]byte, paddingBytes), f.end); err != nil {
+				return err
+			}
+			f.size = f.end + paddingBytes
+		}
+	}
+	f.synced = f.end
+	return f.File.SyncData()
+}
