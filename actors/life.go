@@ -76,6 +76,9 @@ func (b *Behavior) TurnLimit() time.Duration { return b.turnLimit }
 // IdleAfter is the value of [IdleAfter], or 0.
 func (b *Behavior) IdleAfter() time.Duration { return b.idleAfter }
 
+// HasOnPassivate reports whether the behavior has an [OnPassivate] function.
+func (b *Behavior) HasOnPassivate() bool { return b.passivated != nil }
+
 // OnActivate sets a function that runs when an actor is activated on a node, for example to
 // warm a cache. It can read state and buckets, but not change them. It may run any number of
 // times for an actor, also on several nodes at the same time. A panic in it is ignored. The

@@ -58,7 +58,7 @@ type Config struct {
 	// outside of a turn, which may take long. Nil: tasks fail.
 	Work func(f func())
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
-	// waits for user code. Nil: the loop reads snapshots itself.
+	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())
 	// Workers runs slow turns outside the loop; nil: the loop runs all turns.
 	Workers turns.Workers

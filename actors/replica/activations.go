@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -17,7 +18,9 @@ type activation struct {
 	turns.Activation
 	pt *partition
 	// warm: the actor is activated, and continues from its own state.
-	warm    bool
+	warm bool
+	// stored is the read of its state in the background, until it is activated.
+	stored  *stateRead
 	version uint64
 	// state and timers are as the newest recorded turn left them.
 	state   []byte
@@ -27,10 +30,15 @@ type activation struct {
 	backoff turns.Backoff
 	warned  bool // of a large state
 	weight  int  // its share of Host.activeBytes
+	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
+	// entries. They are fields because each object per actor makes garbage collections slower.
+	buckets    rows.Buckets
+	overlay    *rows.Overlay
+	ownOverlay rows.Overlay
 }
 
-// activationOverhead is about what an active actor costs beside its state, in bytes: its
-// actor, mailbox and records.
+// activationOverhead is about what an active actor costs beside its state, in bytes, including
+// the garbage collector's headroom.
 const activationOverhead = 3 << 10
 
 // activation returns the record of an actor that is about to run.
@@ -38,7 +46,10 @@ func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior
 	a := m.active.Get(id)
 	if a == nil {
 		m.makeRoom()
+		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
+		a.overlay = cmp.Or(m.unwritten[id], &a.ownOverlay)
+		a.buckets = *rows.NewBuckets(m.r.host.cfg.Store, pt.space(), id, a.overlay)
 		m.parts[pt.offset].active++
 		m.active.Add(a)
 	}
@@ -96,17 +107,11 @@ func (m *master) passivate(a *activation) {
 	m.weigh(a, 0)
 	m.active.Remove(a)
 	m.parts[a.pt.offset].active--
-	if !m.unwritten[a.ID] {
-		delete(m.overlays, a.ID)
-	}
 }
 
 // release stops the actor behind an activation. A batch that it still runs is lost.
 func (m *master) release(a *activation) {
-	if a.PID != nil {
-		m.r.host.cfg.System.Root.Stop(a.PID)
-		a.PID = nil
-	}
+	m.r.host.turns.Passivate(&a.Activation)
 	a.warm = false
 	if run := a.running; run != nil {
 		a.running = nil
@@ -118,7 +123,7 @@ func (m *master) release(a *activation) {
 
 // warm makes a batch activate its actor from the newest recorded state.
 func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
-	row, err := m.actorRow(a.pt, a.ID)
+	row, err := m.takeState(a)
 	if err == nil {
 		a.timers, err = m.timers.of(a.pt, a.ID, false)
 	}
@@ -132,10 +137,7 @@ func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
 	a.state, a.version = row.GetState(), row.GetVersion()
 	run.Start = &turns.Start{
 		Stored:  actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
-		Buckets: rows.NewBuckets(m.r.host.cfg.Store, a.pt.space(), a.ID, m.overlayOf(a.ID)),
-	}
-	if a.PID == nil {
-		a.PID = m.r.host.turns.Spawn(a.Behavior, a.ID, m.r.pid, false)
+		Buckets: &a.buckets,
 	}
 	a.warm = true
 	return nil

@@ -64,7 +64,7 @@ type Config struct {
 	// Work runs f once, soon, on another goroutine. Nil: tasks fail.
 	Work func(f func())
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
-	// waits for user code. Nil: the loop reads snapshots itself.
+	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())
 	// Workers runs the turns of slow handlers outside the loop. Nil: the loop runs all.
 	Workers turns.Workers

@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"fmt"
+	"maps"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -47,12 +48,11 @@ type master struct {
 	// rows are the states, and sessions the sessions, that are newer than the store's rows.
 	rows     map[actors.ActorID]*liveRow
 	sessions map[sessionID]*session
-	// overlays are the writes of turns to buckets that are not in the store yet: one for
-	// each active actor. unwritten are the actors whose overlay is not empty.
-	overlays  map[actors.ActorID]*rows.Overlay
-	unwritten map[actors.ActorID]bool
-	active    turns.Pool[*activation]
-	failures  turns.Failures
+	// unwritten are the writes of turns to buckets that are not in the store yet.
+	unwritten  map[actors.ActorID]*rows.Overlay
+	active     turns.Pool[*activation]
+	stateReads stateReads
+	failures   turns.Failures
 
 	// open collects the effects of turns for the next entry. queue has closed batches that
 	// wait for a free round, inFlight the proposed ones, oldest first, settled the committed
@@ -111,7 +111,6 @@ type batch struct {
 	began   int64  // when it was proposed
 	bytes   int
 	entry   *messages.Entry
-	data    []byte
 	answers []*answer
 	replies []gated
 	actors  []actors.ActorID
@@ -150,7 +149,7 @@ func newMaster(r *Replica) *master {
 
 // forget drops everything known about the group besides its actors' states.
 func (m *master) forget() {
-	m.overlays, m.unwritten = map[actors.ActorID]*rows.Overlay{}, map[actors.ActorID]bool{}
+	m.unwritten = map[actors.ActorID]*rows.Overlay{}
 	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), nil
 	for i := range m.parts {
 		part := &m.parts[i]
@@ -294,7 +293,7 @@ func (m *master) reset() {
 		m.rows = map[actors.ActorID]*liveRow{}
 	}
 	m.sessions, m.active = map[sessionID]*session{}, turns.Pool[*activation]{}
-	m.retries = nil
+	m.stateReads = stateReads{}
 	m.tasks.runner.Stop()
 	m.forget()
 }
@@ -394,7 +393,6 @@ func (m *master) proposeBatch(b *batch) bool {
 	b.began = r.host.cfg.Steady()
 	data, err := proto.Marshal(b.entry)
 	invariant(err == nil, "marshal an entry: %v", err)
-	b.data = data
 	fault.Here(r.host.cfg.Faults, "replica.propose")
 	err = raft.ErrProposalDropped
 	if !r.fails("replica.refuseProposal") {
@@ -511,14 +509,7 @@ func (m *master) written(index uint64) {
 			delete(m.rows, id)
 		}
 	}
-	for id := range m.unwritten {
-		if m.overlays[id].Flushed(index) {
-			delete(m.unwritten, id)
-			if m.active.Get(id) == nil {
-				delete(m.overlays, id)
-			}
-		}
-	}
+	maps.DeleteFunc(m.unwritten, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 	m.timers.written(index)
 	m.forgetSessions(index)
 }

@@ -104,17 +104,12 @@ func (m *master) recordBuckets(a *activation, done *actors.Effects, e *messages.
 
 // unwrittenBuckets has the writes to an actor's buckets until the store has them.
 func (m *master) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
-	m.unwritten[id] = true
-	return m.overlayOf(id)
-}
-
-func (m *master) overlayOf(id actors.ActorID) *rows.Overlay {
-	o := m.overlays[id]
-	if o == nil {
-		o = &rows.Overlay{}
-		m.overlays[id] = o
+	if a := m.active.Get(id); a != nil {
+		m.unwritten[id] = a.overlay
+	} else if m.unwritten[id] == nil {
+		m.unwritten[id] = &rows.Overlay{}
 	}
-	return o
+	return m.unwritten[id]
 }
 
 // recordEnd ends a send, timer or task without a turn.

@@ -151,6 +151,8 @@ func (r *Replica) Receive(ctx actor.Context) {
 	case *turnRun:
 		r.turnsDone(m)
 		r.wake()
+	case *statesRead:
+		r.statesRead(m)
 	case *readRun:
 		r.readsDone(m)
 		r.wake()
@@ -332,6 +334,9 @@ func (r *Replica) work() {
 	}
 	r.ready()
 	r.stale.work()
+	if r.master != nil {
+		r.master.readStates()
+	}
 	r.propose()
 	r.rows.keepUp()
 	r.transfers.advance()

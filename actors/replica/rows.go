@@ -271,8 +271,12 @@ func (w *rowWriter) written(index uint64) {
 
 // storedActor reads an actor's row.
 func (pt *partition) storedActor(id actors.ActorID) (*messages.ActorRow, error) {
-	key := rows.ActorKey(pt.space(), id)
-	value, found, err := pt.r.host.cfg.Store.Get(key)
+	return readActor(pt.r.host.cfg.Store, rows.ActorKey(pt.space(), id), id)
+}
+
+// readActor reads the row at an actor's key; nil if there is none. Any goroutine may call it.
+func readActor(store rows.Store, key []byte, id actors.ActorID) (*messages.ActorRow, error) {
+	value, found, err := store.Get(key)
 	if err != nil || !found {
 		return nil, err
 	}

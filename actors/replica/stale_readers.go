@@ -95,7 +95,7 @@ func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader
 		rs.drop(oldest)
 	}
 	a := &staleReader{
-		Activation: turns.Activation{ID: id, Behavior: b, PID: r.host.turns.Spawn(b, id, r.pid, true)},
+		Activation: turns.Activation{ID: id, Behavior: b},
 		version:    row.GetVersion(), buckets: turns.Guard(pt.buckets(id)),
 	}
 	a.start = &turns.Start{
@@ -133,7 +133,7 @@ func (rs *staleReaders) start(a *staleReader) {
 	}
 	a.queue, a.start, a.running = nil, nil, run
 	rs.pool.Start(a, r.tick)
-	r.host.cfg.System.Root.Send(a.PID, run)
+	r.host.turns.Run(&a.Activation, run, r.pid)
 }
 
 // readsDone takes what a reader answered.
@@ -228,7 +228,7 @@ func (rs *staleReaders) drop(a *staleReader) {
 		rs.again(rd)
 	}
 	if a.running == nil {
-		rs.s.r.host.cfg.System.Root.Stop(a.PID)
+		a.Stop()
 	}
 }
 

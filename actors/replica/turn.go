@@ -75,6 +75,9 @@ func (m *master) start(a *activation) {
 		m.idle(a)
 		return
 	}
+	if !a.warm && m.awaitsState(a) {
+		return
+	}
 	run := &turnRun{act: a, master: m, generation: m.generation, requests: a.queue}
 	run.Now, run.Seed = time.Unix(0, m.clock.now()), m.r.host.cfg.Rand.Uint64()
 	a.queue = nil
@@ -99,7 +102,7 @@ func (m *master) start(a *activation) {
 	}
 	a.running = run
 	m.active.Start(a, m.r.tick)
-	m.r.host.cfg.System.Root.Send(a.PID, run)
+	m.r.host.turns.Run(&a.Activation, run, m.r.pid)
 }
 
 // resolveTimers looks up the methods of the timers in a batch. Timers that are no longer

@@ -149,6 +149,7 @@ var probes = []Probe{
 	{"ring owner: transfer_asked", true},
 	{"ring owner: transfer_done", true},
 	{"ring owner: transfer_failed", false},
+	{"states were read after their mastership", false},
 	{"the answer to a retry was too large to be kept", false},
 	{probeRemovable, false},
 	{"the receiver of a send was busy", false},

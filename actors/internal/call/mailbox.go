@@ -20,7 +20,7 @@ func OnLoop(d actor.Dispatcher) actor.PropsOption {
 	}
 }
 
-// mailbox is an unbounded actor.Mailbox in one allocation. Most coordinators and activations
+// mailbox is an unbounded actor.Mailbox in one allocation. Most coordinators and executors
 // get one message at a time, when they are no longer in the processor's cache, and protoactor's
 // own mailbox then costs a cache miss for each of its seven parts.
 type mailbox struct {
@@ -78,6 +78,9 @@ func (m *mailbox) UserMessageCount() int {
 func (m *mailbox) post(q *queue, message any) {
 	m.mu.Lock()
 	q.messages = append(q.messages, message)
+	if len(m.user.messages) == len(m.room)+1 {
+		clear(m.room[:]) // the queue has outgrown it
+	}
 	idle := !m.scheduled
 	m.scheduled = true
 	m.mu.Unlock()

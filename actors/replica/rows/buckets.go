@@ -14,18 +14,19 @@ import (
 // Buckets reads the buckets of one actor: what the store does not have yet, then the
 // store. It implements actors.Buckets.
 type Buckets struct {
-	store  Store
-	prefix []byte // of the actor's rows
-	over   *Overlay
+	store Store
+	space uint64
+	id    actors.ActorID
+	over  *Overlay
 }
 
 // NewBuckets returns the buckets of an actor whose rows are in a space.
 func NewBuckets(s Store, space uint64, id actors.ActorID, over *Overlay) *Buckets {
-	return &Buckets{store: s, prefix: BucketPrefix(space, id), over: over}
+	return &Buckets{store: s, space: space, id: id, over: over}
 }
 
 func (s *Buckets) key(bucket string, key []byte) []byte {
-	return append(appendNames(bytes.Clone(s.prefix), bucket), key...)
+	return append(appendNames(BucketPrefix(s.space, s.id), bucket), key...)
 }
 
 // Get implements actors.Buckets.
@@ -171,13 +172,14 @@ func (s *Buckets) Names(limit int) ([]string, error) {
 	}
 	hidden := s.over.cleared != nil
 	s.over.mu.Unlock()
-	from, to := s.prefix, PrefixEnd(s.prefix)
+	prefix := BucketPrefix(s.space, s.id)
+	from, to := prefix, PrefixEnd(prefix)
 	for !hidden && len(set) < limit {
 		// One entry names the bucket; the next one is sought behind the bucket.
 		err := s.store.Scan(from, to, func(key, _ []byte) error {
-			bucket, _, _ := bytes.Cut(key[len(s.prefix):], []byte{0})
+			bucket, _, _ := bytes.Cut(key[len(prefix):], []byte{0})
 			set[string(bucket)] = true
-			from = append(append(bytes.Clone(s.prefix), bucket...), 1)
+			from = append(append(bytes.Clone(prefix), bucket...), 1)
 			return ErrStop
 		})
 		if err == nil {

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -83,9 +85,11 @@ type Batch struct {
 	// OnWorker is set when the batch was passed to a worker.
 	OnWorker bool
 
-	begun   atomic.Bool
-	current atomic.Int32
-	first   [1]Turn
+	instance *instance
+	replica  *actor.PID
+	begun    atomic.Bool
+	current  atomic.Int32
+	first    [1]Turn
 }
 
 // Make gives the batch n empty turns. One turn needs no memory besides the batch's own.
@@ -113,7 +117,7 @@ func (b *Batch) reject(id actors.ActorID) {
 // Current is the index of the turn that runs, or ran last. Any goroutine may call it.
 func (b *Batch) Current() int { return int(b.current.Load()) }
 
-// Message is what an Actor takes and sends back: a *Batch, or a pointer to a struct that
+// Message is what Config.Run takes and sends back: a *Batch, or a pointer to a struct that
 // embeds a Batch next to what its sender needs when the results arrive.
 type Message interface{ batch() *Batch }
 

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"github.com/ringmaster/ringmaster/actors"
 )
 
@@ -16,8 +14,8 @@ import (
 type Activation struct {
 	ID       actors.ActorID
 	Behavior *actors.Behavior
-	// PID is the actor that runs its batches; nil while there is none.
-	PID *actor.PID
+	// instance runs its batches; nil before the first one, and after Stop.
+	instance *instance
 	// Started is the tick at which it got its newest batch.
 	Started uint64
 	// waited is how many ticks after Started the batch still waited for a worker.

@@ -1,7 +1,7 @@
 // Package turns runs the handlers of actors.
 //
-// A replica collects the requests of an actor in a Batch and sends it to the actor's
-// activation. Runner.Run executes the batch and leaves the results in it; it sees nothing
+// A replica collects the requests of an actor in a Batch and passes it to
+// Config.Run. Runner.Run executes the batch and leaves the results in it; it sees nothing
 // else of the replica. The same runner serves commands and queries on a master, and
 // queries on the committed state of any replica.
 //

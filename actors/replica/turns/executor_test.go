@@ -31,13 +31,13 @@ func TestRejectedBatchLeavesTheActorActive(t *testing.T) {
 	behaviors := map[string]*actors.Behavior{"counter": b}
 	c := &Config{System: system, Loop: l, Behaviors: behaviors, Costs: NewCosts(behaviors, func() int64 { return 0 }), Workers: w}
 	replica := system.Root.Spawn(actor.PropsFromFunc(func(actor.Context) {}, actor.WithDispatcher(l)))
-	pid := c.Spawn(b, actors.ActorID{Kind: "counter", Key: "a"}, replica, false)
+	a := &Activation{ID: actors.ActorID{Kind: "counter", Key: "a"}, Behavior: b}
 	method, _ := b.Method("Add")
 	send := func(start *Start) *Batch {
 		batch := &Batch{Start: start}
 		batch.Make(1)
 		batch.Turns[0].Method = method
-		system.Root.Send(pid, batch)
+		c.Run(a, batch, replica)
 		l.Drain(nil)
 		return batch
 	}
@@ -48,7 +48,7 @@ func TestRejectedBatchLeavesTheActorActive(t *testing.T) {
 	if got := actors.CodeOf(send(nil).Turns[0].Err); got != actors.CodeOverloaded {
 		t.Errorf("a rejected turn has the code %v", got)
 	}
-	system.Root.Stop(pid)
+	c.Passivate(a)
 	l.Drain(nil)
 	if passivated != 1 {
 		t.Errorf("OnPassivate was called %d times, want 1", passivated)

@@ -1,0 +1,100 @@
+package replica
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// stateReads reads the stored states of inactive actors in the background. On the loop, hundreds
+// of reads from a cold disk would delay heartbeats until the master is replaced.
+//
+// A result can't be outdated: a read starts only if the store has the actor's newest state, and
+// the actor runs no turn until it ends.
+type stateReads struct {
+	waiting []*stateRead
+	// running counts the batches in the background.
+	running int
+}
+
+// stateRead is the read of one actor's row.
+type stateRead struct {
+	act *activation
+	id  actors.ActorID
+	key []byte
+	// row and err belong to the background until the loop sets done.
+	row  *messages.ActorRow
+	err  error
+	done bool
+}
+
+// statesRead returns a batch of reads to its replica.
+type statesRead struct {
+	master     *master
+	generation uint64
+	reads      []*stateRead
+}
+
+const (
+	// statesPerBatch states share the cost of a goroutine and of a pass of the loop.
+	statesPerBatch = 64
+	// stateBatchesMax limits the threads that wait for the disk, per group.
+	stateBatchesMax = 8
+)
+
+// awaitsState reports whether an inactive actor has to wait for its state, and requests it.
+// A lone request reads on the loop, which is faster.
+func (m *master) awaitsState(a *activation) bool {
+	if a.stored != nil {
+		return !a.stored.done
+	}
+	if m.r.host.cfg.Background == nil || m.requests <= 1 || m.rows[a.ID] != nil {
+		return false
+	}
+	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.space(), a.ID)}
+	m.stateReads.waiting = append(m.stateReads.waiting, a.stored)
+	m.r.wake()
+	return true
+}
+
+// takeState returns the state to activate an actor from.
+func (m *master) takeState(a *activation) (*messages.ActorRow, error) {
+	if read := a.stored; read != nil {
+		a.stored = nil
+		return read.row, read.err
+	}
+	return m.actorRow(a.pt, a.ID)
+}
+
+// readStates starts the waiting reads.
+func (m *master) readStates() {
+	s, cfg, replica := &m.stateReads, &m.r.host.cfg, m.r.pid
+	for ; len(s.waiting) > 0 && s.running < stateBatchesMax; s.running++ {
+		n := min(len(s.waiting), statesPerBatch)
+		batch := &statesRead{master: m, generation: m.generation, reads: slices.Clone(s.waiting[:n])}
+		s.waiting = slices.Delete(s.waiting, 0, n)
+		cfg.Background(func() {
+			for _, read := range batch.reads {
+				read.row, read.err = readActor(cfg.Store, read.key, read.id)
+			}
+			cfg.System.Root.Send(replica, batch)
+		})
+	}
+}
+
+// statesRead runs the turns that waited for a batch. After a reset, they are already answered.
+func (r *Replica) statesRead(batch *statesRead) {
+	m := batch.master
+	if r.master != m || batch.generation != m.generation {
+		r.reached("states were read after their mastership")
+		return
+	}
+	m.stateReads.running--
+	for _, read := range batch.reads {
+		read.done = true
+		m.next(read.act)
+	}
+	m.readStates()
+}

@@ -1,0 +1,175 @@
+package turns
+
+import (
+	"sync/atomic"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/loop"
+)
+
+// Config is what the activations of one node share.
+type Config struct {
+	System *actor.ActorSystem
+	Loop   *loop.Loop
+	// Behaviors, Elsewhere and Replies are those of Runner.
+	Behaviors map[string]*actors.Behavior
+	Elsewhere func(kind string) bool
+	Replies   func() *actors.Error
+	Costs     *Costs
+	// Workers runs slow batches; nil: the loop runs all of them.
+	Workers Workers
+
+	// free are the executors without a batch, the last used one at the end.
+	free []*actor.PID
+}
+
+// freeMax limits the executors that are kept after a burst.
+const freeMax = 2048
+
+// instance is an actor from its activation until it is stopped.
+type instance struct {
+	runner Runner
+	// working is set while a batch runs or waits for a worker, and for good once the loop has
+	// continued without one. stopped is set when results are no longer needed.
+	working, stopped atomic.Bool
+}
+
+// passivation asks an executor to run an instance's OnPassivate.
+type passivation struct{ *instance }
+
+// Run runs a batch of an actor and sends it back to replica. An actor must have only one batch
+// at a time. It is called on the loop.
+func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
+	if a.instance == nil {
+		a.instance = &instance{runner: Runner{
+			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere, Replies: c.Replies, Costs: c.Costs,
+		}}
+	}
+	b := m.batch()
+	b.instance, b.replica = a.instance, replica
+	c.System.Root.Send(c.executor(), m)
+}
+
+// Passivate is Activation.Stop, followed by the behavior's OnPassivate unless a handler still runs.
+// It is called on the loop.
+func (c *Config) Passivate(a *Activation) {
+	in := a.instance
+	if a.Stop(); in != nil && a.Behavior.HasOnPassivate() {
+		c.System.Root.Send(c.executor(), passivation{in})
+	}
+}
+
+// Stop discards the actor's state in memory. A batch that has not begun never runs.
+func (a *Activation) Stop() {
+	if a.instance != nil {
+		a.instance.stopped.Store(true)
+		a.instance = nil
+	}
+}
+
+// executor reserves an executor for one message.
+func (c *Config) executor() *actor.PID {
+	if last := len(c.free) - 1; last >= 0 {
+		pid := c.free[last]
+		c.free = c.free[:last]
+		return pid
+	}
+	e := &executor{config: c}
+	e.guest = loop.Guest{Name: e.name, Blocks: e.blocks}
+	return c.System.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return e }, call.OnLoop(c.Loop.User())))
+}
+
+// executor is a Proto.Actor actor that runs user code on the loop, or passes it to a worker. Each
+// batch has one to itself, so a blocking handler holds up no other. Activations share executors
+// because starting and stopping one costs more than a typical turn.
+type executor struct {
+	config *Config
+	// current is the batch that runs, which guest describes to the loop's watchdog.
+	current atomic.Pointer[Batch]
+	guest   loop.Guest
+}
+
+// name describes the running handler. Any goroutine may call it.
+func (e *executor) name() string {
+	b := e.current.Load()
+	if b == nil {
+		return "a handler that has just returned"
+	}
+	return b.Turns[b.Current()].Name() + " of " + b.instance.runner.ID.String()
+}
+
+// blocks notes that the running handler blocks the loop: the next one of this method runs
+// on a worker. Any goroutine may call it.
+func (e *executor) blocks() {
+	if b := e.current.Load(); b != nil {
+		if cost := e.config.Costs.methods[b.Turns[b.Current()].Method]; cost != nil {
+			cost.block()
+		}
+	}
+}
+
+// Receive implements actor.Actor.
+func (e *executor) Receive(ctx actor.Context) {
+	onLoop := true
+	switch m := ctx.Message().(type) {
+	case Message:
+		onLoop = e.run(m)
+	case passivation:
+		if !m.working.Load() {
+			m.runner.Passivate()
+		}
+	default:
+		return
+	}
+	if c := e.config; onLoop && len(c.free) < freeMax {
+		c.free = append(c.free, ctx.Self())
+	} else {
+		ctx.Stop(ctx.Self())
+	}
+}
+
+// run runs a batch or passes it on. False means that the loop continued without a handler, so
+// this goroutine must not touch the loop's data any more.
+func (e *executor) run(m Message) (onLoop bool) {
+	c, b := e.config, m.batch()
+	in := b.instance
+	if in.stopped.Load() {
+		return true
+	}
+	in.working.Store(true)
+	switch w := c.Workers; {
+	case w == nil || !w.Wants(c.Costs.slow(in.runner.ID.Kind, b)):
+		e.current.Store(b)
+		stay := c.Loop.EnterUserAs(&e.guest)
+		in.runner.Run(b)
+		b.Detached = !c.Loop.LeaveUser(stay)
+		e.current.Store(nil)
+	case w.Start(c.job(m)):
+		return true
+	default:
+		b.reject(in.runner.ID)
+	}
+	onLoop = !b.Detached
+	in.working.Store(b.Detached)
+	c.System.Root.Send(b.replica, m)
+	return onLoop
+}
+
+// job returns a batch as a job for a worker.
+func (c *Config) job(m Message) *Job {
+	b := m.batch()
+	b.OnWorker = true
+	return &Job{
+		Kind: b.instance.runner.ID.Kind,
+		Run: func() {
+			if !b.instance.stopped.Load() {
+				b.instance.runner.Run(b)
+			}
+			b.instance.working.Store(false)
+		},
+		Done: func() { c.System.Root.Send(b.replica, m) },
+	}
+}
