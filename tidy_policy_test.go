@@ -96,7 +96,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/sequence", nil},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files", "internal/netyield"}},
 
 	// Uses the exported API of the last release, which must keep compiling.
 	{"internal/released", []string{"..."}},
@@ -105,6 +105,7 @@ var importRules = []importRule{
 	{"internal/mistakes", []string{"..."}},
 	{"internal/scalebench", []string{"..."}},
 	{"internal/cputime", nil},
+	{"internal/netyield", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},
 

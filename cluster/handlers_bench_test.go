@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/client"
 )
 
 // The kinds busy and calm have the same methods. Compute uses a processor for a time, Wait
@@ -77,7 +78,13 @@ func benchmarkHandlers(b *testing.B, took time.Duration, loopOnly bool) {
 	if err := l.Ready(ctx); err != nil {
 		b.Fatal(err)
 	}
-	client := l.Nodes()[0].Client()
+	local := l.Nodes()[0].Client()
+	// Busy processors delay sockets more than goroutines, so the cheap calls use TCP.
+	remote, err := client.Dial(ctx, l.Addrs())
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer remote.Close()
 	request := durationpb.New(took)
 	var calls, cheap sync.WaitGroup
 	var left atomic.Int64
@@ -103,18 +110,18 @@ func benchmarkHandlers(b *testing.B, took time.Duration, loopOnly bool) {
 	for i := range 64 {
 		calls.Go(func() {
 			for left.Add(-1) >= 0 {
-				if _, err := busy.compute.Call(b.Context(), client, fmt.Sprintf("a%d", i), request); err != nil {
+				if _, err := busy.compute.Call(b.Context(), local, fmt.Sprintf("a%d", i), request); err != nil {
 					b.Error(err)
 				}
 			}
 		})
 	}
 	measure(queries, func(key string) error {
-		_, err := calm.look.Call(b.Context(), client, key, &emptypb.Empty{})
+		_, err := calm.look.Call(b.Context(), remote, key, &emptypb.Empty{})
 		return err
 	})
 	measure(commands, func(key string) error {
-		_, err := calm.compute.Call(b.Context(), client, key, &durationpb.Duration{})
+		_, err := calm.compute.Call(b.Context(), remote, key, &durationpb.Duration{})
 		return err
 	})
 	calls.Wait()

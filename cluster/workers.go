@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/netyield"
 )
 
 // workers runs slow handlers outside the node's loop. It implements turns.Workers.
@@ -24,7 +25,8 @@ type workers struct {
 	// kind, queueMost the batches of one kind that wait for a worker.
 	most, mostPerKind, queueMost int
 	// idle reports whether a processor has nothing to run.
-	idle func() bool
+	idle    func() bool
+	yielder netyield.Yielder
 
 	mu    sync.Mutex
 	kinds map[string]*workerKind
@@ -151,7 +153,7 @@ func (w *workers) run(k *workerKind, j *turns.Job) {
 	for j != nil {
 		j.Run()
 		j.Done()
-		runtime.Gosched() // the node's loop goes first
+		w.yielder.Yield() // the node's loop and connections go first
 		w.mu.Lock()
 		w.running--
 		k.running--
@@ -190,7 +192,7 @@ func (w *workers) watch() {
 	defer ticker.Stop()
 	for extra := 1; ; {
 		now := <-ticker.C
-		free := w.idle()
+		free := w.idle() && !w.yielder.Parked()
 
 		w.mu.Lock()
 		if len(w.order) == 0 {
