@@ -45,7 +45,7 @@ func (g *rounds) startsAt(backlog int) int64 {
 		// The callers of the last round will soon keep the workers busy again.
 		return since + min(3*g.latency, backlogFactor*most)
 	case backlog == 0:
-	case g.collected >= 3*backlog && 2*g.collected >= g.concurrency:
+	case g.collected >= 8*backlog && 2*g.collected >= g.concurrency:
 		return since // the workers will soon need the next requests of these callers
 	case g.urgent:
 		since = g.urgentSince

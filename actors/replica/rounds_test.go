@@ -25,7 +25,8 @@ func TestRoundStart(t *testing.T) {
 		{name: "workers are behind", last: 20, took: 2 * ms, slow: 5, backlog: 15, want: 48 * ms},
 		{name: "the last slow turns", last: 20, took: 2 * ms, slow: 5, want: 6 * ms},
 		{name: "a lone slow caller", last: 1, took: 2 * ms, slow: 1, want: 0},
-		{name: "workers are almost done", last: 20, took: 2 * ms, slow: 15, backlog: 5, want: 0},
+		{name: "workers are almost done", last: 20, took: 2 * ms, slow: 16, backlog: 2, want: 0},
+		{name: "workers have enough for now", last: 20, took: 2 * ms, slow: 15, backlog: 3, want: 48 * ms},
 		{name: "a fast turn among slow ones", last: 20, took: 2 * ms, slow: 5, fast: 1, backlog: 15, want: 12 * ms},
 	}
 	for _, test := range tests {
