@@ -25,7 +25,7 @@ func compute(steps uint64) uint64 {
 func stepsIn(d time.Duration) uint64 {
 	const steps = 200_000
 	fastest := time.Hour
-	for range 200 {
+	for range 5000 { // a shared machine can be slow for a second
 		began := time.Now()
 		compute(steps)
 		fastest = min(fastest, time.Since(began))

@@ -31,7 +31,7 @@ func main() {
 	}
 	var l load
 	handler := flag.Duration("handler", time.Millisecond, "CPU time of the handler")
-	runs := flag.Int("runs", 5, "runs of each system")
+	runs := flag.Int("runs", 15, "runs of each system")
 	flag.IntVar(&l.callers, "callers", 64, "callers, each with its own actor")
 	flag.DurationVar(&l.duration, "duration", 5*time.Second, "length of a run")
 	flag.Parse()
@@ -50,11 +50,12 @@ func compare(l load, runs int) error {
 		return err
 	}
 	var ratios []float64
-	for range runs {
+	starts := []func(context.Context, string) (system, error){startRingmaster, startProtoactor}
+	for run := range runs {
 		var rates [2]float64
-		// Only one system is up at a time: an idle cluster uses the processors, too.
-		for i, start := range []func(context.Context, string) (system, error){startRingmaster, startProtoactor} {
-			s, err := start(ctx, program)
+		// Only one system is up at a time: an idle cluster uses the processors, too. They take turns going first.
+		for _, i := range []int{run % 2, 1 - run%2} {
+			s, err := starts[i](ctx, program)
 			if err == nil {
 				rates[i], err = l.measure(ctx, s)
 			}
