@@ -99,7 +99,6 @@ func BenchmarkMoves(b *testing.B) {
 	count := int(*gigabytes * 1e9 / size)
 	n := start(b, cluster.DefaultPartitions, "--move-rate", *moveRate)
 	n.fill(count, size)
-	n.verify(0, min(*active, count), size) // activates the actors one at a time, while the caches are empty
 	l := n.load(*active, *rate)
 	samples := map[string]sample{}
 	samples["before"] = l.during(func() { pause(3 * *duration) })
