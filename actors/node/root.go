@@ -76,7 +76,7 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
-		Mark: t.mark, Heard: t.onFrame, Forgot: t.onLostEntries,
+		Mark: t.mark, Heard: t.onFrame, Forgot: t.onLostEntries, Tick: func() uint64 { return t.number },
 	})
 	return t
 }

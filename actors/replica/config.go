@@ -30,6 +30,9 @@ type Config struct {
 	// members agree with it. While known is false it was not compared with any, and the
 	// time of each partition continues from its log. Nil: Clock, which counts as known.
 	ClusterTime func() (now int64, known bool)
+	// Tick returns the number of the node's newest tick, from which a new replica counts. It is
+	// called on the loop. Nil: a replica must get a tick before it gets a request.
+	Tick func() uint64
 	// Rand is used on the loop only.
 	Rand      *rand.Rand
 	Behaviors map[string]*actors.Behavior

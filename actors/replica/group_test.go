@@ -274,6 +274,7 @@ func (g *group) start(id string) {
 		PartitionOf: func(string, string) uint64 { return groupPartition }, Parent: n.parent,
 		Fatal: func(err error) { g.t.Errorf("node %s: %v", id, err) }, Limits: g.limits,
 		Table: func() *messages.Table { return n.table },
+		Tick:  func() uint64 { return max(g.tick, 1) - 1 }, // a replica loads just before it gets the current tick
 	})
 	n.loop.AtPassEnd(n.host.EndOfPass)
 	if _, err := n.system.Root.SpawnNamed(n.host.Inbox(), InboxName); err != nil {

@@ -281,6 +281,9 @@ func (r *Replica) tryLoad() {
 		r.host.waiting = append(r.host.waiting, r)
 		return
 	}
+	if tick := r.host.cfg.Tick; tick != nil {
+		r.tick, r.election.tickedTime = tick(), r.host.cfg.Steady()
+	}
 	if err := r.load(); err != nil {
 		panic(err)
 	}
