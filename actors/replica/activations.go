@@ -30,6 +30,8 @@ type activation struct {
 	backoff turns.Backoff
 	warned  bool // of a large state
 	weight  int  // its share of Host.activeBytes
+	// live is its state until the store has it; see liveRows.
+	live liveRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
 	// entries. They are fields because each object per actor makes garbage collections slower.
 	buckets    rows.Buckets
@@ -113,6 +115,7 @@ func (m *master) passivate(a *activation) {
 func (m *master) release(a *activation) {
 	m.r.host.turns.Passivate(&a.Activation)
 	a.warm = false
+	m.rows.publish(a)
 	if run := a.running; run != nil {
 		a.running = nil
 		for _, t := range run.requests {
@@ -143,9 +146,9 @@ func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
 	return nil
 }
 
-// actorRow is the state of an actor after the newest recorded turn.
+// actorRow is the state of an actor that is not warm, after the newest recorded turn.
 func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow, error) {
-	if live := m.rows[id]; live != nil {
+	if live := m.rows.get(id); live != nil {
 		m.r.reached("an actor came back with effects that were not in the rows")
 		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
 	}

@@ -338,7 +338,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		}
 		switch v := parsed.Value.(type) {
 		case *messages.ActorRow:
-			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = &stateRow{row: v}
+			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = stateRow{state: v.GetState(), behaviorVersion: v.GetBehaviorVersion(), version: v.GetVersion()}
 		case *messages.SessionRow:
 			c.of = nil
 			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)

@@ -25,7 +25,7 @@ type changes struct {
 	next *messages.AppliedRow
 	// states are the actors' rows; ranges are the deletions of actors, which come before
 	// the operations in ops, by key.
-	states   map[actors.ActorID]*stateRow
+	states   map[actors.ActorID]stateRow
 	sessions map[string]*session
 	ranges   []rows.Op
 	ops      map[string]rows.Op
@@ -35,17 +35,17 @@ type changes struct {
 	of *session
 }
 
-// stateRow is an actor's future row. It is changed in place, because most turns follow
-// others of the same actor.
+// stateRow is an actor's future row.
 type stateRow struct {
-	row  *messages.ActorRow
-	gone bool
+	state                    []byte
+	behaviorVersion, version uint64
+	gone                     bool
 }
 
 func newChanges(g *groupChanges, pt *partition) *changes {
 	c := &changes{
 		r: pt.r, group: g, pt: pt, space: pt.space(), next: g.next,
-		states: map[actors.ActorID]*stateRow{}, sessions: map[string]*session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
+		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
 	}
 	if pt.offset > 0 {
 		c.next = proto.CloneOf(pt.base)
@@ -96,9 +96,8 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	if newest, known := c.group.kinds[id.Kind]; !known || newest < t.GetBehaviorVersion() {
 		c.group.kinds[id.Kind] = t.GetBehaviorVersion()
 	}
-	s := c.states[id]
 	if change.GetDeleted() {
-		c.states[id] = &stateRow{gone: true}
+		c.states[id] = stateRow{gone: true}
 		from := rows.BucketPrefix(c.space, id)
 		if !fault.Planted(c.r.host.cfg.Faults, "buckets-left") {
 			c.forget(from, rows.PrefixEnd(from))
@@ -107,20 +106,17 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	}
 	state := change.GetWhole()
 	if d := change.GetDelta(); d != nil {
-		state = c.r.changed(id, c.before(id, s), d, t.GetVersion())
+		state = c.r.changed(id, c.before(id), d, t.GetVersion())
 	}
-	if s == nil || s.gone {
-		s = &stateRow{row: &messages.ActorRow{}}
-		c.states[id] = s
-		c.group.actors++
-	}
-	s.row.State, s.row.BehaviorVersion, s.row.Version = state, t.GetBehaviorVersion(), t.GetVersion()
+	known := len(c.states)
+	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion()}
+	c.group.actors += len(c.states) - known
 }
 
 // before is an actor's state before a turn that ships a delta.
-func (c *changes) before(id actors.ActorID, s *stateRow) *messages.ActorRow {
-	if s != nil {
-		return s.row
+func (c *changes) before(id actors.ActorID) *messages.ActorRow {
+	if s, changed := c.states[id]; changed {
+		return &messages.ActorRow{State: s.state, Version: s.version}
 	}
 	row, err := c.pt.storedActor(id)
 	if err != nil {
@@ -229,14 +225,16 @@ func (c *changes) forget(from, to []byte) {
 // finish appends the operations: the ranges, then the rows in the order of their keys.
 func (c *changes) finish(ops []rows.Op) []rows.Op {
 	ops = append(ops, c.ranges...)
-	for _, id := range slices.SortedFunc(maps.Keys(c.states), rows.CompareActors) {
-		key := rows.ActorKey(c.space, id)
-		if s := c.states[id]; s.gone {
+	first, arena := len(ops), &c.r.host.arena
+	for id, s := range c.states {
+		if key := arena.ActorKey(c.space, id); s.gone {
 			ops = append(ops, rows.Op{Kind: rows.Delete, Key: key})
 		} else {
-			ops = append(ops, rows.PutMessage(key, s.row))
+			ops = append(ops, rows.Op{Kind: rows.Put, Key: key, Value: arena.ActorRow(s.state, s.behaviorVersion, s.version)})
 		}
 	}
+	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
+	c.pt.changedActors = len(c.states)
 	for _, client := range slices.Sorted(maps.Keys(c.sessions)) {
 		ops = append(ops, rows.PutMessage(rows.SessionKey(c.space, client), c.sessions[client].row()))
 	}

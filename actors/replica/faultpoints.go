@@ -20,7 +20,7 @@ func (r *Replica) reachedIf(there bool, state string) {
 // noteInherited records what a new master found pending.
 func (m *master) noteInherited() {
 	r := m.r
-	r.reachedIf(len(m.rows) > 0, "a new master found committed effects that were not in the rows")
+	r.reachedIf(len(m.rows.byActor) > 0, "a new master found committed effects that were not in the rows")
 	r.reachedIf(m.outbox.count() > 0, "a new master found sends to deliver")
 	r.reachedIf(len(m.tasks.open) > 0, "a new master found works to do")
 }

@@ -42,7 +42,11 @@ type Host struct {
 	// turns is what activations share, activeBytes about the memory that they take.
 	turns       turns.Config
 	activeBytes int
+	spareRuns   spareRuns
 	streams     streams
+	// decoder decodes the entries that become rows, arena has the bytes of these.
+	decoder rows.Decoder
+	arena   rows.Arena
 	// idle: nothing happens on the node, and its masters send fewer heartbeats. ticked:
 	// this pass has a tick.
 	idle, ticked bool
@@ -333,7 +337,7 @@ func (h *Host) sendFrame(p *peer) {
 		h.cfg.Mark(m)
 	}
 	h.cfg.System.Root.RequestWithCustomSender(p.pid, m, h.inbox)
-	p.frame = make([]byte, 0, max(256, min(2*len(p.frame), 64<<10)))
+	p.frame = make([]byte, 0, 256) // most frames have only acknowledgements
 }
 
 func (h *Host) submit() {

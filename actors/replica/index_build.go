@@ -71,7 +71,7 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 	if fault.Planted(ix.m.r.host.cfg.Faults, "index-built-from-rows") {
 		return states, complete
 	}
-	for id, live := range ix.m.rows {
+	for id, live := range ix.m.rows.all() {
 		if live.offset == ix.pt.offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
 			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
 		}

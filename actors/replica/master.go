@@ -46,7 +46,7 @@ type master struct {
 	shut  bool
 
 	// rows are the states, and sessions the sessions, that are newer than the store's rows.
-	rows     map[actors.ActorID]*liveRow
+	rows     liveRows
 	sessions map[sessionID]*session
 	// unwritten are the writes of turns to buckets that are not in the store yet.
 	unwritten  map[actors.ActorID]*rows.Overlay
@@ -55,12 +55,10 @@ type master struct {
 	failures   turns.Failures
 
 	// open collects the effects of turns for the next entry. queue has closed batches that
-	// wait for a free round, inFlight the proposed ones, oldest first, settled the committed
-	// ones whose rows are not written yet.
+	// wait for a free round, inFlight the proposed ones, oldest first.
 	open     *batch
 	queue    []*batch
 	inFlight []*batch
-	settled  []*batch
 
 	reads reads
 	// outcomes are the questions for outcomes that are not known yet.
@@ -95,25 +93,14 @@ type masterPart struct {
 
 func (m *master) partOf(req *call.Request) *masterPart { return &m.parts[m.r.numberOf(req)-m.r.group] }
 
-// liveRow is an actor's state that is not in the store yet.
-type liveRow struct {
-	state           []byte
-	version         uint64
-	behaviorVersion uint64
-	batch           *batch // nil: committed at index
-	index           uint64
-	offset          uint32
-}
-
 // batch is the effects of many turns that become one entry.
 type batch struct {
 	index   uint64 // 0 until proposed
 	began   int64  // when it was proposed
 	bytes   int
-	entry   *messages.Entry
+	entry   *messages.Entry // nil once it is committed
 	answers []*answer
 	replies []gated
-	actors  []actors.ActorID
 	// more: it has sends, timers, tasks or events.
 	more bool
 	// urgent: a query or the turn of a fast handler waits for it.
@@ -133,8 +120,8 @@ func newMaster(r *Replica) *master {
 	m := &master{
 		r: r, term: r.term,
 		failures: turns.Failures{Tick: r.host.cfg.Limits.Tick, QuarantineAfter: r.host.cfg.Limits.PoisonAfter},
-		rows:     map[actors.ActorID]*liveRow{}, sessions: map[sessionID]*session{},
-		open: &batch{entry: &messages.Entry{Term: r.term}},
+		sessions: map[sessionID]*session{},
+		open:     &batch{entry: &messages.Entry{Term: r.term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
 	for _, pt := range r.partitions() {
@@ -231,7 +218,7 @@ func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
 			}
 			live.state = m.r.changed(id, before, d, t.GetVersion())
 		}
-		m.rows[id] = live
+		m.rows.put(id, live)
 		if change.GetDeleted() {
 			m.unwrittenBuckets(id).Clear(&index)
 		}
@@ -288,9 +275,9 @@ func (m *master) reset() {
 	}
 	m.reads.reset(unrun)
 	m.dropOutcomes(unrun)
-	m.open, m.queue, m.inFlight, m.settled = &batch{entry: &messages.Entry{Term: m.term}}, nil, nil, nil
+	m.open, m.queue, m.inFlight = &batch{entry: &messages.Entry{Term: m.term}}, nil, nil
 	if !fault.Planted(m.r.host.cfg.Faults, "keep-speculation") {
-		m.rows = map[actors.ActorID]*liveRow{}
+		m.rows = liveRows{}
 	}
 	m.sessions, m.active = map[sessionID]*session{}, turns.Pool[*activation]{}
 	m.stateReads = stateReads{}
@@ -469,8 +456,8 @@ func (m *master) settle(b *batch) {
 	if b.more {
 		m.begin(b)
 	}
-	m.settled = append(m.settled, b)
 	m.r.host.rounds.committed(len(b.entry.GetTurns()), m.r.host.cfg.Steady()-b.began)
+	b.entry = nil // rows, timers and buckets refer to the batch until they are written
 	m.r.host.checkRound()
 }
 
@@ -495,20 +482,7 @@ func (m *master) written(index uint64) {
 		m.becomeReady()
 		m.r.wake()
 	}
-	for len(m.settled) > 0 && m.settled[0].index <= index {
-		b := m.settled[0]
-		m.settled = m.settled[1:]
-		for _, id := range b.actors {
-			if row := m.rows[id]; row != nil && row.batch == b {
-				delete(m.rows, id)
-			}
-		}
-	}
-	for id, row := range m.rows {
-		if row.batch == nil && row.index <= index {
-			delete(m.rows, id)
-		}
-	}
+	m.rows.written(index)
 	maps.DeleteFunc(m.unwritten, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 	m.timers.written(index)
 	m.forgetSessions(index)

@@ -13,7 +13,7 @@ type numbered[T any] struct {
 	}
 }
 
-const nearNumbers = 4
+const nearNumbers = 8
 
 // get returns the value of a number; nil if there is none.
 func (n *numbered[T]) get(number uint64) *T {

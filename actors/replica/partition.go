@@ -19,6 +19,8 @@ type partition struct {
 	restore *messages.RestoreProgress
 	// bytes estimates the size of the rows in the store.
 	bytes uint64
+	// changedActors is the number of actors in the last write of rows.
+	changedActors int
 }
 
 // space is the key space of the partition's rows.

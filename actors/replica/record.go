@@ -58,15 +58,7 @@ func (m *master) recordState(a *activation, done *actors.Effects, e *messages.Tu
 	default:
 		return 0
 	}
-	live := m.rows[a.ID]
-	if live == nil {
-		live = &liveRow{offset: a.pt.offset}
-		m.rows[a.ID] = live
-	}
-	if live.batch != b {
-		b.actors = append(b.actors, a.ID)
-	}
-	live.state, live.version, live.batch, live.behaviorVersion = a.state, a.version, b, a.Behavior.Version()
+	m.rows.record(a, b)
 	if d := e.GetState().GetDelta(); d != nil {
 		return len(d.GetMiddle())
 	}

@@ -94,9 +94,11 @@ func (w *rowWriter) nextIndex() uint64 {
 
 // effects returns the decoded entry; nil if it is void: computed in another term
 // than the one it was appended in.
-func (c *committed) effects() *messages.Entry {
+func (c *committed) effects() *messages.Entry { return c.effectsBy(rows.DecodeEffects) }
+
+func (c *committed) effectsBy(decode func([]byte) (*messages.Entry, error)) *messages.Entry {
 	if c.decoded == nil {
-		decoded, err := rows.DecodeEffects(c.entry.GetData())
+		decoded, err := decode(c.entry.GetData())
 		invariant(err == nil, "entry %d cannot be read: %v", c.entry.GetIndex(), err)
 		c.decoded = decoded
 	}
@@ -115,13 +117,10 @@ func (w *rowWriter) fold() {
 	c := w.begun()
 	w.unfolded = 0
 	for ; w.folded < len(w.waiting) && w.waiting[w.folded].entry.GetIndex() <= w.nextIndex(); w.folded++ {
-		entry := &w.waiting[w.folded]
-		known := entry.decoded != nil
-		if e := entry.effects(); e != nil {
+		entry := w.waiting[w.folded]
+		w.waiting[w.folded].decoded = nil // rarely needed again, and larger than the entry
+		if e := entry.effectsBy(w.r.host.decoder.Decode); e != nil {
 			c.add(e, entry.entry.GetIndex())
-		}
-		if !known {
-			entry.decoded = nil // rarely needed again, and larger than the entry
 		}
 	}
 }

@@ -223,7 +223,7 @@ func (sn *snapshots) maySpend(o *outgoing) bool {
 	r := sn.r
 	s, limits := &r.host.streams, r.host.cfg.Limits
 	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
-	if s.refilled != r.tick {
+	if s.refilled < r.tick {
 		s.refilled = r.tick
 		s.left = min(s.left+perTick, perTick)
 	}

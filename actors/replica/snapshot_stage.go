@@ -19,7 +19,7 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 	ops := make([]rows.Op, 0, len(c.GetRows())+1)
 	for _, row := range c.GetRows() {
 		p, key := placeOf(c, row)
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
+		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.arena.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
 	}
 	done := &appended{r: r, staged: &stagedPiece{of: in, number: c.GetNumber()}}
 	if most := uint64(h.cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/8 {

@@ -50,7 +50,7 @@ func (m *master) awaitsState(a *activation) bool {
 	if a.stored != nil {
 		return !a.stored.done
 	}
-	if m.r.host.cfg.Background == nil || m.requests <= 1 || m.rows[a.ID] != nil {
+	if m.r.host.cfg.Background == nil || m.requests <= 1 || m.rows.get(a.ID) != nil {
 		return false
 	}
 	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.space(), a.ID)}

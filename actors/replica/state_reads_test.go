@@ -22,7 +22,7 @@ func newSlowReads(t *testing.T, count int) *slowReads {
 		s.add(fmt.Sprint(i))
 	}
 	r := s.master()
-	s.until("the rows are written", func() bool { return len(r.master.rows) == 0 })
+	s.until("the rows are written", func() bool { return len(r.master.rows.all()) == 0 })
 	for _, a := range r.master.active.Sorted() {
 		r.master.passivate(a)
 	}

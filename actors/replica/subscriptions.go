@@ -31,7 +31,7 @@ func (m *master) announceSubscriptions() {
 			panic(fmt.Errorf("load subscriptions: %w", err))
 		}
 	}
-	for id, live := range m.rows {
+	for id, live := range m.rows.all() {
 		if id.Kind == actors.SubscriptionKind {
 			exists[id.Key] = live.version > 0
 		}

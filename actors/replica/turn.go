@@ -38,6 +38,29 @@ type turnRun struct {
 	requests   []*turn // in the order of Batch.Turns
 }
 
+// spareRuns keeps finished batches for reuse. New ones would not be in the processor's cache.
+type spareRuns []*turnRun
+
+// spareRunsMax limits the batches that are kept after a burst.
+const spareRunsMax = 1024
+
+func (s *spareRuns) get() *turnRun {
+	last := len(*s) - 1
+	if last < 0 {
+		return &turnRun{}
+	}
+	run := (*s)[last]
+	(*s)[last], *s = nil, (*s)[:last]
+	return run
+}
+
+func (s *spareRuns) put(run *turnRun) {
+	if len(*s) < spareRunsMax {
+		*run = turnRun{}
+		*s = append(*s, run)
+	}
+}
+
 // abandon answers a turn whose effects are dropped.
 func (m *master) abandon(t *turn, reply *messages.Reply) {
 	m.endRunning(t)
@@ -78,7 +101,8 @@ func (m *master) start(a *activation) {
 	if !a.warm && m.awaitsState(a) {
 		return
 	}
-	run := &turnRun{act: a, master: m, generation: m.generation, requests: a.queue}
+	run := m.r.host.spareRuns.get()
+	run.act, run.master, run.generation, run.requests = a, m, m.generation, a.queue
 	run.Now, run.Seed = time.Unix(0, m.clock.now()), m.r.host.cfg.Rand.Uint64()
 	a.queue = nil
 	if !a.warm {
@@ -179,6 +203,9 @@ func (r *Replica) turnsDone(run *turnRun) {
 		if t.Delivery != nil {
 			m.delayFrom(a, t.From())
 		}
+	}
+	if !run.Detached { // the watchdog may still read that one
+		r.host.spareRuns.put(run)
 	}
 	m.next(a)
 }

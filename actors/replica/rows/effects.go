@@ -14,7 +14,26 @@ import (
 // which must not change. Every slave decodes every turn, so the cost matters. A field or
 // value that this program does not know is an error: without it the effects would differ
 // from those that the master computed. FuzzDecodeEffects compares the two decoders.
-func DecodeEffects(data []byte) (*messages.Entry, error) {
+func DecodeEffects(data []byte) (*messages.Entry, error) { return new(Decoder).Decode(data) }
+
+// Decoder decodes entries into the same memory again and again, which then is in the
+// processor's cache. The zero value is ready to use.
+type Decoder struct {
+	slab  []decodedTurn
+	turns []*messages.Turn
+}
+
+// decodedTurn is a turn with the parts that most turns have.
+type decodedTurn struct {
+	turn    messages.Turn
+	request messages.RequestID
+	state   messages.StateChange
+	whole   messages.StateChange_Whole
+}
+
+// Decode is DecodeEffects. The next call overwrites the turns, their request IDs and their state
+// changes, but nothing that these refer to.
+func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	count := 0
 	err := eachField(data, func(tag, _ uint64, _ []byte) error {
 		if tag == 3<<3|length {
@@ -25,13 +44,9 @@ func DecodeEffects(data []byte) (*messages.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	slab := make([]struct {
-		turn    messages.Turn
-		request messages.RequestID
-		state   messages.StateChange
-		whole   messages.StateChange_Whole
-	}, count)
-	e := &messages.Entry{Turns: make([]*messages.Turn, 0, count)}
+	clear(d.slab)
+	d.slab, d.turns = slices.Grow(d.slab[:0], count)[:count], slices.Grow(d.turns[:0], count)
+	e := &messages.Entry{Turns: d.turns}
 	return e, eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
 		case 1<<3 | varint:
@@ -39,7 +54,7 @@ func DecodeEffects(data []byte) (*messages.Entry, error) {
 		case 2<<3 | varint:
 			e.Time = int64(number)
 		case 3<<3 | length:
-			s, last := &slab[len(e.GetTurns())], (*messages.Turn)(nil)
+			s, last := &d.slab[len(e.GetTurns())], (*messages.Turn)(nil)
 			if n := len(e.GetTurns()); n > 0 {
 				last = e.Turns[n-1]
 			}
@@ -50,9 +65,9 @@ func DecodeEffects(data []byte) (*messages.Entry, error) {
 			e.Indexes = append(e.Indexes, change)
 			return decodeKnown(value, change)
 		case 4<<3 | length:
-			d := &messages.Delivered{}
-			e.Delivered = append(e.Delivered, d)
-			return decodeKnown(value, d)
+			delivered := &messages.Delivered{}
+			e.Delivered = append(e.Delivered, delivered)
+			return decodeKnown(value, delivered)
 		case 5<<3 | length:
 			if e.GetRestore() == nil {
 				e.Restore = &messages.RestoreStep{}

@@ -81,6 +81,16 @@ func FuzzDecodeEffects(f *testing.F) {
 	})
 }
 
+func TestDecoderLeavesNothingOfEarlierEntries(t *testing.T) {
+	var d Decoder
+	bare := &messages.Entry{Term: 2, Turns: []*messages.Turn{{Key: "a"}, {Request: &messages.RequestID{}, State: &messages.StateChange{}}}}
+	for _, want := range []*messages.Entry{sampleEntry(3), bare, sampleEntry(8), {}, bare} {
+		if got, err := d.Decode(PutMessage(nil, want).Value); err != nil || !proto.Equal(got, want) {
+			t.Fatalf("decoded %v, %v; want %v", got, err, want)
+		}
+	}
+}
+
 func discardUnknown(e *messages.Entry) {
 	b, err := proto.Marshal(e)
 	if err == nil {

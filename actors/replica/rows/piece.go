@@ -21,12 +21,12 @@ const (
 // ReadPiece reads the rows from a key on, about limit bytes, with relative keys. next is
 // the key of the row behind them; nil if they are the last.
 func ReadPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.Row, size int, next []byte, err error) {
-	return readPiece(s, from, to, limit, 1+8)
+	return readPiece(s, from, to, limit, spaceBytes)
 }
 
 // ReadGroupPiece is ReadPiece for several partitions: each key starts with its partition.
 func ReadGroupPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.Row, size int, next []byte, err error) {
-	return readPiece(s, from, to, limit, 1+8-partitionBytes)
+	return readPiece(s, from, to, limit, spaceBytes-partitionBytes)
 }
 
 const partitionBytes = PartitionBits / 8
@@ -44,13 +44,14 @@ func CutPartition(key []byte) (partition uint64, relative []byte) {
 
 // readPiece omits the first skip bytes of each key.
 func readPiece(s Snapshot, from, to []byte, limit, skip int) (piece []*messages.Row, size int, next []byte, err error) {
+	var arena Arena
 	err = s.Scan(from, to, func(key, value []byte) error {
 		if size >= limit || len(piece) == rowsInPiece {
 			next = bytes.Clone(key)
 			return ErrStop
 		}
 		size += len(key) + len(value) + rowCost
-		piece = append(piece, &messages.Row{Key: bytes.Clone(key[skip:]), Value: bytes.Clone(value)})
+		piece = append(piece, &messages.Row{Key: arena.clone(key[skip:]), Value: arena.clone(value)})
 		return nil
 	})
 	if errors.Is(err, ErrStop) {
