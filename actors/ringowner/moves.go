@@ -152,7 +152,7 @@ func (o *owner) startMoves() bool {
 	masters := o.masters()
 	traffic := o.traffic(masters)
 	waits := o.movesBlocked()
-	for _, s := range o.dueSteps() {
+	for _, s := range traffic.spread(o.dueSteps(), masters) {
 		if !s.repair && waits != "" {
 			break
 		}

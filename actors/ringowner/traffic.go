@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -10,6 +11,8 @@ import (
 type traffic struct {
 	moves int
 	nodes map[string]int
+	// sending counts the large moves by the node of their master, which sends the data.
+	sending map[string]int
 }
 
 const (
@@ -26,13 +29,33 @@ func moveCost(m master) int {
 }
 
 func (o *owner) traffic(masters map[uint64]master) *traffic {
-	t := &traffic{nodes: map[string]int{}}
+	t := &traffic{nodes: map[string]int{}, sending: map[string]int{}}
 	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
-			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(masters[a.GetPartition()]))
+			m := masters[a.GetPartition()]
+			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(m))
+			if moveCost(m) == moveWhole {
+				t.sending[m.node]++
+			}
 		}
 	}
 	return t
+}
+
+// spread orders equally urgent steps so that large moves alternate between senders. The move rate
+// is per sender, and neighboring groups usually have the same master.
+func (t *traffic) spread(steps []step, masters map[uint64]master) []step {
+	queued, ahead := map[string]int{}, map[uint64]int{}
+	for _, s := range steps {
+		if m := masters[s.partition]; !s.reorder && moveCost(m) == moveWhole {
+			ahead[s.partition] = t.sending[m.node] + queued[m.node]
+			queued[m.node]++
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int {
+		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(ahead[a.partition], ahead[b.partition]))
+	})
+	return steps
 }
 
 func (t *traffic) count(from, to []string, cost int) {
