@@ -368,6 +368,16 @@ func (h *Host) notify(d *passDone) func(error) {
 	}
 }
 
+// background runs read on another goroutine, and afterwards then on the loop, even if the
+// replica that asked has stopped.
+func (h *Host) background(read, then func()) {
+	done := h.notify(&passDone{dones: []*appended{{then: then}}})
+	h.cfg.Background(func() {
+		read()
+		done(nil)
+	})
+}
+
 // submitBulk submits a bulk after the writes of this pass so far.
 func (h *Host) submitBulk(b rows.Bulk) {
 	if h.submit(); h.failed {

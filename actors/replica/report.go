@@ -6,36 +6,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
 
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
-
-// sized is a Store that can estimate the size of a range of rows. Without it a replica's
-// report counts its log only.
-type sized interface {
-	EstimateBytes(from, to []byte) (uint64, error)
-}
-
-// sizeTicks is how long an estimate is used.
-const sizeTicks = 200
-
-// size estimates the bytes that the replica takes in the store.
-func (r *Replica) size() uint64 {
-	s, due := r.host.cfg.Store.(sized)
-	if due = due && (r.rows.sizedAt == 0 || r.tick-r.rows.sizedAt >= sizeTicks); due {
-		r.rows.sizedAt = max(r.tick, 1)
-	}
-	total := uint64(r.log.bytes)
-	for _, pt := range r.partitions() {
-		if due {
-			if n, err := s.EstimateBytes(rows.SpaceSpan(pt.space())); err == nil {
-				pt.bytes = n
-			}
-		}
-		total += pt.bytes
-	}
-	return total
-}
 
 // reportTotals adds the size and the counts of the group to a report.
 func (r *Replica) reportTotals(rep *messages.ReplicaReport) {

@@ -78,22 +78,19 @@ func (pr *pieceReader) take(number uint64, from []byte) (pieceRows, bool) {
 func (pr *pieceReader) readAhead(from []byte, count int) {
 	h := pr.r.host
 	var pieces []pieceRows
-	// The host gets the result, because the replica may have stopped by then.
-	done := h.notify(&passDone{dones: []*appended{{then: func() {
+	pr.busy = true
+	h.background(func() {
+		for from != nil && len(pieces) < count {
+			piece := pr.read(from)
+			pieces, from = append(pieces, piece), piece.next
+		}
+	}, func() {
 		if pr.busy = false; pr.closed {
 			pr.close()
 			return
 		}
 		pr.ahead = append(pr.ahead, pieces...)
 		h.toReplica(pr.r.group, &piecesRead{})
-	}}}})
-	pr.busy = true
-	h.cfg.Background(func() {
-		for from != nil && len(pieces) < count {
-			piece := pr.read(from)
-			pieces, from = append(pieces, piece), piece.next
-		}
-		done(nil)
 	})
 }
 
