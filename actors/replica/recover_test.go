@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -77,4 +78,44 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 	if _, found, _ := disk.Get(rows.ActorKey(rows.Space(0, 3), actors.ActorID{Kind: "counter", Key: "alice"})); !found {
 		t.Error("the rows are gone")
 	}
+}
+
+// A replica has missed a split, and a newer replica on another node has the upper partitions. The
+// recovery keeps only the first partition, although the log still has turns of the others.
+func TestRecoveryKeepsPartOfAGroup(t *testing.T) {
+	g := newGroup(t, 1, 1, Limits{})
+	g.kill("A")
+	n := g.nodes["A"]
+	row := &messages.ReplicaRow{Partition: groupPartition, ReplicaId: 1, Others: 2, Peers: []*messages.ReplicaAddress{
+		{ReplicaId: 1, NodeId: "A"}, {ReplicaId: 2, NodeId: "B"}, {ReplicaId: 3, NodeId: "C"},
+	}}
+	state := rows.StateChange(nil, rows.PutMessage(nil, &counterpb.Counter{Value: 5}).Value)
+	effects := rows.PutMessage(nil, &messages.Entry{Term: originTerm, Turns: []*messages.Turn{
+		{Kind: "counter", Key: "kept", State: state, Version: 1, BehaviorVersion: 1},
+		{Kind: "counter", Key: "moved", State: state, Version: 1, BehaviorVersion: 1, Offset: 2},
+	}})
+	stored := rows.ActorStateRow("counter", "stored", nil)
+	n.disk = memstore.New()
+	n.disk.Edit(append(Create(row, nil).Ops,
+		rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(0, groupPartition+1), stored.GetKey()), Value: stored.GetValue()},
+		rows.Op{Kind: rows.Put, Key: rows.LogKey(groupPartition, originIndex+1), Value: rows.EncodeLogEntry(originTerm, byte(pb.EntryNormal), effects.Value)},
+	)...)
+
+	alone, w, err := NewHost(Config{Store: n.disk, NodeID: "A"}).recovery(row, &messages.RecoverCopy{
+		Partition: groupPartition, ReplicaId: 1, LastTerm: originTerm, LastIndex: originIndex + 1, Others: new(uint32(0)),
+	})
+	if err != nil || alone.GetOthers() != 0 {
+		t.Fatalf("the recovered replica is %v, %v; want one partition", alone, err)
+	}
+	n.disk.Edit(w.Ops...)
+	g.start("A")
+	g.added["kept"] = 5
+	g.add("kept")
+	g.until("the rows are written", func() bool { return len(g.master().rows.waiting) == 0 })
+	g.verify()
+	from, to := rows.GroupSpan(0, groupPartition+1, 2)
+	if left := countRows(t, n.disk, from, to); left != 0 {
+		t.Errorf("%d rows of the other partitions remain", left)
+	}
+	g.check()
 }
