@@ -48,7 +48,7 @@ var caughtBy = map[string]uint64{
 	"index-built-from-rows": 1, "index-entry-left": 1, "index-unmaintained": 1,
 	"retry-renumbered": 2, "send-before-persist": 4, "send-ungated": 1, "sends-overtake": 1, "settle-early": 2, "slave-unconfirmed": 2,
 	"snapshot-mixed": 3, "snapshot-without-sessions": 1, "stale-read": 1, "timer-early": 1, "timer-twice": 1, "turns-reordered": 1, "turns-repeated": 1, "ungated-reply": 1,
-	"verdict-by-table": 2, "vote-after-wipe": 2, "vote-unsynced": 20,
+	"verdict-by-table": 3, "vote-after-wipe": 2, "vote-unsynced": 186,
 }
 
 // The checks must detect each defect of the engine. 'make plants' tries all of them; other
