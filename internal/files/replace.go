@@ -10,10 +10,17 @@ import (
 )
 
 // Replace writes a file atomically: after a crash, the file has either the old or the new
-// content. It creates missing directories for their owner only.
-func Replace(name string, content []byte, mode fs.FileMode) (err error) {
+// content. An existing file keeps its owner, group and mode, and a new one belongs to the owner
+// of its directory, so a service can read what root wrote. Replace creates missing directories
+// for their owner only.
+func Replace(name string, content []byte, mode fs.FileMode) error {
+	return ReplaceLike(name, name, content, mode)
+}
+
+// ReplaceLike is [Replace] with the owner, group and mode of another file, if that exists.
+func ReplaceLike(name, like string, content []byte, mode fs.FileMode) (err error) {
 	dir := filepath.Dir(name)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := makeDir(dir); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(dir, "."+filepath.Base(name)+"-*")
@@ -26,7 +33,15 @@ func Replace(name string, content []byte, mode fs.FileMode) (err error) {
 			err = fmt.Errorf("write %s: %w", name, err)
 		}
 	}()
-	_, err = f.Write(content)
+	if old, missing := os.Stat(like); missing == nil && old.Mode().IsRegular() {
+		mode = old.Mode().Perm()
+		err = copyOwner(f, old, mode)
+	} else {
+		inheritOwner(f)
+	}
+	if err == nil {
+		_, err = f.Write(content)
+	}
 	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err
 	}
@@ -34,6 +49,32 @@ func Replace(name string, content []byte, mode fs.FileMode) (err error) {
 		return err
 	}
 	return syncDir(dir)
+}
+
+// makeDir creates a directory and its parents, for the owner of the one that exists.
+func makeDir(dir string) error {
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
+		return err
+	}
+	if err := makeDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	inheritOwner(d)
+	return d.Close()
+}
+
+// inheritOwner gives a new file of root to the owner of its directory.
+func inheritOwner(f *os.File) {
+	if dir, err := os.Stat(filepath.Dir(f.Name())); err == nil && os.Geteuid() == 0 {
+		_ = copyOwner(f, dir, 0) // some file systems have no owners
+	}
 }
 
 // syncDir makes a rename survive a power failure. Windows has no such call for directories.

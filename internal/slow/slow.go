@@ -1,0 +1,29 @@
+// Package slow marks the tests that 'go test ./...' leaves to 'make slow'.
+package slow
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// Enabled reports whether 'make slow' or 'make long' runs the tests.
+func Enabled() bool { return os.Getenv("SLOW") != "" || os.Getenv("LONG") != "" }
+
+// Test skips t, unless slow tests are enabled or -run selects tests.
+//
+// 'make slow' searches the source for test functions that call Test. It would miss a call
+// in a helper or a subtest, so such a call fails the test.
+func Test(t testing.TB) {
+	t.Helper()
+	var pc [1]uintptr
+	runtime.Callers(2, pc[:])
+	if caller, _ := runtime.CallersFrames(pc[:]).Next(); !strings.HasSuffix(caller.Function, "."+t.Name()) {
+		t.Fatalf("'make slow' would not find this test: call slow.Test from the test function, not from %s", caller.Function)
+	}
+	if !Enabled() && flag.Lookup("test.run").Value.String() == "" {
+		t.Skip("slow: use 'make slow', or select it with -run")
+	}
+}
