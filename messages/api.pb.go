@@ -997,10 +997,12 @@ type OutcomeResponse struct {
 	// The reply message of the method, with OUTCOME_STATE_COMMITTED.
 	Payload []byte `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
 	// The reply was too large to be stored.
-	ReplyDropped  bool       `protobuf:"varint,3,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
-	Rejection     *Rejection `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
-	Partition     uint64     `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
-	Index         uint64     `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
+	ReplyDropped bool       `protobuf:"varint,3,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
+	Rejection    *Rejection `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	Partition    uint64     `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
+	Index        uint64     `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
+	// The command that used the idempotency key, if it is known; "delete" for a deletion.
+	Method        string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1075,6 +1077,13 @@ func (x *OutcomeResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *OutcomeResponse) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
 }
 
 // WatchRequest selects events and the start position.
@@ -1294,14 +1303,15 @@ const file_api_proto_rawDesc = "" +
 	"\x0fidempotency_key\x18\x03 \x01(\tR\x0eidempotencyKey\x12\x18\n" +
 	"\asession\x18\x04 \x01(\fR\asession\x12\x1a\n" +
 	"\bsequence\x18\x05 \x01(\x04R\bsequence\x12\x15\n" +
-	"\x06age_ms\x18\x06 \x01(\x04R\x05ageMs\"\xe9\x01\n" +
+	"\x06age_ms\x18\x06 \x01(\x04R\x05ageMs\"\x81\x02\n" +
 	"\x0fOutcomeResponse\x12.\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x18.ringmaster.OutcomeStateR\x05state\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\x12#\n" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\x04R\tpartition\x12\x14\n" +
-	"\x05index\x18\x06 \x01(\x04R\x05index\"H\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x16\n" +
+	"\x06method\x18F \x01(\tR\x06method\"H\n" +
 	"\fWatchRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +

@@ -44,8 +44,13 @@ type BackupManifest struct {
 	// The newest version of each behavior that has written rows.
 	Kinds []*KindVersion `protobuf:"bytes,8,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	// How long the masters were paused, in nanoseconds, and the number of attempts.
-	Held          int64  `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
-	Attempts      uint32 `protobuf:"varint,10,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	Held     int64  `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
+	Attempts uint32 `protobuf:"varint,10,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	// The behaviors of the cluster's program. They lack a kind or version in kinds after its
+	// removal or a rollback. Empty in backups of older programs.
+	Served []*KindVersion `protobuf:"bytes,80,rep,name=served,proto3" json:"served,omitempty"`
+	// The partitions that had lost all replicas, sorted. Their files have no rows.
+	Lost          []uint64 `protobuf:"varint,81,rep,packed,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,6 +153,20 @@ func (x *BackupManifest) GetAttempts() uint32 {
 		return x.Attempts
 	}
 	return 0
+}
+
+func (x *BackupManifest) GetServed() []*KindVersion {
+	if x != nil {
+		return x.Served
+	}
+	return nil
+}
+
+func (x *BackupManifest) GetLost() []uint64 {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
 }
 
 // BackupFile is one partition's file.
@@ -776,7 +795,9 @@ type RestoreState struct {
 	// Why the partition does not serve clients yet; empty: it does.
 	Shut string `protobuf:"bytes,6,opt,name=shut,proto3" json:"shut,omitempty"`
 	// Existing data in a partition without a part of the backup; empty: there is none.
-	Holds         string `protobuf:"bytes,7,opt,name=holds,proto3" json:"holds,omitempty"`
+	Holds string `protobuf:"bytes,7,opt,name=holds,proto3" json:"holds,omitempty"`
+	// Only in the answer to RestoreAsk, and absent if an older program answers.
+	Senders       *Senders `protobuf:"bytes,80,opt,name=senders,proto3" json:"senders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -860,6 +881,58 @@ func (x *RestoreState) GetHolds() string {
 	return ""
 }
 
+func (x *RestoreState) GetSenders() *Senders {
+	if x != nil {
+		return x.Senders
+	}
+	return nil
+}
+
+// Senders are the partitions whose sends a partition has received.
+type Senders struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partitions    []uint64               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Senders) Reset() {
+	*x = Senders{}
+	mi := &file_backup_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Senders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Senders) ProtoMessage() {}
+
+func (x *Senders) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Senders.ProtoReflect.Descriptor instead.
+func (*Senders) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Senders) GetPartitions() []uint64 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
 // CopyReport is a node's report on one of its replicas, for recovery.
 type CopyReport struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -888,14 +961,17 @@ type CopyReport struct {
 	// node's table, a recovery wrote it without updating the table yet.
 	TableEpoch uint64 `protobuf:"varint,16,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
 	// How many of the following partitions share the replica's log.
-	Others        uint32 `protobuf:"varint,17,opt,name=others,proto3" json:"others,omitempty"`
+	Others uint32 `protobuf:"varint,17,opt,name=others,proto3" json:"others,omitempty"`
+	// The report repeats that of the group's first partition, for version 0.1.0, which expects
+	// one per partition.
+	Duplicate     bool `protobuf:"varint,80,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CopyReport) Reset() {
 	*x = CopyReport{}
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +983,7 @@ func (x *CopyReport) String() string {
 func (*CopyReport) ProtoMessage() {}
 
 func (x *CopyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +996,7 @@ func (x *CopyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReport.ProtoReflect.Descriptor instead.
 func (*CopyReport) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{11}
+	return file_backup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CopyReport) GetPartition() uint64 {
@@ -1042,6 +1118,13 @@ func (x *CopyReport) GetOthers() uint32 {
 	return 0
 }
 
+func (x *CopyReport) GetDuplicate() bool {
+	if x != nil {
+		return x.Duplicate
+	}
+	return false
+}
+
 // CopyReports is one node's report on all its replicas.
 type CopyReports struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1058,7 +1141,7 @@ type CopyReports struct {
 
 func (x *CopyReports) Reset() {
 	*x = CopyReports{}
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1153,7 @@ func (x *CopyReports) String() string {
 func (*CopyReports) ProtoMessage() {}
 
 func (x *CopyReports) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1166,7 @@ func (x *CopyReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReports.ProtoReflect.Descriptor instead.
 func (*CopyReports) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{12}
+	return file_backup_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CopyReports) GetNodeId() string {
@@ -1144,14 +1227,16 @@ type RecoverCopy struct {
 	Epoch uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// How many of the following partitions are recovered with it. A replica that has missed a
 	// split may have more, and deletes those. Absent: all that it has.
-	Others        *uint32 `protobuf:"varint,8,opt,name=others,proto3,oneof" json:"others,omitempty"`
+	Others *uint32 `protobuf:"varint,8,opt,name=others,proto3,oneof" json:"others,omitempty"`
+	// The group has no replica left. The node creates an empty one, with replica_id.
+	Empty         *EmptyGroup `protobuf:"bytes,80,opt,name=empty,proto3" json:"empty,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecoverCopy) Reset() {
 	*x = RecoverCopy{}
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1248,7 @@ func (x *RecoverCopy) String() string {
 func (*RecoverCopy) ProtoMessage() {}
 
 func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1261,7 @@ func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverCopy.ProtoReflect.Descriptor instead.
 func (*RecoverCopy) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{13}
+	return file_backup_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RecoverCopy) GetClusterId() string {
@@ -1235,6 +1320,69 @@ func (x *RecoverCopy) GetOthers() uint32 {
 	return 0
 }
 
+func (x *RecoverCopy) GetEmpty() *EmptyGroup {
+	if x != nil {
+		return x.Empty
+	}
+	return nil
+}
+
+// EmptyGroup describes the successor of a group that lost all replicas.
+type EmptyGroup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Nanoseconds since 1970. The numbers of the new group derive from it.
+	Time int64 `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"`
+	// The streams of sends from the lost group that other partitions remember, without
+	// sequence.
+	Streams       []*Delivered `protobuf:"bytes,2,rep,name=streams,proto3" json:"streams,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EmptyGroup) Reset() {
+	*x = EmptyGroup{}
+	mi := &file_backup_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EmptyGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EmptyGroup) ProtoMessage() {}
+
+func (x *EmptyGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EmptyGroup.ProtoReflect.Descriptor instead.
+func (*EmptyGroup) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *EmptyGroup) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *EmptyGroup) GetStreams() []*Delivered {
+	if x != nil {
+		return x.Streams
+	}
+	return nil
+}
+
 // RecoverDone answers RecoverCopy.
 type RecoverDone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1246,7 +1394,7 @@ type RecoverDone struct {
 
 func (x *RecoverDone) Reset() {
 	*x = RecoverDone{}
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1406,7 @@ func (x *RecoverDone) String() string {
 func (*RecoverDone) ProtoMessage() {}
 
 func (x *RecoverDone) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1419,7 @@ func (x *RecoverDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDone.ProtoReflect.Descriptor instead.
 func (*RecoverDone) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{14}
+	return file_backup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RecoverDone) GetProblem() string {
@@ -1287,7 +1435,7 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"\fbackup.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\xbb\x02\n" +
+	"wire.proto\"\x80\x03\n" +
 	"\x0eBackupManifest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1d\n" +
@@ -1300,7 +1448,9 @@ const file_backup_proto_rawDesc = "" +
 	"\x05kinds\x18\b \x03(\v2\x17.ringmaster.KindVersionR\x05kinds\x12\x12\n" +
 	"\x04held\x18\t \x01(\x03R\x04held\x12\x1a\n" +
 	"\battempts\x18\n" +
-	" \x01(\rR\battempts\"\xd6\x01\n" +
+	" \x01(\rR\battempts\x12/\n" +
+	"\x06served\x18P \x03(\v2\x17.ringmaster.KindVersionR\x06served\x12\x12\n" +
+	"\x04lost\x18Q \x03(\x04R\x04lost\"\xd6\x01\n" +
 	"\n" +
 	"BackupFile\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
@@ -1357,7 +1507,7 @@ const file_backup_proto_rawDesc = "" +
 	"\rRestoreAnswer\x128\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x18.ringmaster.RestoreStateR\n" +
-	"partitions\"\xe1\x01\n" +
+	"partitions\"\x90\x02\n" +
 	"\fRestoreState\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1c\n" +
 	"\telsewhere\x18\x02 \x01(\bR\telsewhere\x127\n" +
@@ -1365,7 +1515,12 @@ const file_backup_proto_rawDesc = "" +
 	"\arefused\x18\x04 \x01(\tR\arefused\x12\x18\n" +
 	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x12\n" +
 	"\x04shut\x18\x06 \x01(\tR\x04shut\x12\x14\n" +
-	"\x05holds\x18\a \x01(\tR\x05holds\"\x88\x04\n" +
+	"\x05holds\x18\a \x01(\tR\x05holds\x12-\n" +
+	"\asenders\x18P \x01(\v2\x13.ringmaster.SendersR\asenders\")\n" +
+	"\aSenders\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x01 \x03(\x04R\n" +
+	"partitions\"\xa6\x04\n" +
 	"\n" +
 	"CopyReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
@@ -1388,7 +1543,8 @@ const file_backup_proto_rawDesc = "" +
 	"\afailure\x18\x0f \x01(\tR\afailure\x12\x1f\n" +
 	"\vtable_epoch\x18\x10 \x01(\x04R\n" +
 	"tableEpoch\x12\x16\n" +
-	"\x06others\x18\x11 \x01(\rR\x06others\"\xd0\x01\n" +
+	"\x06others\x18\x11 \x01(\rR\x06others\x12\x1c\n" +
+	"\tduplicate\x18P \x01(\bR\tduplicate\"\xd0\x01\n" +
 	"\vCopyReports\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
@@ -1396,7 +1552,7 @@ const file_backup_proto_rawDesc = "" +
 	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12'\n" +
 	"\x05table\x18\x04 \x01(\v2\x11.ringmaster.TableR\x05table\x12.\n" +
 	"\x06copies\x18\x05 \x03(\v2\x16.ringmaster.CopyReportR\x06copies\x12\x1c\n" +
-	"\treachable\x18\x06 \x03(\tR\treachable\"\xf7\x01\n" +
+	"\treachable\x18\x06 \x03(\tR\treachable\"\xa5\x02\n" +
 	"\vRecoverCopy\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1c\n" +
@@ -1408,8 +1564,13 @@ const file_backup_proto_rawDesc = "" +
 	"last_index\x18\x05 \x01(\x04R\tlastIndex\x12\x12\n" +
 	"\x04term\x18\x06 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x1b\n" +
-	"\x06others\x18\b \x01(\rH\x00R\x06others\x88\x01\x01B\t\n" +
-	"\a_others\"'\n" +
+	"\x06others\x18\b \x01(\rH\x00R\x06others\x88\x01\x01\x12,\n" +
+	"\x05empty\x18P \x01(\v2\x16.ringmaster.EmptyGroupR\x05emptyB\t\n" +
+	"\a_others\"Q\n" +
+	"\n" +
+	"EmptyGroup\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\x12/\n" +
+	"\astreams\x18\x02 \x03(\v2\x15.ringmaster.DeliveredR\astreams\"'\n" +
 	"\vRecoverDone\x12\x18\n" +
 	"\aproblem\x18\x01 \x01(\tR\aproblemB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
@@ -1425,7 +1586,7 @@ func file_backup_proto_rawDescGZIP() []byte {
 	return file_backup_proto_rawDescData
 }
 
-var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_backup_proto_goTypes = []any{
 	(*BackupManifest)(nil),  // 0: ringmaster.BackupManifest
 	(*BackupFile)(nil),      // 1: ringmaster.BackupFile
@@ -1438,37 +1599,44 @@ var file_backup_proto_goTypes = []any{
 	(*RestoreAsk)(nil),      // 8: ringmaster.RestoreAsk
 	(*RestoreAnswer)(nil),   // 9: ringmaster.RestoreAnswer
 	(*RestoreState)(nil),    // 10: ringmaster.RestoreState
-	(*CopyReport)(nil),      // 11: ringmaster.CopyReport
-	(*CopyReports)(nil),     // 12: ringmaster.CopyReports
-	(*RecoverCopy)(nil),     // 13: ringmaster.RecoverCopy
-	(*RecoverDone)(nil),     // 14: ringmaster.RecoverDone
-	(*Table)(nil),           // 15: ringmaster.Table
-	(*KindVersion)(nil),     // 16: ringmaster.KindVersion
-	(*Row)(nil),             // 17: ringmaster.Row
-	(*AppliedRow)(nil),      // 18: ringmaster.AppliedRow
-	(*RestoreStep)(nil),     // 19: ringmaster.RestoreStep
-	(*RestoreProgress)(nil), // 20: ringmaster.RestoreProgress
-	(*ReplicaAddress)(nil),  // 21: ringmaster.ReplicaAddress
+	(*Senders)(nil),         // 11: ringmaster.Senders
+	(*CopyReport)(nil),      // 12: ringmaster.CopyReport
+	(*CopyReports)(nil),     // 13: ringmaster.CopyReports
+	(*RecoverCopy)(nil),     // 14: ringmaster.RecoverCopy
+	(*EmptyGroup)(nil),      // 15: ringmaster.EmptyGroup
+	(*RecoverDone)(nil),     // 16: ringmaster.RecoverDone
+	(*Table)(nil),           // 17: ringmaster.Table
+	(*KindVersion)(nil),     // 18: ringmaster.KindVersion
+	(*Row)(nil),             // 19: ringmaster.Row
+	(*AppliedRow)(nil),      // 20: ringmaster.AppliedRow
+	(*RestoreStep)(nil),     // 21: ringmaster.RestoreStep
+	(*RestoreProgress)(nil), // 22: ringmaster.RestoreProgress
+	(*ReplicaAddress)(nil),  // 23: ringmaster.ReplicaAddress
+	(*Delivered)(nil),       // 24: ringmaster.Delivered
 }
 var file_backup_proto_depIdxs = []int32{
-	15, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
+	17, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
 	1,  // 1: ringmaster.BackupManifest.files:type_name -> ringmaster.BackupFile
-	16, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
-	17, // 3: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
-	18, // 4: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
-	5,  // 5: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
-	19, // 6: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
-	10, // 7: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
-	20, // 8: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
-	21, // 9: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
-	21, // 10: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
-	15, // 11: ringmaster.CopyReports.table:type_name -> ringmaster.Table
-	11, // 12: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	18, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
+	18, // 3: ringmaster.BackupManifest.served:type_name -> ringmaster.KindVersion
+	19, // 4: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
+	20, // 5: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
+	5,  // 6: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
+	21, // 7: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
+	10, // 8: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
+	22, // 9: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
+	11, // 10: ringmaster.RestoreState.senders:type_name -> ringmaster.Senders
+	23, // 11: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
+	23, // 12: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
+	17, // 13: ringmaster.CopyReports.table:type_name -> ringmaster.Table
+	12, // 14: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
+	15, // 15: ringmaster.RecoverCopy.empty:type_name -> ringmaster.EmptyGroup
+	24, // 16: ringmaster.EmptyGroup.streams:type_name -> ringmaster.Delivered
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_backup_proto_init() }
@@ -1478,14 +1646,14 @@ func file_backup_proto_init() {
 	}
 	file_log_proto_init()
 	file_wire_proto_init()
-	file_backup_proto_msgTypes[13].OneofWrappers = []any{}
+	file_backup_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_backup_proto_rawDesc), len(file_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2377,7 +2377,10 @@ type Answer struct {
 	// The request was fenced: it never ran and never will.
 	Fenced bool `protobuf:"varint,7,opt,name=fenced,proto3" json:"fenced,omitempty"`
 	// See Turn.content.
-	Content       uint64 `protobuf:"varint,8,opt,name=content,proto3" json:"content,omitempty"`
+	Content uint64 `protobuf:"varint,8,opt,name=content,proto3" json:"content,omitempty"`
+	// The command that used an idempotency key; "delete" for a deletion. Empty for numbered
+	// requests, for fences, and in rows that an earlier release wrote.
+	Method        string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2466,6 +2469,13 @@ func (x *Answer) GetContent() uint64 {
 		return x.Content
 	}
 	return 0
+}
+
+func (x *Answer) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
 }
 
 // AppliedRow names the last entry that the rows of a partition include. It is written in
@@ -3832,7 +3842,10 @@ type Standing struct {
 	// Nanoseconds since 1970, by the ring owner's clock.
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	// For humans.
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The node that took the name of this dead member, whose disk is lost. Older programs do
+	// not set it.
+	ReplacedBy    string `protobuf:"bytes,80,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3891,6 +3904,13 @@ func (x *Standing) GetSince() int64 {
 func (x *Standing) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *Standing) GetReplacedBy() string {
+	if x != nil {
+		return x.ReplacedBy
 	}
 	return ""
 }
@@ -4460,7 +4480,7 @@ const file_log_proto_rawDesc = "" +
 	"SessionRow\x12\x18\n" +
 	"\atouched\x18\x01 \x01(\x03R\atouched\x12\x1b\n" +
 	"\tlow_water\x18\x02 \x01(\x04R\blowWater\x12,\n" +
-	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xf4\x01\n" +
+	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\x8c\x02\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x123\n" +
@@ -4469,7 +4489,8 @@ const file_log_proto_rawDesc = "" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12#\n" +
 	"\rreply_dropped\x18\x06 \x01(\bR\freplyDropped\x12\x16\n" +
 	"\x06fenced\x18\a \x01(\bR\x06fenced\x12\x18\n" +
-	"\acontent\x18\b \x01(\x04R\acontent\"\x93\x06\n" +
+	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\x93\x06\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -4589,12 +4610,14 @@ const file_log_proto_rawDesc = "" +
 	"\x05blank\x18\x15 \x03(\tR\x05blank\"?\n" +
 	"\aUpgrade\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\rR\tfinalized\x12\x16\n" +
-	"\x06waited\x18\x02 \x01(\x03R\x06waited\"\x82\x01\n" +
+	"\x06waited\x18\x02 \x01(\x03R\x06waited\"\xa3\x01\n" +
 	"\bStanding\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.ringmaster.StandingStateR\x05state\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"i\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1f\n" +
+	"\vreplaced_by\x18P \x01(\tR\n" +
+	"replacedBy\"i\n" +
 	"\fFormerMember\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

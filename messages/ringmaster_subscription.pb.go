@@ -36,7 +36,9 @@ type Subscription struct {
 	Secret []byte `protobuf:"bytes,5,opt,name=secret,proto3" json:"secret,omitempty"`
 	// The cluster that may deliver; empty: it is paused. A cluster that was restored from a
 	// backup has another ID, so its subscriptions start paused.
-	ClusterId     string `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId string `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// It was paused because its endpoint answered 410 Gone.
+	Gone          bool `protobuf:"varint,70,opt,name=gone,proto3" json:"gone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -111,6 +113,13 @@ func (x *Subscription) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *Subscription) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
 }
 
 // SubscriptionState is the state of an actor of the subscriptions' kind. One field is set.
@@ -570,11 +579,13 @@ func (x *CreateSubscription) GetStarts() []*EventPosition {
 
 // UpdateSubscription changes the fields that are set.
 type UpdateSubscription struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Url           string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
-	Secret        []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
-	ClusterId     *string                `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3,oneof" json:"cluster_id,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Name      string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Url       string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
+	Secret    []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
+	ClusterId *string                `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3,oneof" json:"cluster_id,omitempty"`
+	// The URL that answered 410 Gone. The update applies only if the subscription still has it.
+	GoneUrl       string `protobuf:"bytes,70,opt,name=gone_url,json=goneUrl,proto3" json:"gone_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -637,6 +648,13 @@ func (x *UpdateSubscription) GetClusterId() string {
 	return ""
 }
 
+func (x *UpdateSubscription) GetGoneUrl() string {
+	if x != nil {
+		return x.GoneUrl
+	}
+	return ""
+}
+
 // ConfigureCursor gives a cursor its subscription. Without one, it deletes the cursor.
 type ConfigureCursor struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -691,6 +709,52 @@ func (x *ConfigureCursor) GetStart() *EventPosition {
 	return nil
 }
 
+// LoadDueEvents requests DueEvents.
+type LoadDueEvents struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The keys of the queues to leave out, because their first event is being posted.
+	Busy          []string `protobuf:"bytes,1,rep,name=busy,proto3" json:"busy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadDueEvents) Reset() {
+	*x = LoadDueEvents{}
+	mi := &file_ringmaster_subscription_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadDueEvents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadDueEvents) ProtoMessage() {}
+
+func (x *LoadDueEvents) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_subscription_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadDueEvents.ProtoReflect.Descriptor instead.
+func (*LoadDueEvents) Descriptor() ([]byte, []int) {
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LoadDueEvents) GetBusy() []string {
+	if x != nil {
+		return x.Busy
+	}
+	return nil
+}
+
 // DueEvents is the start of a round.
 type DueEvents struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -706,7 +770,7 @@ type DueEvents struct {
 
 func (x *DueEvents) Reset() {
 	*x = DueEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[9]
+	mi := &file_ringmaster_subscription_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +782,7 @@ func (x *DueEvents) String() string {
 func (*DueEvents) ProtoMessage() {}
 
 func (x *DueEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[9]
+	mi := &file_ringmaster_subscription_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +795,7 @@ func (x *DueEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueEvents.ProtoReflect.Descriptor instead.
 func (*DueEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{9}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DueEvents) GetCursor() *SubscriptionCursor {
@@ -771,7 +835,7 @@ type DeliveryRound struct {
 
 func (x *DeliveryRound) Reset() {
 	*x = DeliveryRound{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[10]
+	mi := &file_ringmaster_subscription_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -783,7 +847,7 @@ func (x *DeliveryRound) String() string {
 func (*DeliveryRound) ProtoMessage() {}
 
 func (x *DeliveryRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[10]
+	mi := &file_ringmaster_subscription_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -796,7 +860,7 @@ func (x *DeliveryRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRound.ProtoReflect.Descriptor instead.
 func (*DeliveryRound) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{10}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeliveryRound) GetSubscriptionId() uint64 {
@@ -850,15 +914,17 @@ type QueueChange struct {
 	// New events that were not delivered.
 	Added []*OutboundEvent `protobuf:"bytes,3,rep,name=added,proto3" json:"added,omitempty"`
 	// The ID of the event that failed, and why.
-	Failed        string `protobuf:"bytes,4,opt,name=failed,proto3" json:"failed,omitempty"`
-	Error         string `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	Failed string `protobuf:"bytes,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Error  string `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	// Nanoseconds that the endpoint asked to wait before the next attempt.
+	RetryAfter    int64 `protobuf:"varint,70,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueChange) Reset() {
 	*x = QueueChange{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[11]
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +936,7 @@ func (x *QueueChange) String() string {
 func (*QueueChange) ProtoMessage() {}
 
 func (x *QueueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[11]
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +949,7 @@ func (x *QueueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueChange.ProtoReflect.Descriptor instead.
 func (*QueueChange) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{11}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueueChange) GetKey() string {
@@ -921,6 +987,13 @@ func (x *QueueChange) GetError() string {
 	return ""
 }
 
+func (x *QueueChange) GetRetryAfter() int64 {
+	if x != nil {
+		return x.RetryAfter
+	}
+	return 0
+}
+
 // UndeliveredEvents lists the failing and skipped events of a cursor, without payloads.
 type UndeliveredEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -931,7 +1004,7 @@ type UndeliveredEvents struct {
 
 func (x *UndeliveredEvents) Reset() {
 	*x = UndeliveredEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1016,7 @@ func (x *UndeliveredEvents) String() string {
 func (*UndeliveredEvents) ProtoMessage() {}
 
 func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1029,7 @@ func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvents.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UndeliveredEvents) GetEvents() []*UndeliveredEvent {
@@ -979,7 +1052,7 @@ type UndeliveredEvent struct {
 
 func (x *UndeliveredEvent) Reset() {
 	*x = UndeliveredEvent{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -991,7 +1064,7 @@ func (x *UndeliveredEvent) String() string {
 func (*UndeliveredEvent) ProtoMessage() {}
 
 func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1004,7 +1077,7 @@ func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvent.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvent) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UndeliveredEvent) GetEvent() *OutboundEvent {
@@ -1040,7 +1113,7 @@ type SelectEvents struct {
 
 func (x *SelectEvents) Reset() {
 	*x = SelectEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1125,7 @@ func (x *SelectEvents) String() string {
 func (*SelectEvents) ProtoMessage() {}
 
 func (x *SelectEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1138,7 @@ func (x *SelectEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectEvents.ProtoReflect.Descriptor instead.
 func (*SelectEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SelectEvents) GetId() string {
@@ -1099,7 +1172,7 @@ type SelectedEvents struct {
 
 func (x *SelectedEvents) Reset() {
 	*x = SelectedEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1184,7 @@ func (x *SelectedEvents) String() string {
 func (*SelectedEvents) ProtoMessage() {}
 
 func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1197,7 @@ func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectedEvents.ProtoReflect.Descriptor instead.
 func (*SelectedEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SelectedEvents) GetCount() uint64 {
@@ -1140,7 +1213,7 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\n" +
 	"\x1dringmaster_subscription.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\x8f\x01\n" +
+	"wire.proto\"\xa3\x01\n" +
 	"\fSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x12\n" +
@@ -1148,7 +1221,8 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x03url\x18\x04 \x01(\tR\x03url\x12\x16\n" +
 	"\x06secret\x18\x05 \x01(\fR\x06secret\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x06 \x01(\tR\tclusterId\"\x86\x01\n" +
+	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x12\n" +
+	"\x04gone\x18F \x01(\bR\x04gone\"\x86\x01\n" +
 	"\x11SubscriptionState\x129\n" +
 	"\acatalog\x18\x01 \x01(\v2\x1f.ringmaster.SubscriptionCatalogR\acatalog\x126\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x1e.ringmaster.SubscriptionCursorR\x06cursor\"\x8e\x01\n" +
@@ -1187,17 +1261,20 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"\x85\x01\n" +
 	"\x12CreateSubscription\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x121\n" +
-	"\x06starts\x18\x02 \x03(\v2\x19.ringmaster.EventPositionR\x06starts\"\x85\x01\n" +
+	"\x06starts\x18\x02 \x03(\v2\x19.ringmaster.EventPositionR\x06starts\"\xa0\x01\n" +
 	"\x12UpdateSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
 	"\x06secret\x18\x03 \x01(\fR\x06secret\x12\"\n" +
 	"\n" +
-	"cluster_id\x18\x04 \x01(\tH\x00R\tclusterId\x88\x01\x01B\r\n" +
+	"cluster_id\x18\x04 \x01(\tH\x00R\tclusterId\x88\x01\x01\x12\x19\n" +
+	"\bgone_url\x18F \x01(\tR\agoneUrlB\r\n" +
 	"\v_cluster_id\"\x80\x01\n" +
 	"\x0fConfigureCursor\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x12/\n" +
-	"\x05start\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x05start\"\x8a\x01\n" +
+	"\x05start\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x05start\"#\n" +
+	"\rLoadDueEvents\x12\x12\n" +
+	"\x04busy\x18\x01 \x03(\tR\x04busy\"\x8a\x01\n" +
 	"\tDueEvents\x126\n" +
 	"\x06cursor\x18\x01 \x01(\v2\x1e.ringmaster.SubscriptionCursorR\x06cursor\x121\n" +
 	"\x06events\x18\x02 \x03(\v2\x19.ringmaster.OutboundEventR\x06events\x12\x12\n" +
@@ -1208,13 +1285,15 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x05after\x18\x03 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12\x10\n" +
 	"\x03gap\x18\x04 \x01(\bR\x03gap\x12\x1c\n" +
 	"\tdelivered\x18\x05 \x01(\x04R\tdelivered\x121\n" +
-	"\achanges\x18\x06 \x03(\v2\x17.ringmaster.QueueChangeR\achanges\"\x9c\x01\n" +
+	"\achanges\x18\x06 \x03(\v2\x17.ringmaster.QueueChangeR\achanges\"\xbd\x01\n" +
 	"\vQueueChange\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x03(\tR\tdelivered\x12/\n" +
 	"\x05added\x18\x03 \x03(\v2\x19.ringmaster.OutboundEventR\x05added\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\tR\x06failed\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error\"I\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error\x12\x1f\n" +
+	"\vretry_after\x18F \x01(\x03R\n" +
+	"retryAfter\"I\n" +
 	"\x11UndeliveredEvents\x124\n" +
 	"\x06events\x18\x01 \x03(\v2\x1c.ringmaster.UndeliveredEventR\x06events\"\x8b\x01\n" +
 	"\x10UndeliveredEvent\x12/\n" +
@@ -1240,7 +1319,7 @@ func file_ringmaster_subscription_proto_rawDescGZIP() []byte {
 	return file_ringmaster_subscription_proto_rawDescData
 }
 
-var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_ringmaster_subscription_proto_goTypes = []any{
 	(*Subscription)(nil),        // 0: ringmaster.Subscription
 	(*SubscriptionState)(nil),   // 1: ringmaster.SubscriptionState
@@ -1251,34 +1330,35 @@ var file_ringmaster_subscription_proto_goTypes = []any{
 	(*CreateSubscription)(nil),  // 6: ringmaster.CreateSubscription
 	(*UpdateSubscription)(nil),  // 7: ringmaster.UpdateSubscription
 	(*ConfigureCursor)(nil),     // 8: ringmaster.ConfigureCursor
-	(*DueEvents)(nil),           // 9: ringmaster.DueEvents
-	(*DeliveryRound)(nil),       // 10: ringmaster.DeliveryRound
-	(*QueueChange)(nil),         // 11: ringmaster.QueueChange
-	(*UndeliveredEvents)(nil),   // 12: ringmaster.UndeliveredEvents
-	(*UndeliveredEvent)(nil),    // 13: ringmaster.UndeliveredEvent
-	(*SelectEvents)(nil),        // 14: ringmaster.SelectEvents
-	(*SelectedEvents)(nil),      // 15: ringmaster.SelectedEvents
-	(*EventPosition)(nil),       // 16: ringmaster.EventPosition
-	(*EventRow)(nil),            // 17: ringmaster.EventRow
+	(*LoadDueEvents)(nil),       // 9: ringmaster.LoadDueEvents
+	(*DueEvents)(nil),           // 10: ringmaster.DueEvents
+	(*DeliveryRound)(nil),       // 11: ringmaster.DeliveryRound
+	(*QueueChange)(nil),         // 12: ringmaster.QueueChange
+	(*UndeliveredEvents)(nil),   // 13: ringmaster.UndeliveredEvents
+	(*UndeliveredEvent)(nil),    // 14: ringmaster.UndeliveredEvent
+	(*SelectEvents)(nil),        // 15: ringmaster.SelectEvents
+	(*SelectedEvents)(nil),      // 16: ringmaster.SelectedEvents
+	(*EventPosition)(nil),       // 17: ringmaster.EventPosition
+	(*EventRow)(nil),            // 18: ringmaster.EventRow
 }
 var file_ringmaster_subscription_proto_depIdxs = []int32{
 	2,  // 0: ringmaster.SubscriptionState.catalog:type_name -> ringmaster.SubscriptionCatalog
 	3,  // 1: ringmaster.SubscriptionState.cursor:type_name -> ringmaster.SubscriptionCursor
 	0,  // 2: ringmaster.SubscriptionCatalog.subscriptions:type_name -> ringmaster.Subscription
 	0,  // 3: ringmaster.SubscriptionCursor.subscription:type_name -> ringmaster.Subscription
-	16, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
+	17, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
 	4,  // 5: ringmaster.SubscriptionCursor.queues:type_name -> ringmaster.EventQueue
-	17, // 6: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
+	18, // 6: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
 	0,  // 7: ringmaster.CreateSubscription.subscription:type_name -> ringmaster.Subscription
-	16, // 8: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
+	17, // 8: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
 	0,  // 9: ringmaster.ConfigureCursor.subscription:type_name -> ringmaster.Subscription
-	16, // 10: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
+	17, // 10: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
 	3,  // 11: ringmaster.DueEvents.cursor:type_name -> ringmaster.SubscriptionCursor
 	5,  // 12: ringmaster.DueEvents.events:type_name -> ringmaster.OutboundEvent
-	16, // 13: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
-	11, // 14: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
+	17, // 13: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
+	12, // 14: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
 	5,  // 15: ringmaster.QueueChange.added:type_name -> ringmaster.OutboundEvent
-	13, // 16: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
+	14, // 16: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
 	5,  // 17: ringmaster.UndeliveredEvent.event:type_name -> ringmaster.OutboundEvent
 	4,  // 18: ringmaster.UndeliveredEvent.queue:type_name -> ringmaster.EventQueue
 	19, // [19:19] is the sub-list for method output_type
@@ -1302,7 +1382,7 @@ func file_ringmaster_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_subscription_proto_rawDesc), len(file_ringmaster_subscription_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -231,7 +231,10 @@ type Call struct {
 	Trace *TraceContext `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
 	// The name of the client, set by the node that accepted the call; empty: clients have no
 	// names.
-	Caller        string `protobuf:"bytes,19,opt,name=caller,proto3" json:"caller,omitempty"`
+	Caller string `protobuf:"bytes,19,opt,name=caller,proto3" json:"caller,omitempty"`
+	// With idempotency_key: the digest of the key's other spelling, with or without quotes. If
+	// the partition knows only that one, the call repeats its request.
+	KeyAlias      []byte `protobuf:"bytes,70,opt,name=key_alias,json=keyAlias,proto3" json:"key_alias,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -399,6 +402,13 @@ func (x *Call) GetCaller() string {
 	return ""
 }
 
+func (x *Call) GetKeyAlias() []byte {
+	if x != nil {
+		return x.KeyAlias
+	}
+	return nil
+}
+
 // Question is a question to a partition. It is answered from committed state, without
 // activating an actor. The answer is the reply's payload.
 type Question struct {
@@ -411,6 +421,7 @@ type Question struct {
 	//	*Question_Read
 	//	*Question_Watch
 	//	*Question_Outcome
+	//	*Question_Failing
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -507,6 +518,15 @@ func (x *Question) GetOutcome() *AskOutcome {
 	return nil
 }
 
+func (x *Question) GetFailing() *AskFailing {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Failing); ok {
+			return x.Failing
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -541,6 +561,11 @@ type Question_Outcome struct {
 	Outcome *AskOutcome `protobuf:"bytes,4,opt,name=outcome,proto3,oneof"`
 }
 
+type Question_Failing struct {
+	// Answered by FailingList.
+	Failing *AskFailing `protobuf:"bytes,5,opt,name=failing,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -552,6 +577,8 @@ func (*Question_Read) isQuestion_Question() {}
 func (*Question_Watch) isQuestion_Question() {}
 
 func (*Question_Outcome) isQuestion_Question() {}
+
+func (*Question_Failing) isQuestion_Question() {}
 
 // ListActors lists the actors of a kind, in the order of their keys.
 type ListActors struct {
@@ -1275,7 +1302,11 @@ type WatchEvents struct {
 	FromNow bool `protobuf:"varint,6,opt,name=from_now,json=fromNow,proto3" json:"from_now,omitempty"`
 	// Count the events of other kinds, and answer before so many have passed that the
 	// requested position could expire.
-	CountPassed   bool `protobuf:"varint,55,opt,name=count_passed,json=countPassed,proto3" json:"count_passed,omitempty"`
+	CountPassed bool `protobuf:"varint,55,opt,name=count_passed,json=countPassed,proto3" json:"count_passed,omitempty"`
+	// Limits the size of the answer's events; 0: the partition's limit.
+	MaxBytes uint32 `protobuf:"varint,70,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	// The limit also applies to the first event, so the answer may have none.
+	Strict        bool `protobuf:"varint,71,opt,name=strict,proto3" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1359,6 +1390,20 @@ func (x *WatchEvents) GetCountPassed() bool {
 	return false
 }
 
+func (x *WatchEvents) GetMaxBytes() uint32 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *WatchEvents) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
 // EventPosition is the position of an event within its partition.
 type EventPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1421,7 +1466,9 @@ type EventList struct {
 	// Events after the requested position are no longer stored; these are the oldest ones.
 	Gap bool `protobuf:"varint,3,opt,name=gap,proto3" json:"gap,omitempty"`
 	// With WatchEvents.count_passed: the number of other events before next.
-	Passed        uint64 `protobuf:"varint,55,opt,name=passed,proto3" json:"passed,omitempty"`
+	Passed uint64 `protobuf:"varint,55,opt,name=passed,proto3" json:"passed,omitempty"`
+	// The size of the next event, if the answer had no room for it.
+	NextBytes     uint32 `protobuf:"varint,70,opt,name=next_bytes,json=nextBytes,proto3" json:"next_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1480,6 +1527,13 @@ func (x *EventList) GetGap() bool {
 func (x *EventList) GetPassed() uint64 {
 	if x != nil {
 		return x.Passed
+	}
+	return 0
+}
+
+func (x *EventList) GetNextBytes() uint32 {
+	if x != nil {
+		return x.NextBytes
 	}
 	return 0
 }
@@ -1545,7 +1599,9 @@ type AskOutcome struct {
 	// How long ago, by the caller's clock, the request was first sent; 0: recently. A
 	// request older than the session retention is not fenced, because it may have taken
 	// effect and been forgotten.
-	AgeMs         uint64 `protobuf:"varint,2,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	AgeMs uint64 `protobuf:"varint,2,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	// See Call.key_alias.
+	KeyAlias      []byte `protobuf:"bytes,70,opt,name=key_alias,json=keyAlias,proto3" json:"key_alias,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1594,15 +1650,24 @@ func (x *AskOutcome) GetAgeMs() uint64 {
 	return 0
 }
 
+func (x *AskOutcome) GetKeyAlias() []byte {
+	if x != nil {
+		return x.KeyAlias
+	}
+	return nil
+}
+
 // OutcomeOf answers AskOutcome.
 type OutcomeOf struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	State OutcomeState           `protobuf:"varint,1,opt,name=state,proto3,enum=ringmaster.OutcomeState" json:"state,omitempty"`
 	// With OUTCOME_STATE_COMMITTED, unless it was too large to be stored.
-	Reply         []byte     `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
-	ReplyDropped  bool       `protobuf:"varint,3,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
-	Rejection     *Rejection `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
-	Index         uint64     `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	Reply        []byte     `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
+	ReplyDropped bool       `protobuf:"varint,3,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
+	Rejection    *Rejection `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	Index        uint64     `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	// See Answer.method.
+	Method        string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1672,6 +1737,13 @@ func (x *OutcomeOf) GetIndex() uint64 {
 	return 0
 }
 
+func (x *OutcomeOf) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
 // Reply answers a Call.
 type Reply struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -1695,7 +1767,17 @@ type Reply struct {
 	// With Call.max_lag_ms: the maximum age of the state that was read.
 	LagMs uint32 `protobuf:"varint,13,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
 	// The actor's version: how many turns changed it.
-	Version       uint64 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint64 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
+	// The command took effect, but the payload lacks its reply. Masters set it with CODE_OK;
+	// clients get it with CODE_OUTCOME_UNKNOWN.
+	ReplyDropped bool `protobuf:"varint,70,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
+	// The answer is that of the request under Call.key_alias.
+	ByAlias bool `protobuf:"varint,71,opt,name=by_alias,json=byAlias,proto3" json:"by_alias,omitempty"`
+	// With CODE_OVERLOADED: the cause is a nearly full disk.
+	DiskFull bool `protobuf:"varint,60,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`
+	// With CODE_OVERLOADED: the send, timer or task waits for another program. The master's
+	// program lacks the actor's kind, or the behavior version that wrote the actor.
+	NeedsProgram  bool `protobuf:"varint,15,opt,name=needs_program,json=needsProgram,proto3" json:"needs_program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1826,6 +1908,34 @@ func (x *Reply) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Reply) GetReplyDropped() bool {
+	if x != nil {
+		return x.ReplyDropped
+	}
+	return false
+}
+
+func (x *Reply) GetByAlias() bool {
+	if x != nil {
+		return x.ByAlias
+	}
+	return false
+}
+
+func (x *Reply) GetDiskFull() bool {
+	if x != nil {
+		return x.DiskFull
+	}
+	return false
+}
+
+func (x *Reply) GetNeedsProgram() bool {
+	if x != nil {
+		return x.NeedsProgram
+	}
+	return false
 }
 
 // CallBatch carries calls on client connections.
@@ -2026,7 +2136,9 @@ type RaftBatch struct {
 	Synced uint64 `protobuf:"varint,3,opt,name=synced,proto3" json:"synced,omitempty"`
 	// Drawn at each start of a node. Two different values with one boot number belong to
 	// two copies of its disk.
-	Life          uint64 `protobuf:"fixed64,4,opt,name=life,proto3" json:"life,omitempty"`
+	Life uint64 `protobuf:"fixed64,4,opt,name=life,proto3" json:"life,omitempty"`
+	// The sender's disk is nearly full.
+	DiskFull      bool `protobuf:"varint,60,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2087,6 +2199,13 @@ func (x *RaftBatch) GetLife() uint64 {
 		return x.Life
 	}
 	return 0
+}
+
+func (x *RaftBatch) GetDiskFull() bool {
+	if x != nil {
+		return x.DiskFull
+	}
+	return false
 }
 
 // SnapshotChunk carries a part of a partition's rows to a slave that is too far behind
@@ -2516,7 +2635,7 @@ type ReplicaReport struct {
 	// On the master only: actors whose handlers recently panicked or timed out.
 	Troubled []*TroubledActor `protobuf:"bytes,10,rep,name=troubled,proto3" json:"troubled,omitempty"`
 	// Why this replica does not serve although it was elected: its node's program is too
-	// old.
+	// old. Only older programs set it.
 	Outdated string `protobuf:"bytes,11,opt,name=outdated,proto3" json:"outdated,omitempty"`
 	// On the master only: actors in memory, undelivered sends, unfinished tasks.
 	LiveActors   uint64 `protobuf:"varint,12,opt,name=live_actors,json=liveActors,proto3" json:"live_actors,omitempty"`
@@ -2548,7 +2667,13 @@ type ReplicaReport struct {
 	Others  uint32              `protobuf:"varint,41,opt,name=others,proto3" json:"others,omitempty"`
 	Figures []*PartitionFigures `protobuf:"bytes,42,rep,name=figures,proto3" json:"figures,omitempty"`
 	// On the master only: it has committed an entry of its term.
-	Established   bool `protobuf:"varint,43,opt,name=established,proto3" json:"established,omitempty"`
+	Established bool `protobuf:"varint,43,opt,name=established,proto3" json:"established,omitempty"`
+	// The kinds of stored actors that the node's program lacks. Absent in reports of totals.
+	UnservedKinds []string `protobuf:"bytes,80,rep,name=unserved_kinds,json=unservedKinds,proto3" json:"unserved_kinds,omitempty"`
+	// On the master only: why it has not served calls for some seconds; empty: it serves.
+	Blocked string `protobuf:"bytes,44,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	// On the master only: absent if nothing in the group needs an operator.
+	Backlog       *Backlog `protobuf:"bytes,45,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2770,6 +2895,27 @@ func (x *ReplicaReport) GetEstablished() bool {
 		return x.Established
 	}
 	return false
+}
+
+func (x *ReplicaReport) GetUnservedKinds() []string {
+	if x != nil {
+		return x.UnservedKinds
+	}
+	return nil
+}
+
+func (x *ReplicaReport) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
+}
+
+func (x *ReplicaReport) GetBacklog() *Backlog {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
 }
 
 // PartitionFigures is one partition's share of a ReplicaReport.
@@ -3330,7 +3476,7 @@ type OwnerView struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The node that answers, and whether it has the ring owner. If not, the other fields
-	// are empty.
+	// are empty. A new owner answers false until the members' first reports are due.
 	NodeId string `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	Owner  bool   `protobuf:"varint,3,opt,name=owner,proto3" json:"owner,omitempty"`
 	// The epoch of the table that the view is based on.
@@ -3478,13 +3624,15 @@ type ClusterHealth struct {
 	// or a partition's majority; -1: a partition has no majority.
 	CanLose int32 `protobuf:"zigzag32,2,opt,name=can_lose,json=canLose,proto3" json:"can_lose,omitempty"`
 	// The partitions that lack replicas or a master, or have additional replicas because
-	// they are moving. Partitions that are not listed have all their replicas.
+	// they are moving, or are blocked. Partitions that are not listed have all their replicas.
 	Partitions []*PartitionHealth `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Every member of the table.
 	Members []*MemberHealth `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
 	// Former members whose data can be deleted, by node ID: every partition's master
 	// reports, and no group needs a replica there.
-	Removable     []string `protobuf:"bytes,5,rep,name=removable,proto3" json:"removable,omitempty"`
+	Removable []string `protobuf:"bytes,5,rep,name=removable,proto3" json:"removable,omitempty"`
+	// The sum over all masters.
+	Backlog       *Backlog `protobuf:"bytes,6,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3554,6 +3702,13 @@ func (x *ClusterHealth) GetRemovable() []string {
 	return nil
 }
 
+func (x *ClusterHealth) GetBacklog() *Backlog {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
+}
+
 // PartitionHealth is the health of one partition.
 type PartitionHealth struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -3566,7 +3721,9 @@ type PartitionHealth struct {
 	// The nodes of the voters that are not current.
 	Lacking []string `protobuf:"bytes,5,rep,name=lacking,proto3" json:"lacking,omitempty"`
 	// How many nodes it can lose; -1: it has no majority.
-	CanLose       int32 `protobuf:"zigzag32,6,opt,name=can_lose,json=canLose,proto3" json:"can_lose,omitempty"`
+	CanLose int32 `protobuf:"zigzag32,6,opt,name=can_lose,json=canLose,proto3" json:"can_lose,omitempty"`
+	// Why its master does not serve calls; empty: it does.
+	Blocked       string `protobuf:"bytes,7,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3641,6 +3798,13 @@ func (x *PartitionHealth) GetCanLose() int32 {
 		return x.CanLose
 	}
 	return 0
+}
+
+func (x *PartitionHealth) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
 }
 
 // MemberHealth is the health of one member.
@@ -4591,7 +4755,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x16ringmaster_index.proto\"\xcb\x04\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x16ringmaster_index.proto\"\xe8\x04\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -4614,14 +4778,16 @@ const file_wire_proto_rawDesc = "" +
 	"\telsewhere\x18\x11 \x01(\bR\telsewhere\x12\x14\n" +
 	"\x05relay\x18\x12 \x01(\bR\x05relay\x12.\n" +
 	"\x05trace\x18\x1e \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x16\n" +
-	"\x06caller\x18\x13 \x01(\tR\x06callerJ\x04\b\b\x10\t\"\xb9\x02\n" +
+	"\x06caller\x18\x13 \x01(\tR\x06caller\x12\x1b\n" +
+	"\tkey_alias\x18F \x01(\fR\bkeyAliasJ\x04\b\b\x10\t\"\xed\x02\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
 	"\aindexes\x18= \x01(\v2\x17.ringmaster.ListIndexesH\x00R\aindexes\x12+\n" +
 	"\x04read\x18\x02 \x01(\v2\x15.ringmaster.ReadActorH\x00R\x04read\x12/\n" +
 	"\x05watch\x18\x03 \x01(\v2\x17.ringmaster.WatchEventsH\x00R\x05watch\x122\n" +
-	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcomeB\n" +
+	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcome\x122\n" +
+	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailingB\n" +
 	"\n" +
 	"\bquestion\"z\n" +
 	"\n" +
@@ -4679,7 +4845,7 @@ const file_wire_proto_rawDesc = "" +
 	"BucketSize\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\x04R\aentries\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\xd1\x01\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\x86\x02\n" +
 	"\vWatchEvents\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12/\n" +
@@ -4687,28 +4853,34 @@ const file_wire_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x17\n" +
 	"\await_ms\x18\x05 \x01(\rR\x06waitMs\x12\x19\n" +
 	"\bfrom_now\x18\x06 \x01(\bR\afromNow\x12!\n" +
-	"\fcount_passed\x187 \x01(\bR\vcountPassed\"=\n" +
+	"\fcount_passed\x187 \x01(\bR\vcountPassed\x12\x1b\n" +
+	"\tmax_bytes\x18F \x01(\rR\bmaxBytes\x12\x16\n" +
+	"\x06strict\x18G \x01(\bR\x06strict\"=\n" +
 	"\rEventPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\"\x8f\x01\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\"\xae\x01\n" +
 	"\tEventList\x12)\n" +
 	"\x06events\x18\x01 \x03(\v2\x11.ringmaster.EventR\x06events\x12-\n" +
 	"\x04next\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x04next\x12\x10\n" +
 	"\x03gap\x18\x03 \x01(\bR\x03gap\x12\x16\n" +
-	"\x06passed\x187 \x01(\x04R\x06passed\"j\n" +
+	"\x06passed\x187 \x01(\x04R\x06passed\x12\x1d\n" +
+	"\n" +
+	"next_bytes\x18F \x01(\rR\tnextBytes\"j\n" +
 	"\x05Event\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.ringmaster.EventPositionR\bposition\x12*\n" +
-	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"T\n" +
+	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"q\n" +
 	"\n" +
 	"AskOutcome\x12/\n" +
 	"\arequest\x18\x01 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x15\n" +
-	"\x06age_ms\x18\x02 \x01(\x04R\x05ageMs\"\xc1\x01\n" +
+	"\x06age_ms\x18\x02 \x01(\x04R\x05ageMs\x12\x1b\n" +
+	"\tkey_alias\x18F \x01(\fR\bkeyAlias\"\xd9\x01\n" +
 	"\tOutcomeOf\x12.\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x18.ringmaster.OutcomeStateR\x05state\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x12#\n" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\"\x9c\x03\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\x9e\x04\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -4725,7 +4897,11 @@ const file_wire_proto_rawDesc = "" +
 	"\breplayed\x18\v \x01(\bR\breplayed\x12\x18\n" +
 	"\amissing\x18\f \x03(\tR\amissing\x12\x15\n" +
 	"\x06lag_ms\x18\r \x01(\rR\x05lagMs\x12\x18\n" +
-	"\aversion\x18\x0e \x01(\x04R\aversion\"3\n" +
+	"\aversion\x18\x0e \x01(\x04R\aversion\x12#\n" +
+	"\rreply_dropped\x18F \x01(\bR\freplyDropped\x12\x19\n" +
+	"\bby_alias\x18G \x01(\bR\abyAlias\x12\x1b\n" +
+	"\tdisk_full\x18< \x01(\bR\bdiskFull\x12#\n" +
+	"\rneeds_program\x18\x0f \x01(\bR\fneedsProgram\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +
@@ -4739,12 +4915,13 @@ const file_wire_proto_rawDesc = "" +
 	"\x0fpartition_count\x18\x03 \x01(\rR\x0epartitionCount\x12,\n" +
 	"\amembers\x18\x04 \x03(\v2\x12.ringmaster.MemberR\amembers\x12\x18\n" +
 	"\amasters\x18\x05 \x03(\tR\amasters\x12\x17\n" +
-	"\anode_id\x18\x06 \x01(\tR\x06nodeId\"c\n" +
+	"\anode_id\x18\x06 \x01(\tR\x06nodeId\"\x80\x01\n" +
 	"\tRaftBatch\x12\x16\n" +
 	"\x06frames\x18\x01 \x01(\fR\x06frames\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12\x16\n" +
 	"\x06synced\x18\x03 \x01(\x04R\x06synced\x12\x12\n" +
-	"\x04life\x18\x04 \x01(\x06R\x04life\"\x81\x04\n" +
+	"\x04life\x18\x04 \x01(\x06R\x04life\x12\x1b\n" +
+	"\tdisk_full\x18< \x01(\bR\bdiskFull\"\x81\x04\n" +
 	"\rSnapshotChunk\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12!\n" +
 	"\ffrom_replica\x18\x02 \x01(\x04R\vfromReplica\x12\x1d\n" +
@@ -4784,7 +4961,7 @@ const file_wire_proto_rawDesc = "" +
 	"\breplicas\x18\x03 \x03(\v2\x19.ringmaster.ReplicaReportR\breplicas\x12\x1a\n" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12 \n" +
 	"\vunreachable\x18\n" +
-	" \x03(\tR\vunreachable\"\xbc\x06\n" +
+	" \x03(\tR\vunreachable\"\xac\a\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
@@ -4817,7 +4994,10 @@ const file_wire_proto_rawDesc = "" +
 	"\trecovered\x18( \x01(\bR\trecovered\x12\x16\n" +
 	"\x06others\x18) \x01(\rR\x06others\x126\n" +
 	"\afigures\x18* \x03(\v2\x1c.ringmaster.PartitionFiguresR\afigures\x12 \n" +
-	"\vestablished\x18+ \x01(\bR\vestablished\"\xb9\x01\n" +
+	"\vestablished\x18+ \x01(\bR\vestablished\x12%\n" +
+	"\x0eunserved_kinds\x18P \x03(\tR\runservedKinds\x12\x18\n" +
+	"\ablocked\x18, \x01(\tR\ablocked\x12-\n" +
+	"\abacklog\x18- \x01(\v2\x13.ringmaster.BacklogR\abacklog\"\xb9\x01\n" +
 	"\x10PartitionFigures\x12\x1f\n" +
 	"\vlive_actors\x18\x01 \x01(\x04R\n" +
 	"liveActors\x12#\n" +
@@ -4879,7 +5059,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x04plan\x18\n" +
 	" \x03(\v2\x16.ringmaster.AssignmentR\x04plan\x12\x1c\n" +
 	"\tautomatic\x18\v \x01(\bR\tautomatic\x121\n" +
-	"\x06health\x18\x14 \x01(\v2\x19.ringmaster.ClusterHealthR\x06health\"\xcf\x01\n" +
+	"\x06health\x18\x14 \x01(\v2\x19.ringmaster.ClusterHealthR\x06health\"\xfe\x01\n" +
 	"\rClusterHealth\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x19\n" +
 	"\bcan_lose\x18\x02 \x01(\x11R\acanLose\x12;\n" +
@@ -4887,14 +5067,16 @@ const file_wire_proto_rawDesc = "" +
 	"partitions\x18\x03 \x03(\v2\x1b.ringmaster.PartitionHealthR\n" +
 	"partitions\x122\n" +
 	"\amembers\x18\x04 \x03(\v2\x18.ringmaster.MemberHealthR\amembers\x12\x1c\n" +
-	"\tremovable\x18\x05 \x03(\tR\tremovable\"\xae\x01\n" +
+	"\tremovable\x18\x05 \x03(\tR\tremovable\x12-\n" +
+	"\abacklog\x18\x06 \x01(\v2\x13.ringmaster.BacklogR\abacklog\"\xc8\x01\n" +
 	"\x0fPartitionHealth\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
 	"\x06master\x18\x02 \x01(\tR\x06master\x12\x18\n" +
 	"\acurrent\x18\x03 \x01(\rR\acurrent\x12\x16\n" +
 	"\x06wanted\x18\x04 \x01(\rR\x06wanted\x12\x18\n" +
 	"\alacking\x18\x05 \x03(\tR\alacking\x12\x19\n" +
-	"\bcan_lose\x18\x06 \x01(\x11R\acanLose\"\xc5\x01\n" +
+	"\bcan_lose\x18\x06 \x01(\x11R\acanLose\x12\x18\n" +
+	"\ablocked\x18\a \x01(\tR\ablocked\"\xc5\x01\n" +
 	"\fMemberHealth\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12\x18\n" +
@@ -5062,18 +5244,20 @@ var file_wire_proto_goTypes = []any{
 	(*TraceContext)(nil),       // 56: ringmaster.TraceContext
 	(*FindActors)(nil),         // 57: ringmaster.FindActors
 	(*ListIndexes)(nil),        // 58: ringmaster.ListIndexes
-	(*IndexStatus)(nil),        // 59: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 60: ringmaster.TimerChange
-	(*EventRow)(nil),           // 61: ringmaster.EventRow
-	(*Rejection)(nil),          // 62: ringmaster.Rejection
-	(*Member)(nil),             // 63: ringmaster.Member
-	(*AppliedRow)(nil),         // 64: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 65: ringmaster.LogSplit
-	(*Assignment)(nil),         // 66: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 67: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 68: ringmaster.StandingState
-	(*Table)(nil),              // 69: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 70: ringmaster.BootstrapPlan
+	(*AskFailing)(nil),         // 59: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 60: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 61: ringmaster.TimerChange
+	(*EventRow)(nil),           // 62: ringmaster.EventRow
+	(*Rejection)(nil),          // 63: ringmaster.Rejection
+	(*Member)(nil),             // 64: ringmaster.Member
+	(*AppliedRow)(nil),         // 65: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 66: ringmaster.LogSplit
+	(*Backlog)(nil),            // 67: ringmaster.Backlog
+	(*Assignment)(nil),         // 68: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 69: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 70: ringmaster.StandingState
+	(*Table)(nil),              // 71: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 72: ringmaster.BootstrapPlan
 }
 var file_wire_proto_depIdxs = []int32{
 	54, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
@@ -5086,56 +5270,59 @@ var file_wire_proto_depIdxs = []int32{
 	9,  // 7: ringmaster.Question.read:type_name -> ringmaster.ReadActor
 	14, // 8: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
 	18, // 9: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	6,  // 10: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	59, // 11: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	8,  // 12: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	7,  // 13: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	6,  // 14: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	60, // 15: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	13, // 16: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	11, // 17: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	12, // 18: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	15, // 19: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	17, // 20: ringmaster.EventList.events:type_name -> ringmaster.Event
-	15, // 21: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	15, // 22: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	61, // 23: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	54, // 24: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 25: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	62, // 26: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 27: ringmaster.Reply.code:type_name -> ringmaster.Code
-	62, // 28: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 29: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	20, // 30: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	23, // 31: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	63, // 32: ringmaster.Route.members:type_name -> ringmaster.Member
-	26, // 33: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	64, // 34: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	65, // 35: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	63, // 36: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	29, // 37: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	43, // 38: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	31, // 39: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	30, // 40: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	41, // 41: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	42, // 42: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	66, // 43: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	38, // 44: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	39, // 45: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	40, // 46: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	67, // 47: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	67, // 48: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	31, // 49: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	68, // 50: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	69, // 51: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	70, // 52: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	70, // 53: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	53, // 54: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	59, // 10: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	6,  // 11: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	60, // 12: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	8,  // 13: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	7,  // 14: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	6,  // 15: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	61, // 16: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	13, // 17: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	11, // 18: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	12, // 19: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	15, // 20: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	17, // 21: ringmaster.EventList.events:type_name -> ringmaster.Event
+	15, // 22: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	15, // 23: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	62, // 24: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	54, // 25: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 26: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	63, // 27: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 28: ringmaster.Reply.code:type_name -> ringmaster.Code
+	63, // 29: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 30: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	20, // 31: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	23, // 32: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	64, // 33: ringmaster.Route.members:type_name -> ringmaster.Member
+	26, // 34: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	65, // 35: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	66, // 36: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	64, // 37: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	29, // 38: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	43, // 39: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	31, // 40: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	30, // 41: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	67, // 42: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	41, // 43: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	42, // 44: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	68, // 45: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	38, // 46: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	39, // 47: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	40, // 48: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	67, // 49: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	69, // 50: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	69, // 51: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	31, // 52: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	70, // 53: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	71, // 54: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	72, // 55: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	72, // 56: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	53, // 57: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5144,6 +5331,7 @@ func file_wire_proto_init() {
 		return
 	}
 	file_log_proto_init()
+	file_ringmaster_backlog_proto_init()
 	file_ringmaster_index_proto_init()
 	file_wire_proto_msgTypes[1].OneofWrappers = []any{
 		(*Question_List)(nil),
@@ -5152,6 +5340,7 @@ func file_wire_proto_init() {
 		(*Question_Read)(nil),
 		(*Question_Watch)(nil),
 		(*Question_Outcome)(nil),
+		(*Question_Failing)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
