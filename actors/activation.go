@@ -29,7 +29,9 @@ type Activation struct {
 	// broken: the state could not be restored.
 	broken bool
 	// dirty: the state differs from the stored one, because it was upgraded.
-	dirty   bool
+	dirty bool
+	// older: an older version of the behavior wrote the stored state.
+	older   bool
 	buckets Buckets
 	timers  map[string]*messages.Timer
 	// firing is valid during a turn that a timer caused.
@@ -79,16 +81,16 @@ func (a *Activation) restore(stored Stored) error {
 		return nil
 	}
 	b := a.behavior
-	if err := proto.Unmarshal(stored.State, a.state); err != nil {
+	if err := decodePartial(stored.State, a.state); err != nil {
 		return failed(err, "%s: its stored state, %d bytes, is not a %s: %s; was it written by another behavior?",
 			a.id, len(stored.State), b.state.Descriptor().FullName(), plainText(err))
 	}
 	// An older program may have encoded the fields in another order.
-	before, err := encode(nil, a.state)
+	before, err := encodePartial(nil, a.state)
 	if err != nil {
 		return failed(err, "%s: its stored state does not encode again: %s", a.id, plainText(err))
 	}
-	a.last = before
+	a.last, a.older = before, max(stored.Version, 1) < b.version
 	if err := a.upgrade(stored.Version); err != nil {
 		return err
 	}
@@ -191,7 +193,9 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	if err != nil {
 		return Effects{}, err
 	}
-	changed, shipped := a.dirty || !bytes.Equal(next, a.last), 0
+	// The state's version also keeps older programs away from buckets, timers and tasks.
+	claims := a.older && t.effects != nil && len(t.effects.writes)+len(t.effects.timers)+len(t.effects.tasks) > 0
+	changed, shipped := a.dirty || claims || !bytes.Equal(next, a.last), 0
 	if changed {
 		shipped = len(next)
 	}
@@ -203,7 +207,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	}
 	a.state = state
 	if changed {
-		a.last, a.dirty = next, false
+		a.last, a.dirty, a.older = next, false, false
 		effects.Changed, effects.State = true, next
 	}
 	return effects, nil
@@ -213,7 +217,7 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 	if !state.ProtoReflect().IsValid() {
 		return nil, failed(nil, "%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor", m.Name, a.id)
 	}
-	next, err := encode(nil, state)
+	next, err := encode(state)
 	if err != nil {
 		return nil, failed(err, "%s of %s: the new state does not encode: %s", m.Name, a.id, plainText(err))
 	}
@@ -249,13 +253,13 @@ func (a *Activation) unchanged() bool {
 		buf = new([]byte)
 	}
 	defer a.behavior.buffers.Put(buf)
-	now, err := encode((*buf)[:0], a.state)
+	now, err := encodePartial((*buf)[:0], a.state)
 	*buf = now
 	return err == nil && bytes.Equal(now, a.last)
 }
 
 func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
-	reply, err := encode(nil, rep)
+	reply, err := encode(rep)
 	if err != nil {
 		return nil, failed(err, "%s of %s: the reply does not encode: %s", m.Name, a.id, plainText(err))
 	}
@@ -270,7 +274,7 @@ func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
 // have kept references into the old one.
 func (a *Activation) restored(err error) error {
 	state := a.behavior.state.New().Interface()
-	if bad := proto.Unmarshal(a.last, state); bad != nil {
+	if bad := decodePartial(a.last, state); bad != nil {
 		a.broken = true
 		return failed(bad, "%s: the state does not decode any more: %s; activate the actor again", a.id, plainText(bad))
 	}

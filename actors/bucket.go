@@ -63,7 +63,7 @@ func (b Bucket[V]) String() string { return b.name }
 // value means the empty message.
 func (b Bucket[V]) Put(tx Turn, key string, value V) {
 	t := inTurn(tx, "Put")
-	data, err := encode(nil, value)
+	data, err := encode(value)
 	if err != nil {
 		t.fail("bucket %q: the value of %q does not encode: %s", b.name, key, plainText(err))
 	}

@@ -73,8 +73,9 @@ func WithReadInfo(info *ReadInfo) QueryOption {
 }
 
 // Idempotent gives a command a key of at most 256 bytes. An actor runs a command once per key,
-// however often it arrives, from whichever program and protocol. Without a key, the client
-// numbers its commands, which makes only its own retries safe.
+// however often it arrives, from whichever program and protocol, and with or without double
+// quotes around it. Without a key, the client numbers its commands, which makes only its own
+// retries safe.
 func Idempotent(key string) CommandOption {
 	return func(inv *Invocation) { inv.IdempotencyKey = key }
 }
@@ -106,6 +107,9 @@ func ReceiptOf(call *messages.Call, reply *messages.Reply) Receipt {
 		Kind: call.GetKind(), Key: call.GetKey(), Method: call.GetMethod(),
 		Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(), Replayed: reply.GetReplayed(),
 		Client: call.GetRequest().GetClient(), Sequence: call.GetRequest().GetSequence(),
+	}
+	if reply.GetByAlias() {
+		r.Client = call.GetKeyAlias()
 	}
 	if reply.GetCode() == messages.Code_CODE_OK { // a rejected command changed nothing
 		r.Version = reply.GetVersion()
@@ -285,6 +289,8 @@ type Request struct {
 	Client   []byte `json:"client"`
 	Sequence uint64 `json:"sequence"`
 	LowWater uint64 `json:"low_water"`
+	// KeyAlias is set for an idempotency key; see messages.Call.
+	KeyAlias []byte `json:"key_alias,omitempty"`
 	// Made is the time of the call, by its caller's clock.
 	Made time.Time `json:"made"`
 }
@@ -301,8 +307,8 @@ func (r *Request) Number() *messages.RequestID {
 //   - [CodeRejected]: the behavior rejected it.
 //   - [CodeFenced]: it did not run and, from now on, never will.
 //   - [CodeSessionExpired]: the call is too old; its outcome is no longer known.
-//   - [CodeOutcomeUnknown], with Request nil: it took effect, but its reply was too large to be
-//     kept.
+//   - [CodeOutcomeUnknown], with Committed set: it took effect, but its reply is missing.
+//   - [CodeConflict]: another command used its idempotency key, so it did not run.
 //
 // With other errors, the question was not answered; ask again.
 func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request) (Rep, error) {
@@ -319,7 +325,7 @@ func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request)
 	}
 	rep := messageType[Rep]().New().Interface()
 	if err := proto.Unmarshal(o.GetReply(), rep); err != nil {
-		return none, fmt.Errorf("%s took effect, but its reply is not a %s: %w", c, rep.ProtoReflect().Descriptor().FullName(), err)
+		return none, undecodable(err, c.String(), string(rep.ProtoReflect().Descriptor().FullName()), false)
 	}
 	return rep.(Rep), nil
 }
@@ -332,7 +338,7 @@ func OutcomeError(o *messages.OutcomeOf) error {
 		if !o.GetReplyDropped() {
 			return nil
 		}
-		return &Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "the command took effect; its reply was too large to be kept: read the actor"}
+		return &Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Committed: true, Message: "the command took effect; its reply was too large to be kept: read the actor"}
 	case messages.OutcomeState_OUTCOME_STATE_REJECTED:
 		return &Error{Code: messages.Code_CODE_REJECTED, Rejection: o.GetRejection()}
 	case messages.OutcomeState_OUTCOME_STATE_FENCED:

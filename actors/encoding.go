@@ -10,10 +10,20 @@ import (
 // thousand, costs megabytes of stack.
 const messageDepthMax = 100
 
-// encode appends the deterministic encoding of m: equal messages have equal bytes, whatever the
+// encode returns the deterministic encoding of m: equal messages have equal bytes, whatever the
 // order of their maps in memory.
-func encode(buf []byte, m proto.Message) ([]byte, error) {
-	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(buf, m)
+func encode(m proto.Message) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(nil, m)
+}
+
+// encodePartial and decodePartial accept a message that lacks required fields, as the state of a
+// new actor does. Only a command must leave them set.
+func encodePartial(buf []byte, m proto.Message) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.MarshalAppend(buf, m)
+}
+
+func decodePartial(data []byte, m proto.Message) error {
+	return proto.UnmarshalOptions{AllowPartial: true}.Unmarshal(data, m)
 }
 
 // plainText is the text of a protobuf error without its prefix and its deliberately unstable

@@ -26,7 +26,8 @@ const (
 //   - [CodeSessionExpired]: it did not run now, but an earlier attempt may have.
 //   - [CodeFenced]: it did not run and never will, because its outcome was asked for first.
 //   - [CodeForbidden], [CodeUnauthenticated]: the caller may not do it, or is unknown. It did not run.
-//   - [CodeOutcomeUnknown]: it may have run; [Command.Outcome] resolves it.
+//   - [CodeOutcomeUnknown]: it may have run; [Command.Outcome] resolves it. If Committed
+//     is set, it took effect, and only its reply is missing.
 type Error struct {
 	Code Code
 	// Message is human-readable: the failure, its cause and what to do.
@@ -45,9 +46,16 @@ type Error struct {
 	RetryAfter time.Duration
 	// Request identifies the call, with CodeOutcomeUnknown, for [Command.Outcome].
 	Request *Request
+	// Committed means, with CodeOutcomeUnknown, that the command took effect, but its reply was
+	// too large to store for a retry, or cannot be decoded. Don't repeat it as a new request.
+	Committed bool
 	// Err is the cause, for errors.Is and errors.As. It is not sent to other processes.
 	Err error
 }
+
+// ErrDiskFull is the cause of a [CodeOverloaded] if the command was refused because too many
+// disks of its partition are nearly full. Unlike other causes, it also reaches remote callers.
+var ErrDiskFull = errors.New("the disk is nearly full")
 
 // Error returns the code's name and the message.
 func (e *Error) Error() string {
@@ -118,6 +126,10 @@ func FromReply(r *messages.Reply) error {
 		Master:     r.GetMasterNode(),
 		Missing:    r.GetMissing(),
 		RetryAfter: time.Duration(r.GetRetryAfterMs()) * time.Millisecond,
+		Committed:  r.GetReplyDropped(),
+	}
+	if r.GetDiskFull() {
+		e.Err = ErrDiskFull
 	}
 	if e.Code == messages.Code_CODE_REJECTED {
 		e.Rejection = r.GetRejection()
@@ -145,7 +157,9 @@ func ToReply(err error) *messages.Reply {
 		Term:         e.Term,
 		MasterNode:   e.Master,
 		Missing:      e.Missing,
+		DiskFull:     errors.Is(e.Err, ErrDiskFull),
 		RetryAfterMs: uint32(min(max(e.RetryAfter.Milliseconds(), 0), 1<<31)),
+		ReplyDropped: e.Committed,
 	}
 	if e.Code == messages.Code_CODE_REJECTED {
 		r.Rejection = storedRejection(RejectionOf(e))
@@ -161,6 +175,15 @@ func invalidf(format string, args ...any) *Error {
 // failed returns an error with CodeFailed.
 func failed(err error, format string, args ...any) *Error {
 	return &Error{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(format, args...), Err: err}
+}
+
+// undecodable returns the error of a call whose reply is not of the caller's type.
+func undecodable(err error, method, reply string, query bool) *Error {
+	e := failed(err, "%s: the reply is not a %s: %v; caller and behavior have different contracts", method, reply, err)
+	if !query {
+		e.Code, e.Committed, e.Message = CodeOutcomeUnknown, true, e.Message+". The command took effect"
+	}
+	return e
 }
 
 // storedRejection returns r as it is logged: valid UTF-8, which protobuf requires, and of

@@ -21,7 +21,7 @@ func (m *Method) DecodeJSON(data []byte) ([]byte, error) {
 			return nil, explainJSON(m, data, err)
 		}
 	}
-	payload, err := encode(nil, req)
+	payload, err := encode(req)
 	if err != nil {
 		return nil, invalidf("%s: the request does not encode: %s", m, plainText(err))
 	}

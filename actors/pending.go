@@ -138,7 +138,7 @@ func (t *turn) Emit(event proto.Message) {
 		t.fail("Emit of a nil message")
 	}
 	name := event.ProtoReflect().Descriptor().FullName()
-	payload, err := encode(nil, event)
+	payload, err := encode(event)
 	if err != nil {
 		t.fail("Emit of a %s that does not encode: %s", name, plainText(err))
 	}
@@ -173,6 +173,9 @@ func (t *turn) CorrelationID() string {
 func (a *Activation) Delete() Effects {
 	e := Effects{Deleted: true}
 	a.deleted(&e)
+	if a.broken {
+		a.broken, a.running = false, false
+	}
 	return e
 }
 
@@ -183,7 +186,7 @@ func (a *Activation) deleted(e *Effects) {
 		gone[name] = nil
 	}
 	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(gone)
-	a.state, a.last, a.dirty = a.behavior.state.New().Interface(), nil, false
+	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false
 	a.forget()
 	a.cleared = true
 }

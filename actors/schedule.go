@@ -70,7 +70,7 @@ func firingOf(timer *messages.Timer, now int64) (f *firing, err error) {
 	}
 	times := series{first: f.due, every: timer.GetEvery()}
 	if timer.GetCron() != "" {
-		if times.cron, err = cron.Parse(timer.GetCron(), timer.GetZone()); err != nil {
+		if times.cron, err = cron.ParseStored(timer.GetCron(), timer.GetZone()); err != nil {
 			return nil, err
 		}
 	}

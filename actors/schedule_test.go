@@ -118,3 +118,18 @@ func TestScheduleInAnUnknownZoneWaits(t *testing.T) {
 		t.Errorf("timers %v and error %v, want only an error that names the zone", effects.Timers, err)
 	}
 }
+
+// Parse rejects this expression, but timers of earlier releases may have it.
+func TestStoredScheduleKeepsFiring(t *testing.T) {
+	timer := &messages.Timer{Due: 1, Method: "Run", Cron: "0 10 * * ? *", Zone: "UTC"}
+	b := reporter()
+	a, err := b.Activate(reportID, actors.Stored{Timers: []*messages.TimerChange{{Name: "t", Timer: timer}}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	method, _ := b.Method("Run")
+	effects, err := a.Command(actors.Input{Method: method, Fired: &messages.Fired{Name: "t", Due: 1}, Now: time.Unix(1, 0)})
+	if err != nil || len(effects.Timers) != 1 || effects.Timers[0].GetTimer().GetDue() != int64(10*time.Minute) {
+		t.Errorf("timers %v and error %v, want the next run at 0:10", effects.Timers, err)
+	}
+}

@@ -81,8 +81,9 @@ func (s *sendSpec) notTimed() string {
 // delivered to a command of the sender, and [IfRejected] a rejection. Commands from one actor
 // to another arrive in the order in which they were sent.
 //
-// If the receiver's handler fails or panics, the command is retried with growing pauses. After
-// eight failures it ends as rejected, with the rejection code "failed".
+// If the receiver's handler fails or panics, the command is retried with growing pauses. With
+// [IfRejected], it ends as rejected after eight failures, with the rejection code "failed".
+// Otherwise it is kept until it succeeds or an operator discards it.
 //
 // An invalid send ends the handler at once and fails the turn: a bad key, more than [SendsMax]
 // sends in one turn, a command that no behavior of the node defines, options that do not fit.
@@ -133,7 +134,7 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 	if problem != nil {
 		t.fail("send of %s.%s: %w", to.kind, to.name, problem)
 	}
-	payload, err := encode(nil, msg)
+	payload, err := encode(msg)
 	if err != nil {
 		t.fail("send of %s.%s: the message does not encode: %s", to.kind, to.name, plainText(err))
 	}
@@ -289,7 +290,7 @@ func textOf(err error) string {
 //
 // In the turn of that command, [Tx.From] is the actor that replied, and [Tx.CorrelationID] the
 // ID that was given to the send. Exactly one of reply and rejection comes back. Without
-// IfRejected, a sender hears nothing of a rejection, nor of a receiver that failed eight times.
+// IfRejected, a sender hears nothing of a rejection.
 // If the sender was deleted in between, the command finds an empty state.
 //
 // A cluster that is being upgraded from a version without replies allows them once the upgrade
@@ -305,7 +306,7 @@ func ReplyTo[Rep, Ack proto.Message](c Command[Rep, Ack]) SendOption {
 // exactly once, like any send.
 func IfRejected[Req, Rep proto.Message](c Command[Req, Rep], msg Req) SendOption {
 	return sendOption(func(s *sendSpec) {
-		payload, err := encode(nil, msg)
+		payload, err := encode(msg)
 		if err != nil {
 			s.err = fmt.Errorf("the message of IfRejected(%s) does not encode: %s", c, plainText(err))
 		}

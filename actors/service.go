@@ -105,7 +105,7 @@ func (m *Method) DecodeBinary(data []byte) (req proto.Message, payload []byte, e
 	if err := decodePayload(m, data, req); err != nil {
 		return nil, nil, err
 	}
-	payload, err = encode(nil, req)
+	payload, err = encode(req)
 	return req, payload, err
 }
 

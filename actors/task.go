@@ -56,7 +56,7 @@ type taskSpec struct {
 // Without it, the failure is only logged.
 func IfFailed[Req, Rep proto.Message](c Command[Req, Rep], msg Req) TaskOption {
 	return taskOption(func(s *taskSpec) {
-		payload, err := encode(nil, msg)
+		payload, err := encode(msg)
 		if err != nil {
 			s.err = fmt.Errorf("the message of IfFailed(%s) does not encode: %s", c, plainText(err))
 		}
@@ -80,7 +80,7 @@ func (k Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...TaskOpt
 	if problem := t.checkTask(k.kind, k.name, doneKind, doneName, &spec); problem != nil {
 		t.fail("task %s: %w", k, problem)
 	}
-	payload, err := encode(nil, msg)
+	payload, err := encode(msg)
 	if err != nil {
 		t.fail("task %s: the request does not encode: %s", k, plainText(err))
 	}
@@ -134,7 +134,7 @@ func Do[Req, Rep proto.Message](k Task[Req, Rep], do func(ctx context.Context, m
 			if err != nil {
 				return nil, err
 			}
-			return encode(nil, rep)
+			return encode(rep)
 		}}
 	})
 }

@@ -2,7 +2,6 @@ package actors
 
 import (
 	"context"
-	"fmt"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -71,7 +70,7 @@ func invoke[Req, Rep proto.Message](ctx context.Context, client Client, inv Invo
 	if err := ValidateKey(inv.Actor.Key); err != nil {
 		return none, err
 	}
-	payload, err := encode(nil, msg)
+	payload, err := encode(msg)
 	if err != nil {
 		return none, invalidf("%s.%s: the request does not encode: %v", inv.Actor.Kind, inv.Method, err)
 	}
@@ -82,8 +81,7 @@ func invoke[Req, Rep proto.Message](ctx context.Context, client Client, inv Invo
 	}
 	rep := messageType[Rep]().New().Interface()
 	if err := proto.Unmarshal(data, rep); err != nil {
-		return none, fmt.Errorf("%s.%s: the reply is not a %s: %w; caller and behavior have different contracts",
-			inv.Actor.Kind, inv.Method, rep.ProtoReflect().Descriptor().FullName(), err)
+		return none, undecodable(err, inv.Actor.Kind+"."+inv.Method, string(rep.ProtoReflect().Descriptor().FullName()), inv.Query)
 	}
 	return rep.(Rep), nil
 }

@@ -20,8 +20,8 @@
 //  3. States are encoded and decoded whenever an actor is activated; see [World.Passivate] and
 //     [World.Restart].
 //  4. Sends between two actors arrive in order and take effect once. The sender gets the reply if it
-//     used ReplyTo, and a rejection if it used IfRejected. After eight failures of the receiver, the
-//     send ends as rejected.
+//     used ReplyTo, and a rejection if it used IfRejected. Such a send also ends as rejected after
+//     eight failures of the receiver.
 //  5. A send that no behavior can take fails its turn: to a method that the receiver's kind does not
 //     have and, after [World.Complete], to a kind that New was not given.
 //
@@ -31,6 +31,9 @@
 // unknown outcome. Package cluster/sim runs the same behaviors on whole simulated clusters for
 // that. Turns never overlap and are never slow, so time limits, idle times and back-off do not
 // apply.
+//
+// There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
+// World discards it after eight failures and writes that to the test's log.
 //
 // Time starts at [Start], and only [World.Advance] and [World.Downtime] change it. Random
 // numbers come from a fixed seed, so a test has the same result every time.

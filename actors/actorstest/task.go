@@ -89,8 +89,8 @@ func (w *World) isPending(k *Task) bool {
 	return false
 }
 
-// end gives a task's result to its actor, as a command. As on a node, the result is dropped if
-// that command fails repeatedly.
+// end gives a task's result to its actor, as a command. If that command keeps failing, it
+// discards the result. A node would keep it for an operator.
 func (w *World) end(k *Task, reply []byte, err error) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(other *Task) bool { return other == k })
 	method, payload := k.done, reply
@@ -111,4 +111,5 @@ func (w *World) end(k *Task, reply []byte, err error) {
 		}
 		w.t.Logf("the command that takes the result of the task %s failed: %s", k, r.GetMessage())
 	}
+	w.t.Logf("the result of the task %s is discarded; a cluster would keep it for 'ringmaster failing'", k)
 }

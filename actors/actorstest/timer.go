@@ -90,8 +90,8 @@ func (w *World) earliest() (*subject, *messages.TimerChange) {
 	return of, next
 }
 
-// fire runs a timer's handler. As on a node, it retries a handler that fails, and then drops
-// the firing. There are no pauses between the attempts.
+// fire runs a timer's handler. It retries a handler that fails, without pauses, and then discards
+// the firing. A node would keep it for an operator.
 func (w *World) fire(s *subject, c *messages.TimerChange) {
 	fired := &messages.Fired{Name: c.GetName(), Due: c.GetTimer().GetDue()}
 	for failures := 0; ; failures++ {
@@ -101,6 +101,9 @@ func (w *World) fire(s *subject, c *messages.TimerChange) {
 			reply = w.run(s, actors.Input{Method: m, Payload: c.GetTimer().GetPayload(), Fired: fired})
 		}
 		if lasting(reply) {
+			if fired.GetGiveUp() {
+				w.t.Logf("timer %q of %s is discarded; a cluster would keep it for 'ringmaster failing'", c.GetName(), s.id)
+			}
 			return
 		}
 		if fired.GetGiveUp() {

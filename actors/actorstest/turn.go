@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// failuresMax is how often a node tries the handler of a send, a timer or a task's result; the
+// failuresMax is how often a World tries the handler of a send, a timer or a task's result; the
 // default of replica.Limits.SendFailures.
 const failuresMax = 8
 

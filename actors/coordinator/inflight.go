@@ -122,6 +122,7 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 		Request:        c.GetRequest(),
 		TimeoutMs:      uint32(min(left, math.MaxUint32)),
 		IdempotencyKey: c.GetIdempotencyKey(),
+		KeyAlias:       c.GetKeyAlias(),
 		Query:          c.GetQuery(),
 		Cause:          c.GetCause(),
 		Question:       c.GetQuestion(),
@@ -143,5 +144,6 @@ func withoutWait(q *messages.Question) *messages.Question {
 	}
 	return &messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{
 		Kind: w.GetKind(), Key: w.GetKey(), After: w.GetAfter(), Limit: w.GetLimit(), FromNow: w.GetFromNow(),
+		MaxBytes: w.GetMaxBytes(), Strict: w.GetStrict(),
 	}}}
 }

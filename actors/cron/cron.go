@@ -30,9 +30,21 @@ type Schedule struct {
 
 // Parse reads an expression with the fields minute, hour, day of month, month and day of week,
 // optionally after a field for seconds, or a shorthand such as "@daily". The zone is an IANA name,
-// such as "Europe/Berlin" or "UTC".
+// such as "Europe/Berlin" or "UTC". Parse rejects expressions that mean something else in other
+// schedulers, such as those with a year.
 func Parse(expression, zone string) (*Schedule, error) {
-	s := &Schedule{expression: strings.Join(strings.Fields(strings.TrimPrefix(expression, "\ufeff")), " ")}
+	expression = strings.Join(strings.Fields(strings.TrimPrefix(expression, "\ufeff")), " ")
+	checked, err := checkFields(expression)
+	if err != nil {
+		return nil, fmt.Errorf("cron expression %.60q: %w", expression, err)
+	}
+	return ParseStored(checked, zone)
+}
+
+// ParseStored reads the expression of an existing timer. It also accepts the ambiguous
+// expressions that earlier releases stored, with the meaning that they had. Use [Parse] for input.
+func ParseStored(expression, zone string) (*Schedule, error) {
+	s := &Schedule{expression: expression}
 	var err error
 	if s.wall, err = parseFields(s.expression); err != nil {
 		return nil, fmt.Errorf("cron expression %.60q: %w", s.expression, err)
@@ -70,7 +82,8 @@ func parseFields(expression string) (*syntax.SpecSchedule, error) {
 		return nil, errors.New("it names no times of day; for an interval, use actors.Every")
 	}
 	spec.Location = time.UTC
-	if spec.Next(time.Unix(0, 0)).IsZero() {
+	// Without a time of day, the search would try every second of its years.
+	if spec.Second == 0 || spec.Minute == 0 || spec.Hour == 0 || spec.Next(time.Unix(0, 0)).IsZero() {
 		return nil, errors.New("no date matches it")
 	}
 	return spec, nil
@@ -98,7 +111,8 @@ func loadZone(name string) (*time.Location, error) {
 	return nil, fmt.Errorf("unknown time zone %.60q; use a case-sensitive IANA name, such as America/New_York or UTC", name)
 }
 
-// Expression returns the expression, with single spaces between its fields.
+// Expression returns the expression, with single spaces between its fields. A step that selects one
+// value is replaced by it: "*/60 * * * *" becomes "0 * * * *".
 func (s *Schedule) Expression() string { return s.expression }
 
 // Zone returns the time zone.

@@ -10,6 +10,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -51,15 +52,17 @@ func Judge(in *Input) *messages.ClusterHealth {
 		}
 	}
 	masters := Masters(in.Reports)
-	v.Removable = j.removable(masters)
+	v.Removable, v.Backlog = j.removable(masters), backlogOf(in.Table, masters)
 	wanted, takes := min(int(in.Table.GetReplicationFactor()), j.capacity()), j.receivers()
+	lost := ring.Lost(in.Table)
 	for _, a := range in.Table.GetAssignments() {
 		p := j.partition(a, masters[a.GetPartition()], wanted)
 		v.CanLose = min(v.CanLose, p.GetCanLose())
-		if short := p.GetCurrent() < p.GetWanted(); short {
+		// No member waits for a replica of a lost partition: there is nothing to copy.
+		if p.GetCurrent() < p.GetWanted() && !slices.Contains(lost, a.GetPartition()) {
 			j.countExpected(a, takes)
 		}
-		if p.GetCurrent() != p.GetWanted() || p.GetMaster() == "" || len(p.GetLacking()) > 0 {
+		if p.GetCurrent() != p.GetWanted() || p.GetMaster() == "" || len(p.GetLacking()) > 0 || p.GetBlocked() != "" {
 			if len(v.GetPartitions()) < listed {
 				v.Partitions = append(v.Partitions, p)
 			}
@@ -130,7 +133,7 @@ func (j *assessment) capacity() int {
 
 // partition assesses one partition by its master's report.
 func (j *assessment) partition(a *messages.Assignment, m Master, wanted int) *messages.PartitionHealth {
-	p := &messages.PartitionHealth{Partition: a.GetPartition(), Master: m.Node, Wanted: uint32(wanted), CanLose: -1}
+	p := &messages.PartitionHealth{Partition: a.GetPartition(), Master: m.Node, Wanted: uint32(wanted), CanLose: -1, Blocked: Blocked(m.Report)}
 	nodes := map[uint64]string{}
 	for _, r := range slices.Concat(a.GetTarget(), a.GetReplicas()) {
 		nodes[r.GetReplicaId()] = r.GetNodeId()
@@ -277,11 +280,13 @@ func (j *assessment) removable(masters map[uint64]Master) []string {
 // Replaced reports whether a member's disk is lost for good: another node, with an empty
 // disk, has taken its name.
 func Replaced(table *messages.Table, id string) bool {
-	name := ring.MemberByID(table, id).GetName()
-	const digits = 6
-	suffix := "-" + id[max(0, len(id)-digits):]
-	if ring.MemberState(table, id).GetState() != messages.StandingState_STANDING_STATE_DEAD || len(name) <= len(suffix) || name[len(name)-len(suffix):] != suffix {
-		return false
-	}
-	return ring.MemberByName(table, name[:len(name)-len(suffix)]) != nil
+	state := ring.MemberState(table, id)
+	return state.GetState() == messages.StandingState_STANDING_STATE_DEAD && (state.GetReplacedBy() != "" || renamedBySuccessor(table, id))
+}
+
+// renamedBySuccessor recognizes a replaced member in a table without Standing.replaced_by.
+// Older programs only append the end of its ID to its name.
+func renamedBySuccessor(table *messages.Table, id string) bool {
+	name, renamed := strings.CutSuffix(ring.MemberByID(table, id).GetName(), "-"+id[max(0, len(id)-6):])
+	return renamed && ring.MemberByName(table, name) != nil
 }

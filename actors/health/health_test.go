@@ -186,3 +186,36 @@ func TestRemovable(t *testing.T) {
 		t.Errorf("d still has a vote, but removable are %v", got)
 	}
 }
+
+func TestReplaced(t *testing.T) {
+	for _, test := range []struct {
+		name, replacedBy string
+		want             bool
+	}{
+		{"nc", "", false},
+		{"any name", "a", true},
+		{"na-c", "", true}, // as older programs record it
+		{"nx-c", "", false},
+	} {
+		in := cluster("abc", 3, "abc")
+		stand(in, "c", messages.StandingState_STANDING_STATE_DEAD)
+		in.Table.Members[2].Name, in.Table.Standings[0].ReplacedBy = test.name, test.replacedBy
+		if got := Replaced(in.Table, "c"); got != test.want {
+			t.Errorf("a dead member %q, replaced by %q: Replaced is %v", test.name, test.replacedBy, got)
+		}
+	}
+}
+
+// A new member does not wait for replicas of a partition that has none left.
+func TestNobodyExpectsLostPartitions(t *testing.T) {
+	in := cluster("abc", 1, "a", "b")
+	delete(in.Reports, "b")
+	stand(in, "b", messages.StandingState_STANDING_STATE_DEAD)
+	if _, why := Lacks(Judge(in), "c", false); why == "" {
+		t.Error("c is ready although b may return with a partition to copy")
+	}
+	in.Table.Former = []*messages.FormerMember{{NodeId: "b"}}
+	if _, why := Lacks(Judge(in), "c", false); why != "" {
+		t.Errorf("c is not ready after b was removed: %s", why)
+	}
+}

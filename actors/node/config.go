@@ -42,6 +42,8 @@ type Config struct {
 	// KindsOf returns the kinds that another node serves; see replica.Config. Called from
 	// any goroutine.
 	KindsOf func(node string) []string
+	// VersionOf returns the version of a behavior on another node; see replica.Config.
+	VersionOf func(node, kind string) uint64
 	// Clock returns the wall clock, nanoseconds since 1970. Called from any goroutine.
 	Clock func() int64
 	// Steady returns a monotonic time in nanoseconds, which starts anywhere above 0. It
@@ -68,6 +70,8 @@ type Config struct {
 	// SyncedAtStart is that number at this start.
 	Synced        func() uint64
 	SyncedAtStart uint64
+	// DiskFull reports whether the store should get no more data; see replica.Config.
+	DiskFull func() bool
 	// RejoinWait is how long the replicas of a restarting node wait at most until other
 	// members have confirmed that its data is current. Default: 1 s. Links connect much
 	// sooner, and nodes that wait for each other answer immediately. Negative: no wait.

@@ -80,10 +80,12 @@ func (t *root) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 			continue
 		}
 		common := proto.CloneOf(group)
-		common.Others, common.Figures, common.Troubled = 0, nil, nil
+		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
 		for i := range int(group.GetOthers()) + 1 {
 			r := proto.CloneOf(common)
-			r.Partition += uint64(i)
+			if r.Partition += uint64(i); i == 0 {
+				r.Backlog = group.GetBacklog()
+			}
 			if i < len(group.GetFigures()) {
 				f := group.GetFigures()[i]
 				r.LiveActors, r.SendsWaiting, r.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()

@@ -31,6 +31,8 @@ type Node struct {
 	route        atomic.Pointer[messages.Route]
 	table        atomic.Pointer[messages.Table]
 	coordinators atomic.Pointer[[]*actor.PID]
+	// lost is ring.Lost of table.
+	lost atomic.Pointer[[]uint64]
 
 	// ticks counts the elapsed intervals. While idle is set, only each idleTicks-th one
 	// wakes the loop.
@@ -101,6 +103,9 @@ func (n *Node) Submit(c *messages.Call, done func(*messages.Reply)) {
 		return
 	}
 	p, problem := partitionFor(c, route.GetPartitionCount())
+	if problem == nil {
+		problem = n.refuseLost(p)
+	}
 	if problem != nil {
 		req.Finish(problem)
 		return
@@ -229,6 +234,8 @@ type Status struct {
 	Standing *messages.Standing
 	// Former is why the node was removed from its cluster; empty: it was not.
 	Former string
+	// BlockingDisks names the nodes whose full disks make a master of this node reject writes.
+	BlockingDisks []string
 	// Coordinators is the number of coordinators on this node.
 	Coordinators int
 	// Health is the newest cluster health from the ring owner; nil: none.

@@ -35,7 +35,7 @@ func (e *OldCopyError) Error() string {
 		return fmt.Sprintf("%s reports that this node was removed from the cluster (%s); start it with an empty data directory to join as a new node", e.Witness, e.Former)
 	}
 	return fmt.Sprintf("the data directory is an outdated copy: it has synced write %d of boot %d, but %s has seen write %d of boot %d; "+
-		"start this node with an empty data directory to join as a new node", e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
+		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node", e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
 }
 
 // rejectIdentity ends this node under its identity. This is stored first. Otherwise the next

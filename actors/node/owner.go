@@ -55,7 +55,7 @@ func (t *root) onOwnerRequest(ctx actor.Context, m *ownerRequest) {
 	owner := t.masterOf(ring.SystemPartition).node
 	switch {
 	case owner == "":
-		m.reply(nil, errors.New("there is no ring owner: the system partition has no majority; see 'ringmaster status'"))
+		m.reply(nil, errors.New("there is no ring owner: the system partition has no master; see 'ringmaster status'"))
 	case len(t.ownerAsks) >= ownerAsksMax:
 		m.reply(nil, fmt.Errorf("too many pending requests to the ring owner (%d); retry in a second", len(t.ownerAsks)))
 	default:
@@ -76,7 +76,7 @@ func (t *root) onOwnerView(m *messages.OwnerView) {
 	}
 	delete(t.ownerAsks, m.GetId())
 	if !m.GetOwner() {
-		ask.reply(nil, fmt.Errorf("the ring owner is changing: %s no longer is; retry in a second", t.nameOf(m.GetNodeId())))
+		ask.reply(nil, errors.New("the ring owner is changing; retry in a few seconds"))
 		return
 	}
 	ask.reply(m, nil)

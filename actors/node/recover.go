@@ -87,6 +87,10 @@ func (t *root) onCopies(ctx actor.Context, m *copiesRequest) {
 
 // onRecover starts a recovery if the replica is unchanged since the operator's plan.
 func (t *root) onRecover(ctx actor.Context, m *recoverRequest) {
+	if m.ask.GetEmpty() != nil {
+		t.createEmpty(m)
+		return
+	}
 	p := m.ask.GetPartition()
 	row := t.rows[p]
 	var problem error

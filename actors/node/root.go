@@ -73,10 +73,11 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 	t.host = replica.NewHost(replica.Config{
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
 		PartitionOf: t.partitionOf, Submit: n.Submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: n.Table,
-		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
+		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
-		Mark: t.mark, Heard: t.onFrame, Forgot: t.onLostEntries, Tick: func() uint64 { return t.number },
+		DiskFull: cfg.DiskFull,
+		Mark:     t.mark, Heard: t.onFrame, Forgot: t.onLostEntries, Tick: func() uint64 { return t.number },
 	})
 	return t
 }

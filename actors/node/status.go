@@ -35,6 +35,7 @@ func (t *root) answerStatus(ctx actor.Context, m *statusRequest) {
 			Standing: ring.MemberState(t.table, t.self()), Former: t.former,
 			Health: t.newestHealth(),
 		}
+		s.BlockingDisks = t.host.BlockingDisks()
 		s.Missing, s.Lacks = t.lacks()
 		for _, pid := range *t.n.coordinators.Load() {
 			if pid != nil {

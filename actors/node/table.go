@@ -67,6 +67,7 @@ func (t *root) useTable(ctx actor.Context, table *messages.Table) {
 		t.busyUntil = t.number + 2*t.ticksPerSecond()
 	}
 	t.prepare(ctx)
+	t.n.lost.Store(new(ring.Lost(table)))
 	t.n.table.Store(table)
 	partitions := int(table.GetPartitionCount()) + 1
 	t.masters = append(t.masters, make([]mastership, max(0, partitions-len(t.masters)))...)

@@ -2,12 +2,10 @@ package replica
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -118,74 +116,55 @@ func (m *master) release(a *activation) {
 	m.rows.publish(a)
 	if run := a.running; run != nil {
 		a.running = nil
-		for _, t := range run.requests {
+		run.Yield()
+		for _, t := range run.requests[run.taken:] {
 			m.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, MasterNode: m.hint()})
 		}
 	}
 }
 
-// warm makes a batch activate its actor from the newest recorded state.
-func (m *master) warm(a *activation, run *turnRun) *messages.Reply {
+// warm makes a batch activate its actor from the newest recorded state. It answers the queued
+// turns that can't run.
+func (m *master) warm(a *activation, run *turnRun) {
 	row, err := m.takeState(a)
 	if err == nil {
 		a.timers, err = m.timers.of(a.pt, a.ID, false)
 	}
 	if err != nil {
-		return actors.ToReply(rows.ReadError(err))
-	}
-	if row.GetBehaviorVersion() > a.Behavior.Version() {
-		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-			"version %d of the behavior wrote the state of %s, but this node has version %d; upgrade it", row.GetBehaviorVersion(), a.ID, a.Behavior.Version())}
+		for _, t := range a.queue {
+			m.conclude(t, actors.ToReply(rows.ReadError(err)))
+		}
+		a.queue = nil
+		return
 	}
 	a.state, a.version = row.GetState(), row.GetVersion()
 	run.Start = &turns.Start{
-		Stored:  actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
-		Buckets: &a.buckets,
+		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
+		Buckets:    &a.buckets,
+		Unreadable: row.GetBehaviorVersion() > a.Behavior.Version(),
 	}
 	a.warm = true
-	return nil
+	if run.Start.Unreadable {
+		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+			refused := t.NeedsState()
+			if refused {
+				m.refuseNewer(t, a.ID, row.GetBehaviorVersion())
+			}
+			return refused
+		})
+	}
 }
 
 // actorRow is the state of an actor that is not warm, after the newest recorded turn.
 func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow, error) {
 	if live := m.rows.get(id); live != nil {
 		m.r.reached("an actor came back with effects that were not in the rows")
+		if live.version == 0 {
+			return &messages.ActorRow{}, nil // deleted, so no behavior version applies
+		}
 		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
 	}
 	return pt.storedActor(id)
-}
-
-// slow reports whether an activation runs a batch that began in an earlier tick.
-func (m *master) slow(a *activation) bool {
-	return a != nil && a.running != nil && a.Started < m.r.tick
-}
-
-// queryCommitted answers a query from the committed state, without waiting for the slow
-// turn of its actor. A majority is asked after the query came, so the answer is as
-// linearizable as any.
-func (m *master) queryCommitted(req *call.Request, method *actors.Method) {
-	m.finished(req)
-	s := &m.r.stale
-	now := s.now()
-	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, slept: s.ages.slept, until: now + staleTimeout})
-	m.r.wake()
-}
-
-// freeQueries takes the queries out of the queues behind slow turns.
-func (m *master) freeQueries() {
-	for _, a := range m.active.Running() {
-		if !m.slow(a) {
-			continue
-		}
-		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-			if !t.Query() {
-				return false
-			}
-			t.read.answered = true
-			m.queryCommitted(t.req, t.Method)
-			return true
-		})
-	}
 }
 
 // turnTicks is how long a turn of an actor may take.

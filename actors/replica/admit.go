@@ -53,11 +53,18 @@ func (m *master) take(req *call.Request) {
 	if b == nil && m.r.host.cfg.Behaviors[id.Kind] == nil && m.serveElsewhere(t) {
 		return
 	}
+	if c.GetDelete() && m.r.host.cfg.Behaviors[id.Kind] == nil {
+		b, problem = m.standIn(t.pt, id, problem)
+	}
 	if problem == nil {
 		problem = misuse(c, method)
 	}
 	if problem != nil {
-		m.conclude(t, problem)
+		if version := m.newer.versionOf(t.pt, id); version > 0 {
+			m.refuseNewer(t, id, version) // that version may have the method
+		} else {
+			m.conclude(t, problem)
+		}
 		return
 	}
 	// After admit: a repetition of a running request must not be told that the request did
@@ -85,9 +92,12 @@ func (m *master) take(req *call.Request) {
 
 // overLimit refuses a request over a limit.
 func (m *master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
-	alike := *m.pendingLike(t.req)
+	if problem := m.refuseForSpace(id, t); problem != nil {
+		return problem
+	}
+	alike, limit := *m.pendingLike(t.req), m.r.host.cfg.Limits.QueuedRequests
 	switch {
-	case alike > m.r.host.cfg.Limits.QueuedRequests || m.r.fails("replica.refuseRequest"):
+	case alike > limit && alike > limit+min(limit, m.queuedAtOthers(t.pt, id)) || m.r.fails("replica.refuseRequest"):
 		m.r.reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
@@ -105,7 +115,7 @@ func (m *master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	return nil
 }
 
-// endSend ends a send that failed its receiver's handler too often.
+// endSend ends a send that was discarded, or that failed its receiver's handler too often.
 func (m *master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
 	if m.admit(t) {
 		m.recordEnd(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
@@ -115,7 +125,7 @@ func (m *master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
 func (r *Replica) method(c *messages.Call) (*actors.Behavior, *actors.Method, *messages.Reply) {
 	b := r.host.cfg.Behaviors[c.GetKind()]
 	if b == nil {
-		return nil, nil, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("no behavior of kind %q on this node", c.GetKind())}
+		return nil, nil, noBehavior(c.GetKind())
 	}
 	var method *actors.Method
 	ok := c.GetDelete()
@@ -129,6 +139,10 @@ func (r *Replica) method(c *messages.Call) (*actors.Behavior, *actors.Method, *m
 		return nil, nil, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: err.Error()}
 	}
 	return b, method, nil
+}
+
+func noBehavior(kind string) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("no behavior of kind %q on this node", kind)}
 }
 
 // misuse returns why a method cannot be called in this way; nil: it can.
@@ -145,7 +159,7 @@ func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 // admit looks up a numbered command in its session. False means that it was answered here,
 // or waits for the first attempt's answer.
 func (m *master) admit(t *turn) bool {
-	id := t.req.Call.GetRequest()
+	id := m.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
 	if fault.Planted(m.r.host.cfg.Faults, "no-dedup") || t.Delivery != nil && fault.Planted(m.r.host.cfg.Faults, "outbox-replayed") {
 		return true
@@ -160,7 +174,7 @@ func (m *master) admit(t *turn) bool {
 	s.seen = true
 	s.raise(id.GetLowWater())
 	if a := s.answers.get(id.GetSequence()); a != nil {
-		m.replay(t, a)
+		m.replay(t, a, id != t.req.Call.GetRequest())
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.lowWater {
@@ -190,13 +204,13 @@ func (m *master) admit(t *turn) bool {
 }
 
 // replay repeats the stored answer, but not before the original is committed.
-func (m *master) replay(t *turn, a *answer) {
+func (m *master) replay(t *turn, a *answer, byAlias bool) {
 	if !a.fenced && !t.repeats(a.digest, a.content) {
 		m.conclude(t, conflict())
 		return
 	}
 	reply := m.replyOf(a)
-	reply.Replayed = true
+	reply.Replayed, reply.ByAlias = true, byAlias
 	if a.batch != nil && !fault.Planted(m.r.host.cfg.Faults, "dup-ungated") {
 		m.r.reached("a retry came while the first attempt was not committed")
 		a.batch.replies = append(a.batch.replies, gated{t.req, reply})
@@ -216,6 +230,7 @@ func (m *master) replyOf(a *answer) *messages.Reply {
 	}
 	if a.dropped {
 		m.r.reached("the answer to a retry was too large to be kept")
+		reply.ReplyDropped = a.rejection == nil
 		reply.Message = "the request had already run; its reply was too large to be stored for retries"
 	}
 	return reply

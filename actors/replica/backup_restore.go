@@ -102,9 +102,12 @@ func (r *Replica) restore(a *Restore) {
 	}
 	state.Progress, state.Shut = pt.restore, r.waitsForRestore()
 	p := pt.restore
-	if a.Step == nil && p == nil {
+	if a.Step == nil {
 		var err error
-		if state.Holds, err = pt.anything(); err != nil {
+		if state.Senders, err = pt.senders(); err == nil && p == nil {
+			state.Holds, err = pt.anything()
+		}
+		if err != nil {
 			state.Problem = err.Error()
 		}
 	}
@@ -119,6 +122,8 @@ func (r *Replica) restore(a *Restore) {
 		state.Refused = fmt.Sprintf("partition %d already has the backup %s, or a part of it; restore into a new cluster", pt.number, p.GetBackup())
 	case a.Step.GetNumber() > p.GetNext():
 		state.Problem = fmt.Sprintf("the next chunk is %d", p.GetNext())
+	case r.noSpace() != "":
+		state.Problem = r.noSpace()
 	case m.busyFor(pt):
 		state.Problem = "its master is busy"
 	default:

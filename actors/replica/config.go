@@ -44,6 +44,9 @@ type Config struct {
 	// KindsOf returns the kinds of actors that another node serves; empty: unknown. Any
 	// goroutine calls it. Nil: unknown for all nodes.
 	KindsOf func(node string) []string
+	// VersionOf returns the version of a behavior on another node; 0: unknown. Nil: unknown
+	// for all nodes, so masterships don't move to newer versions.
+	VersionOf func(node, kind string) uint64
 	// Faults may be nil.
 	Faults fault.Points
 	Logger *slog.Logger
@@ -85,6 +88,8 @@ type Config struct {
 	// although this replica confirmed the entry known to its master: the disk lost
 	// acknowledged entries. It returns true if the node ends. Nil: the replica fails.
 	Forgot func(partition uint64, master string, last, known uint64) (ends bool)
+	// DiskFull reports whether the store should get no more data. Nil: never.
+	DiskFull func() bool
 	// Fatal is called on the loop when the store failed: the node must stop.
 	Fatal  func(error)
 	Limits Limits
@@ -116,7 +121,8 @@ type Limits struct {
 	// Default 512 KiB.
 	EntryBytes int
 	// QueuedRequests limits the pending requests of a partition; further callers have to
-	// retry. As many again may come from sends, timers and tasks. Default 8192.
+	// retry. As many again may come from sends, timers and tasks. While slow actors fill the
+	// limit, other actors get twice as much. Default 8192.
 	QueuedRequests int
 	// Activations limits the active actors of a partition; the least recently used idle
 	// ones are passivated. Default 4096.
@@ -222,19 +228,20 @@ type Limits struct {
 	// commands of clients: a slow receiver throttles its senders' clients. Default 1024.
 	SendsWaiting int
 	// SendWindow limits how far the deliveries to a partition run ahead of the oldest
-	// unconfirmed one; the receiver stores as many answers. Default 1024.
+	// unconfirmed one; the receiver stores as many answers. Past a failing send, the window
+	// is 16 times as large. Default 1024.
 	SendWindow int
 	// SendsToOne limits the deliveries in flight from a partition to one actor, so that a
 	// slow one does not fill the window. Default 64.
 	SendsToOne int
 	// SendFailures is how often the handler of a send, a timer or a task's result may fail
-	// before the retries stop: a send ends as rejected, a timer continues with its next
-	// time, a result is dropped. With pauses that double from 100 ms, the default of 8 is
+	// before the status reports it. A send with IfRejected then ends as rejected; all other
+	// work is kept and retried. With pauses that double from 100 ms, the default of 8 is
 	// about 25 s.
 	SendFailures int
-	// SendUnknown is how often a send is tried whose receiver's node lacks its kind or
-	// method. Default 80, about half an hour: a rolling upgrade that adds them may be in
-	// progress.
+	// SendUnknown is how often a send with IfRejected is tried whose receiver's node lacks its
+	// kind or method. Default 80, about half an hour: a rolling upgrade that adds them may be
+	// in progress.
 	SendUnknown int
 	// TellTicks is how long deliveries of sends may go unlogged when no other entry carries
 	// them. Default 20.

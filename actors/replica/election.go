@@ -104,7 +104,7 @@ func (e *election) campaign() {
 
 func (e *election) stand() {
 	r := e.r
-	if r.outdated() != "" || !r.conf.isVoter(r.id) {
+	if !r.conf.isVoter(r.id) {
 		return
 	}
 	r.at("replica.campaign")

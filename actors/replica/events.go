@@ -24,6 +24,10 @@ import (
 // eventsMax is the most events in one answer.
 const eventsMax = 256
 
+// eventOverhead is about the memory of a decoded event besides its fields. It counts towards
+// WatchEvents.max_bytes.
+const eventOverhead = 192
+
 // position is the place of an event.
 type position struct {
 	index  uint64
@@ -113,6 +117,9 @@ func (w *eventLog) newAnswer(ask *messages.WatchEvents, after position) *eventAn
 	if n := int(ask.GetLimit()); n > 0 {
 		g.limit = min(n, eventsMax)
 	}
+	if n := int(ask.GetMaxBytes()); n > 0 {
+		g.bytes = min(n, g.bytes)
+	}
 	return g
 }
 
@@ -200,7 +207,11 @@ func (g *eventAnswer) take(p position, e *messages.EventRow) error {
 		return nil
 	}
 	size := len(e.GetPayload()) + len(e.GetKey()) + len(e.GetType())
-	if n := len(g.list.GetEvents()); n >= g.limit || n > 0 && size > g.bytes {
+	if g.ask.GetMaxBytes() > 0 {
+		size += eventOverhead
+	}
+	if n := len(g.list.GetEvents()); n >= g.limit || (n > 0 || g.ask.GetStrict()) && size > g.bytes {
+		g.list.NextBytes = uint32(size)
 		return rows.ErrStop
 	}
 	g.bytes -= size

@@ -52,6 +52,8 @@ type Host struct {
 	idle, ticked bool
 	// heardAt is the steady clock's time when the newest frame arrived.
 	heardAt int64
+	// fullPeers are the nodes whose newest frame reported a full disk.
+	fullPeers map[string]bool
 
 	rounds         rounds
 	waitingBatches []waitingBatch
@@ -105,6 +107,7 @@ func NewHost(cfg Config) *Host {
 		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
 	}
 	h := &Host{cfg: cfg, replicas: map[uint64]*Replica{}, present: map[uint64]*Replica{}, ended: map[uint64]*messages.AppliedRow{}}
+	h.fullPeers = map[string]bool{}
 	h.rounds.limits = &h.cfg.Limits
 	h.turns = turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
@@ -201,6 +204,7 @@ func senderOf(ctx actor.Context) string {
 // to its end is dropped from there on: raft repeats what was lost.
 func (h *Host) batch(m *messages.RaftBatch, from string) {
 	h.heardAt = h.cfg.Steady()
+	h.noteDisk(from, m.GetDiskFull())
 	err := decodeMessages(m.GetFrames(), func(partition uint64, rm *pb.Message) {
 		r := h.replicas[partition]
 		if r == nil || r.pid == nil || r.removal.muted {
@@ -332,7 +336,7 @@ func (h *Host) sendFrame(p *peer) {
 		p.frame = p.frame[:0]
 		return
 	}
-	m := &messages.RaftBatch{Frames: p.frame}
+	m := &messages.RaftBatch{Frames: p.frame, DiskFull: h.diskFull()}
 	if h.cfg.Mark != nil {
 		h.cfg.Mark(m)
 	}

@@ -66,9 +66,9 @@ func (r *Replica) idle() bool {
 
 func (m *master) quiet() bool {
 	switch {
-	case !m.canReconfigure(), m.outdated != "", m.moves.progress.step.kind != stepNone:
+	case !m.canReconfigure(), m.newer.counting(), m.moves.progress.step.kind != stepNone:
 		return false
-	case m.requests+len(m.active.Running())+len(m.inFlight)+len(m.queue)+len(m.retries)+len(m.tasks.open) > 0:
+	case m.requests+len(m.active.Running())+len(m.inFlight)+len(m.queue)+len(m.retries.at)+len(m.timers.ready)+len(m.failing.operations)+len(m.tasks.open) > 0:
 		return false
 	case len(m.reads.arrived)+len(m.reads.asked)+len(m.reads.confirmed) > 0:
 		return false

@@ -124,7 +124,7 @@ func (ix *indexes) ticked() {
 			ix.all = slices.Delete(ix.all, i, i+1)
 			ix.drop(x)
 			return
-		case !x.unused && !x.row.GetReady():
+		case !x.unused && !x.row.GetReady() && r.noSpace() == "":
 			ix.build(x)
 			return
 		}

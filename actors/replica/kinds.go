@@ -14,10 +14,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// During a rolling upgrade that adds a kind, some nodes serve it and others do not. A
-// master without a kind that its partition needs transfers its mastership to a replica
-// whose node serves that kind and all kinds of this node. Masterships therefore move in one
-// direction only.
+// During a rolling upgrade, some nodes have a kind or a behavior version that others lack. A
+// master without one that its partition needs transfers its mastership to a replica whose
+// node has it, and has all kinds and versions of this node. Masterships therefore move in
+// one direction only.
+
+// transferForKindTicks is how long such a master waits before it asks another slave to take
+// over.
+const transferForKindTicks = 20
 
 // kindsOf are the kinds that another node serves; empty: unknown.
 func (h *Host) kindsOf(node string) []string {
@@ -49,13 +53,31 @@ func (h *Host) replies() *actors.Error {
 	}
 }
 
-// servesMore reports whether a node serves a kind that this one lacks, and all of its own.
+// versionOf is the version of a behavior on another node; 0: unknown.
+func (h *Host) versionOf(node, kind string) uint64 {
+	if h.cfg.VersionOf == nil {
+		return 0
+	}
+	return h.cfg.VersionOf(node, kind)
+}
+
+// lacks reports whether another node lacks a kind of this one, or has an older version of it.
+func (h *Host) lacks(node string, kinds []string, kind string) bool {
+	version := h.versionOf(node, kind)
+	return !actors.ReservedKind(kind) && (!slices.Contains(kinds, kind) || version > 0 && version < h.cfg.Behaviors[kind].Version())
+}
+
+// servesMore reports whether a node has a kind or a version of it that this one lacks, and all
+// of its own.
 func (h *Host) servesMore(node, kind string) bool {
 	kinds := h.kindsOf(node)
 	for own := range h.cfg.Behaviors {
-		if !actors.ReservedKind(own) && !slices.Contains(kinds, own) {
+		if h.lacks(node, kinds, own) {
 			return false
 		}
+	}
+	if b := h.cfg.Behaviors[kind]; b != nil {
+		return h.versionOf(node, kind) > b.Version()
 	}
 	return slices.Contains(kinds, kind)
 }
@@ -87,8 +109,8 @@ func (m *master) successorFor(kind string) uint64 {
 	return 0
 }
 
-// transferForKind transfers the mastership if this node lacks a kind that the partition has
-// actors of, or that was called.
+// transferForKind transfers the mastership if this node lacks a kind or a behavior version that
+// the partition has actors of, or a kind that was called.
 func (m *master) transferForKind() {
 	r := m.r
 	if !m.ready || m.shut || m.pause != nil || r.transfers.current != nil || r.role != raft.StateLeader || r.tick < r.transfers.handOnAt {
@@ -98,30 +120,32 @@ func (m *master) transferForKind() {
 	for _, k := range r.rows.base.GetKinds() {
 		needed = append(needed, k.GetKind())
 	}
+	needed = slices.DeleteFunc(needed, func(kind string) bool { return r.host.cfg.Behaviors[kind] != nil })
+	for _, k := range m.newer.kinds {
+		needed = append(needed, k.name)
+	}
 	for _, kind := range needed {
-		if r.host.cfg.Behaviors[kind] != nil {
-			continue
-		}
 		id := m.successorFor(kind)
 		if id == 0 {
 			continue
 		}
 		m.transferTries++
-		r.transfers.handOnAt = r.tick + transferOutdatedTicks
+		r.transfers.handOnAt = r.tick + transferForKindTicks
 		if r.transfers.start(id); r.transfers.current != nil {
-			r.logger.Info("this node lacks an actor kind; transferring mastership", "kind", kind, "node", r.peers.node[id])
+			r.logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", r.peers.node[id])
 			r.wake()
 			return
 		}
 	}
 }
 
-// keepsFrom reports whether a replica's node lacks a kind that the partition has actors of
-// and that this node serves. Such a node gets no mastership for balance.
+// keepsFrom reports whether a replica's node lacks a kind or a version that the partition has
+// actors of and that this node serves. Such a node gets no mastership for balance.
 func (r *Replica) keepsFrom(id uint64) bool {
-	kinds := r.host.kindsOf(r.peers.node[id])
+	node := r.peers.node[id]
+	kinds := r.host.kindsOf(node)
 	return len(kinds) > 0 && slices.ContainsFunc(r.rows.base.GetKinds(), func(k *messages.KindVersion) bool {
-		return !actors.ReservedKind(k.GetKind()) && r.host.cfg.Behaviors[k.GetKind()] != nil && !slices.Contains(kinds, k.GetKind())
+		return r.host.cfg.Behaviors[k.GetKind()] != nil && r.host.lacks(node, kinds, k.GetKind()) && r.host.versionOf(node, k.GetKind()) < max(k.GetVersion(), 1)
 	})
 }
 
@@ -150,10 +174,16 @@ func (m *master) serveElsewhere(t *turn) bool {
 		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.number, haveIt(nodes))}
 	if t.req.Call.GetCause() != nil {
 		// A send waits for the upgrade, however long that takes.
-		reply.Code, reply.RetryAfterMs = messages.Code_CODE_OVERLOADED, 1000
+		waitForProgram(reply)
 	}
 	m.conclude(t, reply)
 	return true
+}
+
+// waitForProgram turns a refusal into one that makes a send, timer or task wait.
+func waitForProgram(reply *messages.Reply) *messages.Reply {
+	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, 1000, true
+	return reply
 }
 
 // haveIt names the nodes that serve a kind.

@@ -35,12 +35,14 @@ type master struct {
 	drainUntil uint64
 	// generation separates turns run before a reset from those run after it.
 	generation uint64
-	// outdated is why this node does not serve although it was elected; transferTries
-	// counts the slaves that were asked to take over.
-	outdated      string
+	// transferTries counts the slaves that were asked to take over for their program.
 	transferTries int
 	// wanted are the kinds that were called and that this node does not serve.
 	wanted map[string]bool
+	// newer tracks the actors that newer behavior versions wrote.
+	newer newerActors
+	// servedAt is the steady clock's time of the newest tick at which it served.
+	servedAt int64
 	// pause is set during a backup, shut while the partition waits for a restore.
 	pause *backupPause
 	shut  bool
@@ -66,7 +68,8 @@ type master struct {
 	outbox   outbox
 	timers   timers
 	tasks    tasks
-	retries  []retry
+	retries  retries
+	failing  failingWork
 	clock    clock
 	moves    groupMoves
 
@@ -124,6 +127,7 @@ func newMaster(r *Replica) *master {
 		open:     &batch{entry: &messages.Entry{Term: r.term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
+	m.servedAt = r.host.cfg.Steady()
 	for _, pt := range r.partitions() {
 		m.parts = append(m.parts, masterPart{partition: pt})
 	}
@@ -137,7 +141,8 @@ func newMaster(r *Replica) *master {
 // forget drops everything known about the group besides its actors' states.
 func (m *master) forget() {
 	m.unwritten = map[actors.ActorID]*rows.Overlay{}
-	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), nil
+	m.outbox, m.timers, m.tasks, m.retries = newOutbox(m), newTimers(m), newTasks(m), retries{}
+	m.failing = failingWork{m: m}
 	for i := range m.parts {
 		part := &m.parts[i]
 		part.indexes, part.active, part.newest = indexes{m: m, pt: part.partition}, 0, nil
@@ -155,7 +160,7 @@ func (m *master) becomeReady() {
 		r.reached("a new master waited for a write of rows")
 		return
 	}
-	if m.refuseOutdated() {
+	if m.newer = findNewer(m); len(m.newer.kinds) > 0 && fault.Planted(r.host.cfg.Faults, "rollback-stops-group") {
 		return
 	}
 	r.at("replica.becomeMaster")
@@ -275,6 +280,7 @@ func (m *master) reset() {
 	}
 	m.reads.reset(unrun)
 	m.dropOutcomes(unrun)
+	m.failing.dropOperations(unrun)
 	m.open, m.queue, m.inFlight = &batch{entry: &messages.Entry{Term: m.term}}, nil, nil
 	if !fault.Planted(m.r.host.cfg.Faults, "keep-speculation") {
 		m.rows = liveRows{}
@@ -421,7 +427,7 @@ func (m *master) resume() {
 // committed releases what waited for entries up to index.
 func (m *master) committed(index, term uint64) {
 	if !m.ready {
-		if term == m.term && m.resumeAt == 0 && m.outdated == "" && !m.awaitsFlush {
+		if term == m.term && m.resumeAt == 0 && !m.awaitsFlush {
 			m.becomeReady()
 		}
 		return
@@ -443,6 +449,7 @@ func (m *master) settle(b *batch) {
 		if part.turns++; part.newest == b {
 			part.newest = nil
 		}
+		m.newer.committed(t)
 	}
 	for _, a := range b.answers {
 		a.batch = nil
@@ -501,18 +508,21 @@ func (r *Replica) decodedOf(e *pb.Entry) *messages.Entry {
 }
 
 func (m *master) ticked() {
-	m.abortSlowTurns()
-	m.freeQueries()
+	m.checkSlowActors()
 	m.reads.ticked()
 	m.resume()
-	m.transferOutdated()
 	m.transferForKind()
 	m.shutTicked()
 	m.pauseTicked()
 	m.moves.ticked()
-	if !m.ready || m.resumeAt > 0 || m.drainUntil > 0 || m.r.transfers.current != nil || m.pause != nil || m.shut {
+	m.failing.ticked()
+	if m.obstacle() == "" {
+		m.servedAt = m.r.host.cfg.Steady()
+	}
+	if !m.startsWork() {
 		return
 	}
+	m.newer.ticked()
 	m.outbox.ticked()
 	if len(m.queue) == 0 {
 		for _, pt := range m.r.partitions() {
@@ -522,7 +532,8 @@ func (m *master) ticked() {
 	if err := m.timers.ticked(); err != nil {
 		panic(fmt.Errorf("partition %d: read the timers: %w", m.r.group, err))
 	}
-	m.retryDue()
+	m.retries.run(m.r.tick)
+	m.timers.fireReady()
 	if m.r.tick%20 == 0 {
 		m.passivateExpired()
 	}

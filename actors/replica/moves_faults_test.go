@@ -2,10 +2,10 @@ package replica
 
 import (
 	"fmt"
-	"os"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,10 +32,8 @@ var moves = []struct {
 
 // TestMovesWithDeaths kills each node at each point of a move, and starts it again.
 func TestMovesWithDeaths(t *testing.T) {
-	occurrences := 1
-	if os.Getenv("LONG") != "" {
-		occurrences = 2
-	}
+	slow.Test(t)
+	const occurrences = 2
 	for _, m := range moves {
 		t.Run(m.name, func(t *testing.T) {
 			points := map[string]bool{}

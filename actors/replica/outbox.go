@@ -60,6 +60,9 @@ type stream struct {
 	// done is the number up to which all are delivered, reported the one that the log has.
 	done, reported uint64
 	undelivered    uint64
+	// inFlight counts the attempts without an answer, rejected the bytes of the rejections that
+	// the receiver keeps until done passes them.
+	inFlight, rejected int
 	// last is the newest undelivered send of each pair of actors.
 	last map[pair]*outgoingSend
 	// flying counts the sends in flight to each receiver.
@@ -85,12 +88,15 @@ type outgoingSend struct {
 	flying    bool
 	delivered bool
 	// waits: the receiver needs the one before it first.
-	waits    bool
-	failures int
+	waits bool
+	// failure is nil until an attempt fails. discard: the attempt in flight discards the send.
+	failure *failure
+	discard bool
 	// unknown: the receiver's node lacks the kind or the method.
 	unknown bool
-	reason  string
-	retryAt uint64
+	// rejected is its share of stream.rejected.
+	rejected int
+	retryAt  uint64
 }
 
 func (s *outgoingSend) pair() pair {
@@ -215,7 +221,7 @@ func (o *outbox) pump() {
 			continue
 		}
 		inWindow := st.sends
-		if n := st.done + uint64(limits.SendWindow); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
+		if n := st.done + st.window(limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
 			o.m.r.reached("the window of a stream was full")
 			inWindow = inWindow[:n-st.done]
 		}
@@ -230,16 +236,32 @@ func (o *outbox) pump() {
 	}
 }
 
+const (
+	// failingWindow widens the window of a stream while its oldest send fails, so that other
+	// actors' sends continue until an operator acts.
+	failingWindow = 16
+	// rejectedMax limits the rejections that a wide window makes the receiver keep, in bytes.
+	rejectedMax = 1 << 20
+)
+
+// window is how far deliveries may run ahead of the oldest undelivered send.
+func (st *stream) window(l *Limits) uint64 {
+	if len(st.sends) > 0 && st.sends[0].failure.reason() != "" && st.rejected < rejectedMax {
+		return failingWindow * uint64(l.SendWindow)
+	}
+	return uint64(l.SendWindow)
+}
+
 // mayGo reports whether a send may be tried now.
 func (o *outbox) mayGo(st *stream, s *outgoingSend) bool {
 	if s.flying || s.delivered || s.retryAt > o.m.r.tick || o.m.r.fails("replica.holdSend") {
 		return false
 	}
-	if (s.waits || s.failures > 0) && s.after != nil && !s.after.delivered {
+	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
 	}
-	to := s.pair().to
-	return st.pausedReceivers[to] <= o.m.r.tick && st.flying[to] < o.m.r.host.cfg.Limits.SendsToOne
+	to, limits := s.pair().to, &o.m.r.host.cfg.Limits
+	return st.pausedReceivers[to] <= o.m.r.tick && st.flying[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
 }
 
 // ticked checks all streams again: a pause may have ended.
@@ -256,6 +278,7 @@ func (o *outbox) deliver(st *stream, s *outgoingSend) {
 	m, source := o.m, o.m.r.group+uint64(st.id.from)
 	s.flying, st.turn = true, s.send.GetSequence()
 	s.attempts++
+	st.inFlight++
 	st.flying[s.pair().to]++
 	fault.Here(m.r.host.cfg.Faults, "replica.deliver")
 	d := &messages.Delivery{
@@ -266,8 +289,10 @@ func (o *outbox) deliver(st *stream, s *outgoingSend) {
 	if s.after != nil && !s.after.delivered {
 		d.After = s.after.send.GetSequence()
 	}
-	if s.failures >= s.triesMost(&m.r.host.cfg.Limits) {
-		d.GiveUp = s.reason
+	if s.discard = s.failure.discarding(); s.discard {
+		d.GiveUp = discarded
+	} else if s.givesUp(&m.r.host.cfg.Limits) {
+		d.GiveUp = s.failure.reason()
 	}
 	c := &messages.Call{
 		Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
@@ -308,30 +333,28 @@ func (r *Replica) sendEnded(e *sendEnded) {
 func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 	to := s.pair().to
 	s.flying = false
+	st.inFlight--
 	o.ready[st.id] = true
 	if st.flying[to]--; st.flying[to] <= 0 {
 		delete(st.flying, to)
 	}
 	r := o.m.r
+	if fails(reply) {
+		o.failed(st, s, reply)
+		return
+	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
 		// This partition itself reported an expired number as delivered.
 		if r.observed() {
 			r.observe(EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
 		}
+		s.rejected = len(reply.GetRejection().GetMessage())
+		st.rejected += s.rejected
+		o.m.failing.ended(s.failure, s.discard)
 		o.markDelivered(st, s)
 		st.trim()
 		o.noteDelivered(st.id)
-	case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND, messages.Code_CODE_CONFLICT:
-		s.failures++
-		if s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND; s.unknown {
-			o.logUnknown(s, reply)
-		}
-		s.reason = actors.ErrorText(reply.GetMessage(), turns.ReasonBytes) // it becomes part of an entry
-		s.retryAt = r.tick + uint64(1)<<min(s.failures, 9)
-		if s.failures == s.triesMost(&r.host.cfg.Limits) {
-			r.logger.Warn("send failed repeatedly; treating it as rejected", "from", s.pair().from.String(), "to", to.String(), "method", s.send.GetMethod(), "reason", s.reason)
-		}
 	case messages.Code_CODE_TOO_EARLY:
 		r.reached("a send came before one that has to be first")
 		s.waits = true
@@ -348,31 +371,9 @@ func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 	r.wake()
 }
 
-// logUnknown logs once per command that its sends wait for an upgrade.
-func (o *outbox) logUnknown(s *outgoingSend, reply *messages.Reply) {
-	command := s.send.GetKind() + "." + s.send.GetMethod()
-	if o.unknown[command] {
-		return
-	}
-	if o.unknown == nil {
-		o.unknown = map[string]bool{}
-	}
-	o.unknown[command] = true
-	o.m.r.logger.Warn("sends blocked: the receiver's master does not support the command; upgrade it",
-		"command", command, "from", s.pair().from.String(), "to", s.pair().to.String(), "node", reply.GetMasterNode(), "reason", reply.GetMessage())
-}
-
 // pauseOf is how many ticks to wait after a refusal, at least so many.
 func (r *Replica) pauseOf(reply *messages.Reply, least uint64) uint64 {
 	return max(least, uint64(reply.GetRetryAfterMs())/uint64(r.host.cfg.Limits.Tick/time.Millisecond))
-}
-
-// triesMost is how often a send is tried.
-func (s *outgoingSend) triesMost(l *Limits) int {
-	if s.unknown {
-		return l.SendUnknown
-	}
-	return l.SendFailures
 }
 
 // markDelivered records that a send took effect.
@@ -395,6 +396,7 @@ func (o *outbox) markDelivered(st *stream, s *outgoingSend) {
 func (st *stream) trim() {
 	for len(st.sends) > 0 && st.sends[0].delivered {
 		st.done = st.sends[0].send.GetSequence()
+		st.rejected -= st.sends[0].rejected
 		st.sends[0] = nil
 		st.sends = st.sends[1:]
 	}

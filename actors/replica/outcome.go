@@ -60,8 +60,8 @@ func (m *master) dropOutcomes(code messages.Code) {
 // tryOutcome answers unless the request runs, or its end is not committed yet.
 func (m *master) tryOutcome(req *call.Request) bool {
 	ask := req.Call.GetQuestion().GetOutcome()
-	id := ask.GetRequest()
 	pt := m.partOf(req).partition
+	id := m.knownID(pt, ask.GetRequest(), ask.GetKeyAlias())
 	s := m.session(pt, id.GetClient())
 	if a := pt.knownAnswer(s, id); a != nil {
 		if a.batch == nil {
@@ -113,7 +113,7 @@ func (pt *partition) knownAnswer(s *session, id *messages.RequestID) *answer {
 // sendOutcome returns a committed outcome.
 func (m *master) sendOutcome(req *call.Request, a *answer) {
 	out := &messages.OutcomeOf{
-		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.reply, ReplyDropped: a.dropped, Index: a.index,
+		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.reply, ReplyDropped: a.dropped, Index: a.index, Method: a.method,
 	}
 	switch {
 	case a.fenced:

@@ -32,7 +32,7 @@ func (o *outbox) pendingOf(pt *partition, id actors.ActorID) *messages.PendingSe
 			waited := time.Duration(r.tick-s.queued) * r.host.cfg.Limits.Tick
 			pending.Sends = append(pending.Sends, &messages.PendingSend{
 				Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(),
-				Since: r.host.cfg.Clock() - int64(waited), Attempts: s.attempts, Reason: s.reason,
+				Since: r.host.cfg.Clock() - int64(waited), Attempts: s.attempts, Reason: s.failure.reason(),
 			})
 		}
 	}

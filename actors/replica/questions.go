@@ -42,6 +42,10 @@ func (m *master) question(req *call.Request) {
 		return
 	}
 	m.reads.arriveQuestion(req, func() {
+		if q.GetFailing() != nil {
+			m.failing.operate(req)
+			return
+		}
 		if reply := m.r.answerTo(req, false); reply != nil {
 			m.answer(req, reply)
 			return
@@ -129,6 +133,8 @@ func questionName(q *messages.Question) string {
 		return "watch"
 	case *messages.Question_Outcome:
 		return "outcome"
+	case *messages.Question_Failing:
+		return "failing"
 	}
 	return "unknown question"
 }
@@ -157,6 +163,7 @@ func checkQuestion(q *messages.Question) error {
 		return actors.ValidateKind(q.Watch.GetKind())
 	case *messages.Question_Outcome:
 		return checkRequest(q.Outcome.GetRequest())
+	case *messages.Question_Failing:
 	default:
 		return invalid("the question is empty or unknown to this node; use list, read, watch or outcome, or upgrade the node")
 	}

@@ -171,7 +171,8 @@ func (rs *reads) tryAnswer(rd *read) {
 		return
 	}
 	rd.answered = true
-	rd.gated.reply.Index = rs.m.r.applied
+	// A slave with a faster disk may have applied more, and shown that index to the caller.
+	rd.gated.reply.Index = max(rs.m.r.applied, rd.index)
 	if rd.failed != nil {
 		rs.m.abandon(rd.failed, rd.gated.reply)
 		return

@@ -107,7 +107,7 @@ func (r *Replica) send(m *pb.Message) {
 	case m.GetType() == pb.MsgSnap:
 		r.snapshots.start(m)
 		return
-	case m.GetType() == pb.MsgApp && !r.mayKnow(m):
+	case m.GetType() == pb.MsgApp && (r.spares(m.GetTo()) || !r.mayKnow(m)):
 		return
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next

@@ -66,9 +66,9 @@ func (m *master) recordState(a *activation, done *actors.Effects, e *messages.Tu
 }
 
 // writesState reports whether a turn writes its actor's row. An actor with buckets or timers
-// has a row too, so that lists show it.
+// has a row too, so that lists show it. So has one with tasks, if an older version must not run them.
 func writesState(a *activation, done *actors.Effects) bool {
-	return done.Changed || a.version == 0 && len(done.Buckets)+len(done.Timers) > 0
+	return done.Changed || a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
 }
 
 // warnLargeState warns once of a large state.

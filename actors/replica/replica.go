@@ -342,6 +342,7 @@ func (r *Replica) work() {
 	}
 	r.propose()
 	r.rows.keepUp()
+	r.leaveFullDisk()
 	r.transfers.advance()
 	r.advancePause()
 	r.advanceSplit()
@@ -479,12 +480,15 @@ func (r *Replica) report(totals bool) *messages.ReplicaReport {
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
 	}
 	if m := r.master; m != nil {
-		rep.Troubled, rep.Outdated = m.failures.Report(r.tick, m.backoffOf), m.outdated
+		rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(r.tick, m.backoffOf), m.blocked(), m.backlog()
 		rep.Established = r.appliedTerm == r.term && r.placement.assignment.GetSplitting()
 	}
 	r.reportTotals(rep)
 	if !totals && rep.GetOthers() > 0 {
 		rep.Figures = r.figures()
+	}
+	if !totals {
+		rep.UnservedKinds = r.unservedKinds()
 	}
 	r.reportMembers(rep)
 	return rep

@@ -58,6 +58,8 @@ type answer struct {
 	dropped         bool
 	// fenced: the request did not run and never will.
 	fenced bool
+	// method is the command that used an idempotency key, which any caller can guess.
+	method string
 	// batch is the entry that has the answer, until it is committed.
 	batch *batch
 }
@@ -75,6 +77,7 @@ func sessionOf(client string, row *messages.SessionRow) *session {
 		known := &answer{
 			sequence: a.GetSequence(), index: a.GetIndex(), reply: a.GetReply(),
 			rejection: a.GetRejection(), digest: a.GetDigest(), content: a.GetContent(), dropped: a.GetReplyDropped(), fenced: a.GetFenced(),
+			method: a.GetMethod(),
 		}
 		s.answers.add(a.GetSequence(), known)
 		s.replyBytes += known.bytes()
@@ -89,6 +92,9 @@ func (s *session) add(t *messages.Turn, time int64, index uint64, replyMax int) 
 	a := &answer{
 		sequence: t.GetRequest().GetSequence(), index: index, reply: t.GetReply(),
 		rejection: t.GetRejection(), digest: t.GetDigest(), content: t.GetContent(), fenced: t.GetFenced(),
+	}
+	if a.sequence == 0 {
+		a.method = t.GetMethod()
 	}
 	s.forget(a.sequence)
 	if rows.IsSendSession(s.client) {
@@ -137,6 +143,7 @@ func (s *session) row() *messages.SessionRow {
 	for q, a := range s.answers.all {
 		row.Answers = append(row.Answers, &messages.Answer{
 			Sequence: q, Reply: a.reply, Rejection: a.rejection, Digest: a.digest, Content: a.content, Index: a.index, ReplyDropped: a.dropped, Fenced: a.fenced,
+			Method: a.method,
 		})
 	}
 	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })

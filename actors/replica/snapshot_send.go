@@ -63,7 +63,7 @@ func (sn *snapshots) start(m *pb.Message) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return // already in progress
 	}
-	if r.unreachable(m.GetTo()) || r.host.streams.sending >= r.host.cfg.Limits.SnapshotsSent || r.fails("replica.beginSnapshot") {
+	if r.unreachable(m.GetTo()) || r.spares(m.GetTo()) || r.host.streams.sending >= r.host.cfg.Limits.SnapshotsSent || r.fails("replica.beginSnapshot") {
 		r.reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
 		r.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
@@ -186,7 +186,7 @@ func (sn *snapshots) sendPieces(o *outgoing) {
 		o.spent = 0
 	}
 	for range piecesAtOnce {
-		if o.away || o.done() || o.next >= o.acked+window || !sn.maySpend(o) {
+		if o.away || o.done() || r.spares(o.to) || o.next >= o.acked+window || !sn.maySpend(o) {
 			return
 		}
 		read, ready := o.reader.take(o.next, o.marks[o.next].from)

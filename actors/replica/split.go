@@ -71,6 +71,9 @@ func (r *Replica) advanceSplit() {
 		m.drainUntil = r.tick + r.host.cfg.Limits.TransferTicks
 		r.observe(EventSplit, r.lastIndex, "", "drain")
 	}
+	if r.tick+r.host.cfg.Limits.TransferTicks >= m.drainUntil+drainTicks {
+		m.returnTurns()
+	}
 	undrained := fault.Planted(r.host.cfg.Faults, "split-undrained")
 	if m.requests > 0 && r.tick < m.drainUntil && !undrained {
 		return

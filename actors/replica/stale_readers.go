@@ -146,6 +146,9 @@ func (r *Replica) readsDone(run *readRun) {
 	failed := run.Detached || run.NotActivated
 	for i, rd := range run.reads {
 		t := &run.Turns[i]
+		if !t.Ran {
+			rd.tries--
+		}
 		if !t.Ran || a.buckets.Stale() {
 			rs.again(rd)
 			continue
@@ -238,33 +241,45 @@ func (rs *staleReaders) dropAll() {
 	}
 	if rs.s.r.stopped {
 		for _, a := range slices.Clone(rs.pool.Running()) {
-			rs.abort(a, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER})
+			for _, rd := range rs.abort(a) {
+				rs.s.notMaster(rd)
+			}
 		}
 	}
 }
 
-// ticked aborts the queries that exceed the time limit.
+// ticked ends slow batches after their current query, and aborts the queries that exceed the
+// time limit.
 func (rs *staleReaders) ticked() {
 	r := rs.s.r
 	limits := &r.host.cfg.Limits
 	for _, a := range slices.Clone(rs.pool.Running()) {
-		if a.Ran(&a.running.Batch, r.tick) <= limits.TurnTicks {
+		run, limit := a.running, turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
+		if run.Begun() {
+			run.Yield()
+		}
+		if a.Ran(&run.Batch, r.tick) <= limit {
 			continue
 		}
-		name := a.running.Turns[a.running.Current()].Name()
+		culprit := run.Current()
+		name := run.Turns[culprit].Name()
 		r.logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
 		r.observe(EventOverstay, 0, a.ID.String(), "")
-		rs.abort(a, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-			"%s of %s timed out after %v", name, a.ID, time.Duration(limits.TurnTicks)*limits.Tick)})
+		for i, rd := range rs.abort(a) {
+			if i != culprit {
+				rs.again(rd)
+				continue
+			}
+			rs.s.answer(rd, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+				"%s of %s timed out after %v", name, a.ID, time.Duration(limit)*limits.Tick)}, 0, 0)
+		}
 	}
 }
 
-// abort answers what runs on a reader without waiting for it.
-func (rs *staleReaders) abort(a *staleReader, reply *messages.Reply) {
+// abort ends a reader without waiting for its batch, and returns the batch's requests.
+func (rs *staleReaders) abort(a *staleReader) []*staleRead {
 	reads := a.running.reads
 	rs.end(a)
 	rs.drop(a)
-	for _, rd := range reads {
-		rs.s.answer(rd, cloneReply(reply), 0, 0)
-	}
+	return reads
 }

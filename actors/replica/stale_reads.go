@@ -96,7 +96,8 @@ func (s *staleReads) forgetQuestion() { s.asked, s.isConfirmed, s.index = 0, fal
 
 // takesStale reports whether a call may be answered from an older state.
 func takesStale(c *messages.Call) bool {
-	return c.GetMaxLagMs() > 0 && (c.GetQuery() || c.GetQuestion() != nil && c.GetQuestion().GetOutcome() == nil)
+	q := c.GetQuestion()
+	return c.GetMaxLagMs() > 0 && q.GetFailing() == nil && (c.GetQuery() || q != nil && q.GetOutcome() == nil)
 }
 
 // take accepts a request if this replica may answer it. False: only a master may.

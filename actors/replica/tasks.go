@@ -32,12 +32,16 @@ type taskID struct {
 }
 
 type task struct {
-	pt       *partition
-	work     *messages.Work
-	reply    []byte
-	err      error
-	failures int
-	span     actors.TraceSpan // nil: it is not traced
+	pt      *partition
+	work    *messages.Work
+	reply   []byte
+	err     error
+	failure *failure         // nil until its result or its start fails
+	span    actors.TraceSpan // nil: it is not traced
+}
+
+func (t *task) actor() actors.ActorID {
+	return actors.ActorID{Kind: t.work.GetKind(), Key: t.work.GetKey()}
 }
 
 func newTasks(m *master) tasks { return tasks{m: m, open: map[taskID]*task{}} }
@@ -101,20 +105,28 @@ func (ts *tasks) start() {
 func (ts *tasks) run(t *task) {
 	m := ts.m
 	host, name, kind := m.r.host, t.work.GetName(), t.work.GetKind()
-	b := host.cfg.Behaviors[kind]
-	if b == nil {
-		return // it waits for a master whose node serves the kind
+	b, id := host.cfg.Behaviors[kind], t.actor()
+	if t.failure.discarding() {
+		ts.report(t)
+		return
+	}
+	var method *actors.WorkMethod
+	var refusal *messages.Reply
+	if version := m.newer.versionOf(t.pt, id); version > 0 {
+		refusal = m.newerReply(id, version)
+	} else if b == nil {
+		refusal = noBehavior(kind)
+	} else if method, _ = b.Work(name); method == nil {
+		refusal = &messages.Reply{Message: fmt.Sprintf("%s has no task %q", kind, name)}
+	}
+	if refusal != nil {
+		ts.retry(t, waitForProgram(refusal), ts.run)
+		return
 	}
 	ended := &taskEnded{master: m, generation: m.generation, task: t}
 	send := func() { host.cfg.System.Root.Send(m.r.pid, ended) }
 	if host.cfg.Work == nil {
 		ended.err = fmt.Errorf("this node does not run tasks of kind %q", kind)
-		send()
-		return
-	}
-	method, ok := b.Work(name)
-	if !ok {
-		ended.err = fmt.Errorf("%s has no task %q", kind, name)
 		send()
 		return
 	}
@@ -157,7 +169,7 @@ func (r *Replica) taskEnded(e *taskEnded) {
 // command for that only ends.
 func (ts *tasks) report(t *task) {
 	m := ts.m
-	id := actors.ActorID{Kind: t.work.GetKind(), Key: t.work.GetKey()}
+	id, discard := t.actor(), t.failure.discarding()
 	c := &messages.Call{
 		Kind: id.Kind, Key: id.Key, Method: t.work.GetDone(), Payload: t.reply,
 		Cause: &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: t.work.GetId()}}},
@@ -166,26 +178,36 @@ func (ts *tasks) report(t *task) {
 		c.Trace = t.span.Context()
 	}
 	if t.err != nil {
-		m.r.loggerOf(c).Warn("task failed", "actor", id.String(), "task", t.work.GetName(), "error", t.err)
+		if t.failure == nil {
+			m.r.loggerOf(c).Warn("task failed", "actor", id.String(), "task", t.work.GetName(), "error", t.err)
+		}
 		c.Method, c.Payload = t.work.GetIfFailed().GetMethod(), t.work.GetIfFailed().GetPayload()
 	}
 	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
 	req := &call.Request{Call: c, Partition: t.pt.number, Done: func(reply *messages.Reply) {
-		root.Send(self, &resultTaken{master: m, generation: generation, task: t, reply: reply})
+		root.Send(self, &resultTaken{master: m, generation: generation, task: t, discard: discard, reply: reply})
 	}}
 	m.started(req)
 	next := m.newTurn(req)
 	b := m.r.host.cfg.Behaviors[id.Kind]
-	if b == nil || c.GetMethod() == "" || t.failures >= m.r.host.cfg.Limits.SendFailures {
+	if discard {
+		m.recordEnd(id, next, &messages.Rejection{Code: "failed", Message: discarded})
+		return
+	}
+	if c.GetMethod() == "" {
 		m.recordEnd(id, next, &messages.Rejection{Code: "failed", Message: "no command takes the task's result"})
 		return
 	}
 	method, ok := b.Method(c.GetMethod())
 	if !ok || method.Query {
-		m.recordEnd(id, next, &messages.Rejection{Code: "failed", Message: fmt.Sprintf("%s has no command %q to take the result", id.Kind, c.GetMethod())})
+		m.abandon(next, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no command %q to take the result", id.Kind, c.GetMethod())})
 		return
 	}
 	next.Method = method
+	if refusal := m.refuseForSpace(id, next); refusal != nil {
+		m.abandon(next, refusal)
+		return
+	}
 	a := m.activation(t.pt, id, b)
 	a.queue = append(a.queue, next)
 	m.start(a)
@@ -196,6 +218,7 @@ type resultTaken struct {
 	master     *master
 	generation uint64
 	task       *task
+	discard    bool
 	reply      *messages.Reply
 }
 
@@ -204,11 +227,24 @@ func (r *Replica) resultTaken(e *resultTaken) {
 	if m == nil || m != e.master || m.generation != e.generation {
 		return
 	}
-	switch e.reply.GetCode() {
-	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
-		return // the commit removed it
-	case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND:
-		e.task.failures++
+	if ends(e.reply) {
+		m.failing.ended(e.task.failure, e.discard) // the commit removed the task
+		return
 	}
-	m.retries = append(m.retries, retry{at: r.tick + r.pauseOf(e.reply, uint64(1)<<min(e.task.failures, 9)), run: func() { m.tasks.report(e.task) }})
+	m.tasks.retry(e.task, e.reply, m.tasks.report)
+}
+
+// retry repeats a step of a task that was refused or failed.
+func (ts *tasks) retry(t *task, reply *messages.Reply, step func(*task)) {
+	if t.failure == nil && fails(reply) {
+		w := &messages.FailingWork{
+			Type: messages.WorkType_WORK_TYPE_TASK, Kind: t.work.GetKind(), Key: t.work.GetKey(),
+			Name: t.work.GetName(), Method: t.work.GetDone(), Payload: t.reply,
+		}
+		if t.err != nil {
+			w.Method, w.Payload = t.work.GetIfFailed().GetMethod(), t.work.GetIfFailed().GetPayload()
+		}
+		t.failure = newFailure(t.pt, w, t.work.GetId())
+	}
+	ts.m.failing.retryLater(t.failure, reply, func() { step(t) })
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -29,8 +28,7 @@ type timers struct {
 	// near holds the hints up to the horizon.
 	near    hintHeap
 	horizon int64
-	// firing are the timers whose turn is pending or about to be retried.
-	firing map[hint]int
+	firing
 	// sets are the timers of actors that are newer than the store's rows.
 	sets map[actors.ActorID]*timerSet
 	// kinds are the kinds that have or recently had timers in this group.
@@ -81,12 +79,10 @@ const (
 	horizonSpan = int64(60e9)
 	// hintsMax limits the hints that are loaded at a time.
 	hintsMax = 4096
-	// firingMax limits the timers of a partition that fire at a time.
-	firingMax = 256
 )
 
 func newTimers(m *master) timers {
-	return timers{m: m, firing: map[hint]int{}, sets: map[actors.ActorID]*timerSet{}, kinds: map[string]bool{}}
+	return timers{m: m, firing: newFiring(m), sets: map[actors.ActorID]*timerSet{}, kinds: map[string]bool{}}
 }
 
 // load finds out which kinds have timers. The hints come with the next tick.
@@ -148,7 +144,7 @@ func (ts *timers) of(pt *partition, id actors.ActorID, sure bool) ([]*messages.T
 func applyTimers(list, changes []*messages.TimerChange) []*messages.TimerChange {
 	list = slices.Clone(list)
 	for _, c := range changes {
-		i, found := slices.BinarySearchFunc(list, c.GetName(), func(t *messages.TimerChange, name string) int { return strings.Compare(t.GetName(), name) })
+		i, found := slices.BinarySearchFunc(list, c.GetName(), compareName)
 		switch {
 		case c.GetTimer() == nil && found:
 			list = slices.Delete(list, i, i+1)
@@ -189,9 +185,13 @@ func (ts *timers) plantDefects(fired *messages.Fired, changes []*messages.TimerC
 
 // committed adds hints for committed timers.
 func (ts *timers) committed(t *messages.Turn) {
+	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	for _, c := range t.GetTimers() {
 		if timer := c.GetTimer(); timer != nil && timer.GetDue() <= ts.horizon {
-			heap.Push(&ts.near, hint{timer.GetDue(), actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
+			heap.Push(&ts.near, hint{timer.GetDue(), id, c.GetName(), t.GetOffset()})
+		}
+		if d := ts.due[hint{c.GetWasDue(), id, c.GetName(), t.GetOffset()}]; d != nil {
+			d.failure.hurry() // it is canceled or replaced
 		}
 	}
 }
@@ -205,18 +205,16 @@ func (ts *timers) written(index uint64) {
 	}
 }
 
-// ticked fires what is due.
+// ticked queues the timers that are due.
 func (ts *timers) ticked() error {
 	now := ts.m.clock.now()
 	if fault.Planted(ts.m.r.host.cfg.Faults, "timer-early") {
 		now += int64(2e9)
 	}
-	for len(ts.near) > 0 && ts.near[0].due <= now && len(ts.firing) < min(ts.m.r.forAll(firingMax), hintsMax) {
+	for len(ts.near) > 0 && ts.near[0].due <= now && ts.queued < dueMax {
 		h, ok := heap.Pop(&ts.near).(hint)
 		invariant(ok, "a heap of timers holds something else")
-		if _, under := ts.firing[h]; !under {
-			ts.fire(h, 0)
-		}
+		ts.becameDue(h)
 	}
 	if len(ts.near) < hintsMax/2 && ts.horizon < now+horizonSpan/2 {
 		return ts.refill(now)
@@ -294,92 +292,13 @@ func hintOf(key []byte) (hint, error) {
 	return h, nil
 }
 
-// fire puts a timer's turn into its actor's queue.
-func (ts *timers) fire(h hint, failures int) {
-	m := ts.m
-	b := m.r.host.cfg.Behaviors[h.id.Kind]
-	if b == nil {
-		return // this node lacks the kind and will transfer its mastership
+// findTimer returns the timer that is due; nil if it is no longer set.
+func findTimer(list []*messages.TimerChange, f *messages.Fired) *messages.TimerChange {
+	i, found := slices.BinarySearchFunc(list, f.GetName(), compareName)
+	if !found || list[i].GetTimer().GetDue() != f.GetDue() {
+		return nil
 	}
-	fault.Here(m.r.host.cfg.Faults, "replica.fire")
-	ts.firing[h] = failures
-	fired := &messages.Fired{Name: h.name, Due: h.due, GiveUp: failures >= m.r.host.cfg.Limits.SendFailures}
-	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
-	pt := m.parts[h.offset].partition
-	req := &call.Request{
-		Partition: pt.number,
-		Call:      &messages.Call{Kind: h.id.Kind, Key: h.id.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
-		Done: func(reply *messages.Reply) {
-			root.Send(self, &timerEnded{master: m, generation: generation, hint: h, reply: reply})
-		},
-	}
-	m.started(req)
-	a := m.activation(pt, h.id, b)
-	t := m.newTurn(req)
-	t.Fired = fired
-	a.queue = append(a.queue, t)
-	m.start(a)
+	return list[i]
 }
 
-// timerEnded is the answer to a timer's turn.
-type timerEnded struct {
-	master     *master
-	generation uint64
-	hint       hint
-	reply      *messages.Reply
-}
-
-func (r *Replica) timerEnded(e *timerEnded) {
-	m := r.master
-	r.at("replica.timerEnded")
-	if m == nil || m != e.master || m.generation != e.generation {
-		r.reached("a timer's turn ended after its mastership")
-		return
-	}
-	ts := &m.timers
-	failures := ts.firing[e.hint]
-	delete(ts.firing, e.hint)
-	switch e.reply.GetCode() {
-	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
-		return
-	case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND:
-		failures++
-		if failures == r.host.cfg.Limits.SendFailures {
-			r.logger.Warn("timer failed repeatedly; skipping this run",
-				"actor", e.hint.id.String(), "timer", e.hint.name, "reason", e.reply.GetMessage())
-		}
-	}
-	// Again after a pause, as a retry of the same timer: nothing was changed.
-	m.retries = append(m.retries, retry{at: r.tick + r.pauseOf(e.reply, uint64(1)<<min(failures, 9)), run: func() { ts.fire(e.hint, failures) }})
-}
-
-// retry is something to be tried again at a tick.
-type retry struct {
-	at  uint64
-	run func()
-}
-
-// retryDue runs the retries whose pause is over.
-func (m *master) retryDue() {
-	var due []retry
-	m.retries = slices.DeleteFunc(m.retries, func(r retry) bool {
-		if r.at > m.r.tick {
-			return false
-		}
-		due = append(due, r)
-		return true
-	})
-	for _, r := range due {
-		r.run()
-	}
-}
-
-// timer is the timer of a hint; nil if it is no longer set.
-func (a *activation) timer(f *messages.Fired) *messages.TimerChange {
-	for _, c := range a.timers {
-		if c.GetName() == f.GetName() && c.GetTimer().GetDue() == f.GetDue() {
-			return c
-		}
-	}
-	return nil
-}
+func compareName(t *messages.TimerChange, name string) int { return strings.Compare(t.GetName(), name) }

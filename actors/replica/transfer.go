@@ -20,7 +20,7 @@ type transfers struct {
 }
 
 // transfer is a transfer of the mastership in progress. The master takes no more requests,
-// finishes the pending ones, and only then lets raft transfer: until then, raft refuses
+// finishes or returns the pending ones, and only then lets raft transfer: until then, raft refuses
 // proposals, and a refused proposal costs all speculation.
 type transfer struct {
 	to      uint64 // replica id
@@ -41,7 +41,7 @@ func (tr *transfers) start(to uint64) {
 	if to == 0 {
 		to = tr.mostCaughtUp(progress)
 	}
-	if p, ok := progress[to]; !ok || p.IsLearner || !r.active(to) || r.nodes.stopping[r.peers.node[to]] {
+	if p, ok := progress[to]; !ok || p.IsLearner || !r.active(to) || r.spares(to) || r.nodes.stopping[r.peers.node[to]] {
 		return
 	}
 	tr.current = &transfer{to: to, began: r.tick}
@@ -59,7 +59,7 @@ func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 			best, match := uint64(0), uint64(0)
 			for _, id := range slices.Sorted(slices.Values(half)) {
 				p := progress[id]
-				if id != r.id && r.nodes.drained[r.peers.node[id]] == shed && r.active(id) && !r.nodes.stopping[r.peers.node[id]] && p.Match > match {
+				if id != r.id && r.nodes.drained[r.peers.node[id]] == shed && r.active(id) && !r.spares(id) && !r.nodes.stopping[r.peers.node[id]] && p.Match > match {
 					best, match = id, p.Match
 				}
 			}
@@ -91,6 +91,9 @@ func (tr *transfers) advance() {
 		r.reached("a mastership transfer took too long")
 		tr.abort()
 		return
+	}
+	if !t.handing && r.tick-t.began >= drainTicks {
+		r.master.returnTurns()
 	}
 	if t.handing || r.master.requests > 0 {
 		return

@@ -36,7 +36,12 @@ type turnRun struct {
 	master     *master
 	generation uint64
 	requests   []*turn // in the order of Batch.Turns
+	// taken counts the turns whose results the master took while the batch still ran.
+	taken int
 }
+
+// batchTurnsMax limits the turns of a batch, because a slow actor returns most of them unrun.
+const batchTurnsMax = 256
 
 // spareRuns keeps finished batches for reuse. New ones would not be in the processor's cache.
 type spareRuns []*turnRun
@@ -84,7 +89,7 @@ func (m *master) endRunning(t *turn) {
 func cloneReply(r *messages.Reply) *messages.Reply {
 	return &messages.Reply{
 		Code: r.GetCode(), Payload: r.GetPayload(), Rejection: r.GetRejection(), Message: r.GetMessage(),
-		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), Replayed: true,
+		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), NeedsProgram: r.GetNeedsProgram(), Replayed: true,
 	}
 }
 
@@ -94,30 +99,28 @@ func (m *master) start(a *activation) {
 		return
 	}
 	if left := a.backoff.Left(m.r.tick); left > 0 {
-		m.refuseBackingOff(a, left)
-		m.idle(a)
-		return
+		if m.refuseBackingOff(a, left); len(a.queue) == 0 {
+			m.idle(a)
+			return
+		}
 	}
 	if !a.warm && m.awaitsState(a) {
 		return
 	}
 	run := m.r.host.spareRuns.get()
-	run.act, run.master, run.generation, run.requests = a, m, m.generation, a.queue
+	run.act, run.master, run.generation = a, m, m.generation
 	run.Now, run.Seed = time.Unix(0, m.clock.now()), m.r.host.cfg.Rand.Uint64()
-	a.queue = nil
 	if !a.warm {
-		if problem := m.warm(a, run); problem != nil {
-			for _, t := range run.requests {
-				m.conclude(t, cloneReply(problem))
-			}
-			m.idle(a)
-			return
-		}
+		m.warm(a, run)
+	}
+	run.requests, a.queue = a.queue, nil
+	if len(run.requests) > batchTurnsMax {
+		run.requests, a.queue = slices.Clip(run.requests[:batchTurnsMax]), run.requests[batchTurnsMax:]
 	}
 	m.resolveTimers(a, run)
 	if len(run.requests) == 0 {
 		a.warm = a.warm && run.Start == nil // its start was not sent
-		m.idle(a)
+		m.next(a)
 		return
 	}
 	run.Make(len(run.requests))
@@ -136,7 +139,7 @@ func (m *master) resolveTimers(a *activation, run *turnRun) {
 		if t.Fired == nil || t.Method != nil {
 			return false
 		}
-		change := a.timer(t.Fired)
+		change := findTimer(a.timers, t.Fired)
 		timer := change.GetTimer()
 		if timer == nil {
 			m.r.reached("a timer was changed just before it fired")
@@ -176,38 +179,60 @@ func (r *Replica) turnsDone(run *turnRun) {
 		m.release(a)
 	}
 	if fault.Planted(r.host.cfg.Faults, "turns-reordered") {
-		slices.Reverse(run.requests)
-		slices.Reverse(run.Turns)
+		slices.Reverse(run.requests[run.taken:])
+		slices.Reverse(run.Turns[run.taken:])
 	}
 	var unrun, failed []*turn
-	for i, t := range run.requests {
-		switch done := &run.Turns[i]; {
+	for i := run.taken; i < len(run.requests); i++ {
+		t, done := run.requests[i], &run.Turns[i]
+		switch {
 		case !done.Ran:
 			unrun = append(unrun, t)
 		case done.Panic != nil:
 			m.panicked(a, t, done.Panic)
 			failed = append(failed, t)
 		default:
-			t.slow = run.OnWorker
-			m.effects(a, t, done)
-			if !t.Query() && done.Err == nil && fault.Planted(r.host.cfg.Faults, "turns-repeated") {
-				m.record(a, t, &done.Effects, &messages.Reply{})
-			}
+			m.takeResult(run, i)
 			if done.Err != nil {
 				failed = append(failed, t)
 			}
 		}
 	}
-	a.queue = append(unrun, a.queue...)
+	if len(unrun) > 0 {
+		a.requeue(unrun)
+	}
 	for _, t := range failed {
 		if t.Delivery != nil {
 			m.delayFrom(a, t.From())
 		}
 	}
+	if a.Started < r.tick && len(a.queue) > 0 {
+		m.freeQueries(a)
+	}
 	if !run.Detached { // the watchdog may still read that one
 		r.host.spareRuns.put(run)
 	}
 	m.next(a)
+}
+
+// takeResult takes the result of a turn whose handler returned.
+func (m *master) takeResult(run *turnRun, i int) {
+	t, done := run.requests[i], &run.Turns[i]
+	t.slow = run.OnWorker
+	m.effects(run.act, t, done)
+	if !t.Query() && done.Err == nil && fault.Planted(m.r.host.cfg.Faults, "turns-repeated") {
+		m.record(run.act, t, &done.Effects, &messages.Reply{})
+	}
+}
+
+// requeue puts turns that did not run back at the head of the queue.
+func (a *activation) requeue(unrun []*turn) {
+	for _, t := range unrun {
+		if t.Fired != nil {
+			t.Method, t.Payload = nil, nil // the timer is looked up again
+		}
+	}
+	a.queue = append(unrun, a.queue...)
 }
 
 // next runs what is queued at a free activation.

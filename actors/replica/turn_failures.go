@@ -47,20 +47,11 @@ func (m *master) slowTurn(a *activation, run *turnRun) {
 	}
 }
 
-// abortSlowTurns aborts the turns that exceed their time limit.
-func (m *master) abortSlowTurns() {
-	for _, a := range slices.Clone(m.active.Running()) {
-		if a.Ran(&a.running.Batch, m.r.tick) > m.turnTicks(a) {
-			m.abortTurn(a)
-		}
-	}
-}
-
-// abortTurn answers the turn that does not return. The others of its batch run again from
-// the state before: none of their effects were taken. The handler that still runs has only
-// the batch.
+// abortTurn answers the turn that does not return. The turns of its batch whose results were not
+// taken run again. The handler that still runs has only the batch.
 func (m *master) abortTurn(a *activation) {
 	run := a.running
+	run.Yield()
 	culprit := run.requests[run.Current()]
 	m.r.loggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
 	m.r.observeAt(a.pt.number, EventOverstay, 0, a.ID.String(), "")
@@ -68,17 +59,7 @@ func (m *master) abortTurn(a *activation) {
 	a.running = nil
 	m.active.End(a)
 	m.release(a)
-	var again []*turn
-	for _, t := range run.requests {
-		if t == culprit {
-			continue
-		}
-		if t.Fired != nil {
-			t.Method, t.Payload = nil, nil // the timer is looked up again
-		}
-		again = append(again, t)
-	}
-	a.queue = append(again, a.queue...)
+	a.requeue(slices.DeleteFunc(slices.Clone(run.requests[run.taken:]), func(t *turn) bool { return t == culprit }))
 	m.conclude(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"%s of %s timed out after %v; its effects were discarded", culprit.Name(), a.ID, m.turnTime(a))})
 	if culprit.Delivery != nil {
@@ -87,9 +68,13 @@ func (m *master) abortTurn(a *activation) {
 	m.next(a)
 }
 
-// refuseBackingOff answers the queued requests of an actor that backs off for some ticks.
+// refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
+// except those that run no handler.
 func (m *master) refuseBackingOff(a *activation, left uint64) {
-	for _, t := range a.queue {
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		if !t.NeedsState() {
+			return false
+		}
 		code := messages.Code_CODE_FAILED
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
@@ -98,8 +83,8 @@ func (m *master) refuseBackingOff(a *activation, left uint64) {
 			Code: code, RetryAfterMs: uint32(left * uint64(m.r.host.cfg.Limits.Tick/time.Millisecond)),
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
-	}
-	a.queue = nil
+		return true
+	})
 }
 
 // quarantined refuses a request that repeatedly failed its handler; nil: it may run.

@@ -88,7 +88,7 @@ func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool 
 		}
 	}
 	h.passed += g.list.GetPassed()
-	if len(g.list.GetEvents()) == 0 && h.passed <= uint64(w.r.host.cfg.Limits.EventsKept/4) {
+	if !full && len(g.list.GetEvents()) == 0 && h.passed <= uint64(w.r.host.cfg.Limits.EventsKept/4) {
 		return false
 	}
 	if !full {

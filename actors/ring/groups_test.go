@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -41,6 +42,27 @@ func TestGroupsOfGrowingClusters(t *testing.T) {
 			}
 			if most := slices.Max(slices.Collect(maps.Values(masters))); most > int(test.partitions)*13/10/n+2 {
 				t.Errorf("%d partitions on %v nodes: one node masters %d", test.partitions, test.nodes[:i+1], most)
+			}
+		}
+	}
+}
+
+// Equal nodes get equal amounts of data, wherever their IDs put the system partition.
+func TestNewClustersAreEven(t *testing.T) {
+	for n := 4; n <= 9; n++ {
+		for try := range 20 {
+			all := members(n, nil, nil)
+			for i, m := range all {
+				m.NodeId = fmt.Sprintf("%d-%d", try, i)
+			}
+			table := NewSharedTable("c", all, 256, 3)
+			for _, node := range Figures(table).Nodes {
+				if share := 3 * 256 / n; node.Copies < share-3 || node.Copies > share+3 {
+					t.Fatalf("node %s of %d has %d replicas, want about %d", node.NodeID, n, node.Copies, share)
+				}
+			}
+			if again := PlanOf(table, all); again.Added > 0 || len(again.Problems) > 0 {
+				t.Fatalf("a new cluster of %d nodes moves %d replicas, with problems %q", n, again.Added, again.Problems)
 			}
 		}
 	}

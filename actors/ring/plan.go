@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,17 +60,31 @@ type PlanResult struct {
 //
 // If the members make rule 1 with R, an even distribution or the load limit impossible,
 // the result reports it. The order of the input's lists does not matter.
-func Plan(in PlanInput) PlanResult {
+func Plan(in PlanInput) PlanResult { return planFrom(in, SystemPartition) }
+
+// planFrom is Plan, where only the partitions from first on count as load.
+func planFrom(in PlanInput, first int) PlanResult {
 	p := newPlanner(in)
 	if len(p.nodes) == 0 {
 		p.problem("no nodes: nothing can be placed; add a node")
 		return p.result()
 	}
-	p.placeZones()
-	p.placeNodes()
+	if first > 0 {
+		p.place(0, first) // the others have the same problems
+	}
+	p.problems = append(p.problems, p.place(first, len(p.on))...)
 	p.chooseMasters()
-	p.checkLoads()
 	return p.result()
+}
+
+// place balances the replicas of a range of partitions, and returns the problems.
+func (p *planner) place(from, to int) []string {
+	part := *p
+	part.on, part.positions, part.problems = p.on[from:to], p.positions[from:to], nil
+	part.placeZones()
+	part.placeNodes()
+	part.checkLoads()
+	return part.problems
 }
 
 // node is one member in a plan.
@@ -110,7 +125,7 @@ func newPlanner(in PlanInput) *planner {
 	p.replicas = int(min(max(in.Replication, 1), uint32(len(p.nodes))))
 	if want := int(max(in.Replication, 1)); len(p.nodes) > 0 && p.replicas < want {
 		p.problem("too few nodes for %d replicas: every partition has %s; add %s", want,
-			plural(p.replicas, "replica", "replicas"), plural(want-p.replicas, "node", "nodes"))
+			english.Count(p.replicas, "replica"), english.Count(want-p.replicas, "node"))
 	}
 	p.capWeights()
 	p.present = make([]*messages.Assignment, int(in.Partitions)+1)
@@ -212,12 +227,4 @@ func (p *planner) result() PlanResult {
 
 func (p *planner) problem(format string, args ...any) {
 	p.problems = append(p.problems, fmt.Sprintf(format, args...))
-}
-
-// plural returns "1 node" or "2 nodes".
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

@@ -1,6 +1,10 @@
 package ring
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"github.com/ringmaster/ringmaster/internal/english"
+)
 
 // checkZones reports zones whose loss may cost a majority.
 func (p *planner) checkZones(most []int) {
@@ -35,8 +39,8 @@ func (p *planner) checkLoads() {
 		}
 		if limit := loadBound(total, n.fair, weight); load[i] > limit {
 			p.problem("node %s holds %s, above the limit of %d, because of the zones and weights of the %s; "+
-				"add nodes in its zone or raise the weights of others", n.name, plural(load[i], "replica", "replicas"),
-				limit, plural(len(p.nodes), "node", "nodes"))
+				"add nodes in its zone or raise the weights of others", n.name, english.Count(load[i], "replica"),
+				limit, english.Count(len(p.nodes), "node"))
 		}
 	}
 }
@@ -56,7 +60,7 @@ func (p *planner) checkMasters(m *matching) {
 	for n, s := range m.want {
 		if m.load[n] > s.high || m.load[n] < s.low {
 			p.problem("node %s masters %s instead of %d, because of the placement of its replicas; "+
-				"make zones and weights more similar", p.nodes[n].name, plural(m.load[n], "partition", "partitions"), s.low)
+				"make zones and weights more similar", p.nodes[n].name, english.Count(m.load[n], "partition"), s.low)
 		}
 	}
 }

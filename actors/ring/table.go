@@ -54,7 +54,9 @@ func PlanFrom(table *messages.Table, members []*messages.Member, present func(*m
 	for i, a := range in.Present {
 		a.Partition = uint64(i)
 	}
-	plan := Plan(in)
+	// With a few large groups, a node would get far less data if the system partition counted
+	// as one of them.
+	plan := planFrom(in, SystemPartition+1)
 	placed := plan.Assignments
 	plan.Assignments = nil
 	for i, a := range placed {

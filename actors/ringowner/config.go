@@ -73,9 +73,9 @@ type Limits struct {
 	// is forgotten. Default: 10 s; it can join again at any time.
 	ForgetAfter time.Duration
 	// JoinStable is how long a member must report without a gap before it receives
-	// replicas. Default: 10 s, and a quarter of that while partitions lack replicas, or
-	// share logs and have little data. It doubles with each recent interruption, up to
-	// JoinStableMax (10 min), so that an unstable member does not cause constant moves.
+	// replicas. Default: 10 s, and a quarter of that while partitions lack replicas. It
+	// doubles with each recent interruption, up to JoinStableMax (10 min), so that an
+	// unstable member does not cause constant moves.
 	JoinStable, JoinStableMax time.Duration
 	// FailuresMax is the number of replicas that may fail for good on one node within
 	// FailurePeriod. Then the node is quarantined: it receives no more replicas. Default:

@@ -1,8 +1,10 @@
 package ringowner
 
 import (
+	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -73,6 +75,13 @@ func (o *owner) reporting(id string) bool {
 	return h != nil && h.heard != 0 && o.now-h.heard <= int64(o.cfg.Limits.ReportAge)
 }
 
+// awaitsReports reports whether this owner is too new to know which members are silent.
+func (o *owner) awaitsReports() bool {
+	return o.now-o.activeSince <= int64(o.cfg.Limits.ReportAge) && slices.ContainsFunc(o.table.GetMembers(), func(m *messages.Member) bool {
+		return !o.reporting(m.GetNodeId()) && o.memberState(m.GetNodeId()) != messages.StandingState_STANDING_STATE_DEAD
+	})
+}
+
 // silentFor is how long a member has not reported, at most since this node became owner.
 func (o *owner) silentFor(id string) time.Duration {
 	if h := o.contacts[id]; h != nil && h.heard != 0 {
@@ -89,7 +98,7 @@ func (o *owner) stableIn(id string) time.Duration {
 		h.forgive = o.now + int64(l.JoinStableMax)
 	}
 	needed := min(l.JoinStable<<min(h.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
-	if o.lacksReplicas() || o.movesAreCheap() {
+	if o.lacksReplicas() {
 		needed /= 4
 	}
 	if h.interruptions > 16 {
@@ -117,13 +126,16 @@ func (o *owner) failures(id string) int {
 
 // majorityReports reports whether more than half of the members report. An owner that
 // receives fewer reports makes no decision about silent members: it may be isolated
-// itself.
+// itself. Members that a recovery has removed do not count.
 func (o *owner) majorityReports() bool {
-	n := 0
+	reporting, silent := 0, 0
 	for _, m := range o.table.GetMembers() {
-		if o.reporting(m.GetNodeId()) {
-			n++
+		switch id := m.GetNodeId(); {
+		case o.reporting(id):
+			reporting++
+		case !ring.IsFormer(o.table, id):
+			silent++
 		}
 	}
-	return 2*n > len(o.table.GetMembers())
+	return reporting > silent
 }

@@ -1,6 +1,8 @@
 package ringowner
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -104,4 +106,49 @@ func TestSuspendedOwner(t *testing.T) {
 		t.Errorf("%s is in state %v", s.NodeId, s.State)
 	}
 	c.settled(300)
+}
+
+// While a member with replicas is away, the others share its masterships, long before it is dead.
+func TestMastershipsAreBalancedWithoutAbsentMember(t *testing.T) {
+	c := newCluster(t, 4, ring.NewTable("cluster", nodes("a", "b", "c", "z"), 63, 3), nil)
+	c.seconds(3)
+	c.nodes["z"].down = true
+	for _, g := range c.groups { // a rolling restart left most masters on one node
+		g.master = slices.MinFunc(g.voters, func(x, y uint64) int { return strings.Compare(g.on[x], g.on[y]) })
+		g.term++
+	}
+	c.seconds(30)
+	on := map[string]int{}
+	for _, g := range c.groups {
+		on[g.on[g.master]]++
+	}
+	if min(on["a"], on["b"], on["c"]) < 20 || c.count(Stood) > 0 {
+		t.Errorf("the masterships are %v, after %d changes of member states", on, c.count(Stood))
+	}
+	c.nodes["z"].down = false
+	c.settled(60)
+}
+
+// Nodes that a recovery has removed do not count for the majority of members, and leave the table
+// once their replicas are rebuilt.
+func TestRecoveredClusterRebuildsReplicas(t *testing.T) {
+	table := ring.NewTable("cluster", nodes("a", "b", "c", "x", "y", "z"), 2, 3)
+	for i, lost := range []string{"x", "y", "z"} {
+		for j, node := range []string{"a", "b", lost} {
+			table.Assignments[i].Replicas[j].NodeId = node
+		}
+	}
+	c := newCluster(t, 1, table, quick)
+	c.ring.change("Recover", &messages.RecoverRequest{Lost: []string{"x", "y", "z"}})
+	c.seconds(10)
+	if n := c.count(Stood); n > 0 {
+		t.Errorf("%d removed nodes that still report were put back in service", n)
+	}
+	for _, lost := range []string{"x", "y", "z"} {
+		c.nodes[lost].down = true
+	}
+	c.seconds(60)
+	if table := c.ring.table(); len(table.Members) != 3 || len(table.Former) != 3 || replicasOn(table, "c") != 3 {
+		t.Errorf("%d members, %d former ones, %d replicas on c; want 3 each", len(table.Members), len(table.Former), replicasOn(table, "c"))
+	}
 }

@@ -1,6 +1,8 @@
 package ringowner
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -63,11 +65,11 @@ func (b *balance) expire(o *owner) {
 }
 
 // balanceMasters asks masters to transfer their masterships to where the table wants
-// them, a few at a time, while the cluster can reconfigure. The system partition comes
-// last, because the owner moves with it.
+// them, a few at a time, while the members that are not away are steady. The system
+// partition comes last, because the owner moves with it.
 func (o *owner) balanceMasters() {
 	o.balance.expire(o)
-	if !o.canReconfigure() {
+	if !o.steady(o.away) {
 		return
 	}
 	masters, wanted := o.masters(), o.wantedMasters()
@@ -84,13 +86,23 @@ func (o *owner) balanceMasters() {
 	}
 }
 
-// canReconfigure reports whether masterships may move: every member reports, has the newest table
-// and is not shutting down, and no replica failed. Dead members and silent ones without
-// replicas do not matter, nor do members that are drained or leaving.
-func (o *owner) canReconfigure() bool {
+// awayAfter is how long masterships wait for a silent member before they are balanced without
+// it. Most restarts take less.
+const awayAfter = 10 * time.Second
+
+// away reports whether a member has been silent for longer than a restart takes.
+func (o *owner) away(id string) bool { return !o.reporting(id) && o.silentFor(id) > awayAfter }
+
+// canReconfigure reports whether all members are steady.
+func (o *owner) canReconfigure() bool { return o.steady(func(string) bool { return false }) }
+
+// steady reports whether every member that is not ignored reports, has the newest table and is
+// not shutting down, and no replica failed. Dead members and silent ones without replicas do
+// not matter, nor do members that are drained or leaving.
+func (o *owner) steady(ignored func(id string) bool) bool {
 	for _, m := range o.table.GetMembers() {
 		state := o.memberState(m.GetNodeId())
-		if state == messages.StandingState_STANDING_STATE_DEAD || !o.reporting(m.GetNodeId()) && replicasOn(o.table, m.GetNodeId()) == 0 {
+		if ignored(m.GetNodeId()) || state == messages.StandingState_STANDING_STATE_DEAD || !o.reporting(m.GetNodeId()) && replicasOn(o.table, m.GetNodeId()) == 0 {
 			continue
 		}
 		r := o.reports[m.GetNodeId()]
@@ -180,14 +192,15 @@ func excluded(state messages.StandingState) bool {
 }
 
 // wantedMasters returns the replica of each partition that should be master. This is the
-// one that the table prefers. If its node may not have masterships, it is the replica on
-// the node with the fewest.
+// one that the table prefers. If its node is away or may not have masterships, it is the
+// replica on the node with the fewest.
 func (o *owner) wantedMasters() []*messages.ReplicaAddress {
 	all := make([]*messages.ReplicaAddress, len(o.table.GetAssignments()))
 	masters := map[string]int{}
+	available := func(id string) bool { return masterable(o.memberState(id)) && !o.away(id) }
 	for _, a := range o.groups {
 		i := a.GetPartition()
-		if rs := a.GetReplicas(); len(rs) > 0 && masterable(o.memberState(rs[0].GetNodeId())) {
+		if rs := a.GetReplicas(); len(rs) > 0 && available(rs[0].GetNodeId()) {
 			all[i] = rs[0]
 			masters[rs[0].GetNodeId()]++
 		}
@@ -198,7 +211,7 @@ func (o *owner) wantedMasters() []*messages.ReplicaAddress {
 			continue
 		}
 		for _, r := range a.GetReplicas() {
-			if masterable(o.memberState(r.GetNodeId())) && (all[i] == nil || masters[r.GetNodeId()] < masters[all[i].GetNodeId()]) {
+			if available(r.GetNodeId()) && (all[i] == nil || masters[r.GetNodeId()] < masters[all[i].GetNodeId()]) {
 				all[i] = r
 			}
 		}

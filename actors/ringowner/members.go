@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,6 +55,8 @@ func (o *owner) nextState(id string) (state messages.StandingState, reason strin
 		after = 0
 	}
 	switch {
+	case now == messages.StandingState_STANDING_STATE_DEAD && ring.IsFormer(o.table, id):
+		// A recovery removed it. It stays dead, even if it reports.
 	case now == messages.StandingState_STANDING_STATE_DEAD:
 		if o.reporting(id) && o.stableIn(id) == 0 {
 			return messages.StandingState_STANDING_STATE_UNSPECIFIED, "it reports again", true
@@ -91,14 +94,17 @@ func (o *owner) removeMembers() bool {
 // isUnused reports whether a member can be removed without data loss. Groups follow the
 // table with a delay, so one may still have votes on a node for which the table lists no
 // replica. A live member therefore has to report that it has none. For a silent one, the
-// masters have to report that every group matches the table.
+// masters have to report that every group that is not lost matches the table.
 func (o *owner) isUnused(id string) bool {
 	if o.reporting(id) {
 		r := o.reports[id]
 		return r.GetEpoch() >= o.table.GetEpoch() && len(r.GetReplicas()) == 0
 	}
-	masters := o.masters()
+	masters, lost := o.masters(), ring.Lost(o.table)
 	for _, a := range o.groups {
+		if slices.Contains(lost, a.GetPartition()) {
+			continue
+		}
 		m := masters[a.GetPartition()]
 		if !o.reporting(m.node) || m.GetTableEpoch() < o.table.GetEpoch() {
 			return false

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A new cluster has to reach three replicas quickly, because the loss of its first node
@@ -78,5 +79,32 @@ func TestShortLivedMemberIsForgotten(t *testing.T) {
 	c.seconds(60)
 	if ring.MemberByID(c.ring.table(), "z") == nil {
 		t.Error("a member with copies was forgotten")
+	}
+}
+
+// A member that stays for less than JoinStable gets no replicas, however small the groups are.
+// Otherwise the restart of one more node would cost them their majority.
+func TestVisitorOfSharedLogsGetsNoReplicas(t *testing.T) {
+	members := nodes("a", "b", "c")
+	for _, m := range members {
+		m.Level = ring.Level2
+	}
+	table := ring.NewSharedTable("cluster", members, 64, 3)
+	table.Level = ring.Level2
+	w := newWorld(t, table)
+	w.activate("a")
+	w.second(preferred(table))
+	w.nodes["z"] = &peer{member: nodes("z")[0]}
+	w.nodes["z"].member.Level = ring.Level2
+	for range 8 {
+		w.second(preferred(table))
+	}
+	w.system.Root.RequestWithCustomSender(w.pid, &messages.OwnerAsk{Plan: true}, w.asker())
+	w.loop.Drain(nil)
+	if ring.MemberByID(w.ring.table(), "z") == nil {
+		t.Fatal("z did not become a member")
+	}
+	if view := w.views[0]; view.Waits != "" || len(view.Plan) > 0 || w.count(MoveStarted)+w.count(SplitStarted) > 0 {
+		t.Errorf("after 8 s the owner plans for z: %q, %d moves planned, events %v", view.Waits, len(view.Plan), w.events)
 	}
 }

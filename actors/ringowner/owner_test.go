@@ -307,3 +307,26 @@ func TestInvalidReportsAreIgnored(t *testing.T) {
 		t.Errorf("events %v", w.events)
 	}
 }
+
+func TestNewOwnerCallsNoMemberSilentBeforeItsReportIsDue(t *testing.T) {
+	table := ring.NewTable("cluster", nodes("a", "b", "c"), 4, 3)
+	w := newWorld(t, table)
+	w.second(preferred(table))
+	w.activate("a")
+	w.nodes["c"].down = true
+	ask := func() *messages.OwnerView {
+		w.system.Root.RequestWithCustomSender(w.pid, &messages.OwnerAsk{Id: 1}, w.asker())
+		w.loop.Drain(nil)
+		return w.views[len(w.views)-1]
+	}
+	w.second(preferred(table))
+	if v := ask(); v.Owner {
+		t.Errorf("after 1 s the owner answers %v; want no view yet", v)
+	}
+	for range 4 {
+		w.second(preferred(table))
+	}
+	if v := ask(); !v.Owner || !v.Members[2].Silent || v.Members[1].Silent {
+		t.Errorf("after 5 s the owner answers %v; want only c to be silent", v)
+	}
+}

@@ -63,17 +63,3 @@ func (o *owner) settleSplits() bool {
 		o.observe(Event{Kind: SplitSettled, Partition: request.GetComplete()[0]})
 	})
 }
-
-// movesAreCheap reports whether the cluster has a few groups, all of them small. An unstable
-// member then does little harm.
-func (o *owner) movesAreCheap() bool {
-	if !ring.SharesLogs(o.table) {
-		return false
-	}
-	for _, report := range o.reports {
-		if slices.ContainsFunc(report.GetReplicas(), func(r *messages.ReplicaReport) bool { return r.GetBytes() >= moveBytes }) {
-			return false
-		}
-	}
-	return true
-}

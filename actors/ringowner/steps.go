@@ -55,12 +55,12 @@ const (
 )
 
 // steps returns all steps that are due, the most urgent first, without groups that
-// are moving or splitting.
+// are moving, splitting or lost.
 func (o *owner) steps() []step {
-	g := o.plan()
+	g, lost := o.plan(), ring.Lost(o.table)
 	var all []step
 	for i, a := range o.table.GetAssignments() {
-		if i >= len(g.nodes) || a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 {
+		if i >= len(g.nodes) || a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 || slices.Contains(lost, a.GetPartition()) {
 			continue
 		}
 		if s, ok := o.replaceFailed(a); ok {

@@ -148,6 +148,7 @@ func replaceMember(tx *actors.Tx[*messages.Table], old, member *messages.Member)
 	old.Name += "-" + id[max(0, len(id)-digits):]
 	setState(tx, old, messages.StandingState_STANDING_STATE_DEAD,
 		fmt.Sprintf("node %s replaced it, with an empty disk", member.GetNodeId()))
+	ring.MemberState(tx.State, id).ReplacedBy = member.GetNodeId()
 }
 
 func checkFormed(table *messages.Table) error {

@@ -104,7 +104,7 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 	if err := checkFormed(table); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == m.GetNode() }) {
+	if ring.IsFormer(table, m.GetNode()) && ring.MemberByID(table, m.GetNode()) == nil {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
 	member, err := memberOf(table, m.GetNode())
@@ -123,7 +123,9 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 		table.Standings = slices.Delete(table.Standings, at, at+1)
 	}
 	setBlank(table, id, false)
-	table.Former = append(table.Former, &messages.FormerMember{NodeId: id, Name: member.GetName(), Since: tx.Now().UnixNano(), Reason: m.GetReason()})
+	if !ring.IsFormer(table, id) {
+		table.Former = append(table.Former, &messages.FormerMember{NodeId: id, Name: member.GetName(), Since: tx.Now().UnixNano(), Reason: m.GetReason()})
+	}
 	if over := len(table.Former) - formerMax; over > 0 {
 		table.Former = slices.Delete(table.Former, 0, over)
 	}

@@ -83,15 +83,16 @@ func markLost(table *messages.Table, node, reason string, now int64) {
 	if m == nil {
 		return
 	}
-	if !slices.ContainsFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == node }) {
+	if !ring.IsFormer(table, node) {
 		table.Former = append(table.Former, &messages.FormerMember{NodeId: node, Name: m.GetName(), Since: now, Reason: reason})
 	}
+	replacedBy := ring.MemberState(table, node).GetReplacedBy()
 	table.Standings = slices.DeleteFunc(table.GetStandings(), func(s *messages.Standing) bool { return s.GetNodeId() == node })
 	if !holdsAny(table, node) {
 		table.Members = slices.DeleteFunc(table.GetMembers(), func(m *messages.Member) bool { return m.GetNodeId() == node })
 		return
 	}
-	table.Standings = append(table.Standings, &messages.Standing{NodeId: node, State: messages.StandingState_STANDING_STATE_DEAD, Since: now, Reason: reason})
+	table.Standings = append(table.Standings, &messages.Standing{NodeId: node, State: messages.StandingState_STANDING_STATE_DEAD, Since: now, Reason: reason, ReplacedBy: replacedBy})
 	slices.SortFunc(table.Standings, func(a, b *messages.Standing) int {
 		switch {
 		case a.GetNodeId() < b.GetNodeId():

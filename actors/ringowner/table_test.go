@@ -316,6 +316,9 @@ func TestReplacementTakesTheName(t *testing.T) {
 	if got := ring.MemberByName(table, "name-b").GetNodeId(); got != "fresh-one" {
 		t.Errorf("name-b is node %q", got)
 	}
+	if got := ring.MemberState(table, "b").GetReplacedBy(); got != "fresh-one" {
+		t.Errorf("b was replaced by %q", got)
+	}
 	if old := ring.MemberByID(table, "b"); old.GetName() != "name-b-b" || ring.MemberState(table, "b").GetState() != messages.StandingState_STANDING_STATE_DEAD {
 		t.Errorf("the replaced member has name %q and state %v", old.GetName(), ring.MemberState(table, "b").GetState())
 	}

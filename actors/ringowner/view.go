@@ -24,6 +24,10 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		v.Epoch, v.Health = o.table.GetEpoch(), o.verdict()
 		return v
 	}
+	if o.awaitsReports() {
+		v.Owner = false // it would call members silent whose first report is on its way
+		return v
+	}
 	v.Epoch, v.Waits, v.Wishes = o.table.GetEpoch(), o.movesBlocked(), o.advice()
 	masters := o.masters()
 	for _, a := range o.groups {

@@ -43,7 +43,7 @@ var (
 	Resend = actors.NewCommand[*messages.SelectEvents, *messages.SelectedEvents](kind, "Resend")
 
 	configure   = actors.NewCommand[*messages.ConfigureCursor, *emptypb.Empty](kind, "Configure")
-	loadDue     = actors.NewQuery[*emptypb.Empty, *messages.DueEvents](kind, "LoadDue")
+	loadDue     = actors.NewQuery[*messages.LoadDueEvents, *messages.DueEvents](kind, "LoadDue")
 	commitRound = actors.NewCommand[*messages.DeliveryRound, *emptypb.Empty](kind, "CommitRound")
 )
 

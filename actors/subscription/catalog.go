@@ -49,12 +49,16 @@ func onUpdate(tx turn, m *messages.UpdateSubscription) (*messages.Subscription, 
 	if err != nil {
 		return nil, err
 	}
+	gone := m.GetGoneUrl() != ""
+	if gone && (m.GetGoneUrl() != s.GetUrl() || s.GetClusterId() == "") {
+		return s, nil
+	}
 	s.Url = cmp.Or(m.GetUrl(), s.GetUrl())
 	if len(m.GetSecret()) > 0 {
 		s.Secret = m.GetSecret()
 	}
 	if m.ClusterId != nil {
-		s.ClusterId = m.GetClusterId()
+		s.ClusterId, s.Gone = m.GetClusterId(), gone
 	}
 	configureAll(tx, s.GetName(), &messages.ConfigureCursor{Subscription: s})
 	return s, nil

@@ -49,10 +49,13 @@ func onProgress(v view, _ *emptypb.Empty) (*messages.SubscriptionCursor, error) 
 	return v.State.GetCursor(), nil
 }
 
-func onLoadDue(v view, _ *emptypb.Empty) (*messages.DueEvents, error) {
+func onLoadDue(v view, m *messages.LoadDueEvents) (*messages.DueEvents, error) {
 	reply := &messages.DueEvents{Cursor: v.State.GetCursor(), Wait: int64(idleWait)}
 	var due []*messages.EventQueue
 	for _, q := range reply.GetCursor().GetQueues() {
+		if slices.Contains(m.GetBusy(), q.GetKey()) {
+			continue
+		}
 		wait := max(q.GetDue()-v.Now().UnixNano(), 0)
 		reply.Wait = min(reply.GetWait(), wait)
 		if wait == 0 {
@@ -121,6 +124,6 @@ func changeQueue(tx turn, change *messages.QueueChange) {
 		delay := min(retryFirst<<min(q.GetAttempts(), 16), retryMax)
 		jitter := tx.Rand().Int64N(int64(delay / 5))
 		q.Attempts++
-		q.Error, q.Due = change.GetError(), tx.Now().Add(delay).UnixNano()-jitter
+		q.Error, q.Due = change.GetError(), tx.Now().UnixNano()+max(int64(delay)-jitter, change.GetRetryAfter())
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
@@ -41,7 +40,7 @@ func run[M, R proto.Message](f fixture, c actors.Command[M, R], key string, m M)
 
 func (f fixture) due() *messages.DueEvents {
 	f.t.Helper()
-	due, err := loadDue.Call(f.t.Context(), f, cursorKey, &emptypb.Empty{})
+	due, err := loadDue.Call(f.t.Context(), f, cursorKey, &messages.LoadDueEvents{})
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -2,6 +2,8 @@ package subscription
 
 import (
 	"log/slog"
+	"maps"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -30,6 +32,8 @@ const (
 	callTimeout = 10 * time.Second
 	// callRetry is the delay after a failed call to the cluster.
 	callRetry = time.Second
+	// readBytes limits the new events that the rounds of all partitions hold for a subscription.
+	readBytes = 16 << 20
 )
 
 // Deliverer delivers the events of the partitions that its node masters. It is not safe for
@@ -39,11 +43,13 @@ type Deliverer struct {
 	logger  *slog.Logger
 	faults  fault.Points
 	workers map[string]*worker
+	// throttles are shared by the workers of a subscription.
+	throttles map[endpoint]*throttle
 }
 
 // NewDeliverer returns a Deliverer that is idle until Wake. faults is nil in production.
 func NewDeliverer(env Environment, logger *slog.Logger, faults fault.Points) *Deliverer {
-	return &Deliverer{env: env, logger: logger, faults: faults, workers: map[string]*worker{}}
+	return &Deliverer{env: env, logger: logger, faults: faults, workers: map[string]*worker{}, throttles: map[endpoint]*throttle{}}
 }
 
 // Wake reports that a cursor has changed, or that this node has become its master.
@@ -53,11 +59,11 @@ func (d *Deliverer) Wake(key string) {
 	}
 	w := d.workers[key]
 	if w == nil {
-		w = &worker{Deliverer: d, key: key, partition: ring.CursorPartition(key)}
+		w = &worker{Deliverer: d, key: key, partition: ring.CursorPartition(key), overdue: map[string]*overduePost{}}
 		d.workers[key] = w
 	}
 	if w.round != nil {
-		w.round.interrupted = true
+		w.round.interrupt()
 		return
 	}
 	w.load()
@@ -78,19 +84,34 @@ type worker struct {
 	key       string
 	partition uint64
 	cursor    *messages.SubscriptionCursor
-	// round is set from the first post until the commit.
+	// round is set from its start until its commit is done.
 	round *round
+	// overdue has the overdue post of each actor, until its result is recorded.
+	overdue map[string]*overduePost
 	// loads counts the calls of load. Each cancels what the worker was waiting for.
 	loads uint64
 	// overloaded makes the next read return immediately: the partition may have no free watch.
 	overloaded bool
 }
 
+// reload starts over, unless a round does so at its end, or the worker has ended.
+func (w *worker) reload() {
+	if w.round == nil && w.workers[w.key] == w {
+		w.load()
+	}
+}
+
 func (w *worker) load() {
 	w.loads++
 	w.round = nil
-	due := &messages.DueEvents{}
-	w.call(&messages.Call{Kind: kind, Key: w.key, Method: loadDue.Name(), Query: true}, due, func() {
+	ask, due := &messages.LoadDueEvents{}, &messages.DueEvents{}
+	for _, key := range slices.Sorted(maps.Keys(w.overdue)) {
+		if w.posting(key) {
+			ask.Busy = append(ask.Busy, key)
+		}
+	}
+	payload, _ := proto.Marshal(ask) // keys are valid UTF-8
+	w.call(&messages.Call{Kind: kind, Key: w.key, Method: loadDue.Name(), Payload: payload, Query: true}, due, func() {
 		w.cursor = due.GetCursor()
 		switch {
 		case w.cursor == nil:
@@ -111,7 +132,8 @@ func (w *worker) load() {
 func (w *worker) read(due *messages.DueEvents) {
 	watch := &messages.WatchEvents{
 		Kind: w.cursor.GetSubscription().GetKind(), After: w.cursor.GetAfter(), CountPassed: true,
-		WaitMs: uint32((time.Duration(due.GetWait()) + time.Millisecond - 1).Milliseconds()),
+		WaitMs:   uint32((time.Duration(due.GetWait()) + time.Millisecond - 1).Milliseconds()),
+		MaxBytes: readBytes / max(w.env.Route().GetPartitionCount(), 1),
 	}
 	if w.overloaded {
 		watch.WaitMs, w.overloaded = 0, false
@@ -147,6 +169,18 @@ func (w *worker) commit(result *messages.DeliveryRound) {
 			giveUp(actors.FromReply(r))
 		default:
 			w.after(callRetry, func() { w.commit(result) })
+		}
+	})
+}
+
+// pauseGone pauses a subscription whose endpoint wants no more events. If the call fails, the
+// event's next attempt repeats it.
+func (w *worker) pauseGone(s *messages.Subscription) {
+	payload, _ := proto.Marshal(&messages.UpdateSubscription{Name: s.GetName(), ClusterId: new(""), GoneUrl: s.GetUrl()}) // its texts were decoded
+	c := &messages.Call{Kind: kind, Key: CatalogKey, Method: Update.Name(), Payload: payload, TimeoutMs: uint32(callTimeout.Milliseconds())}
+	w.env.Submit(c, func(r *messages.Reply) {
+		if r.GetCode() == messages.Code_CODE_OK {
+			w.logger.Warn("endpoint answered 410 Gone; pausing the subscription", "subscription", s.GetName())
 		}
 	})
 }

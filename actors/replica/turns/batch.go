@@ -27,6 +27,15 @@ type Request struct {
 // actor sent has one: its effect is the reply, which is sent exactly once.
 func (r *Request) Query() bool { return r.Method != nil && r.Method.Query && r.Delivery == nil }
 
+// NeedsState is false for the turns that run no handler: a deletion, and the discarding of a
+// timer. They are the way out for an actor that can't be activated.
+func (r *Request) NeedsState() bool {
+	if r.Fired != nil {
+		return !r.Fired.GetGiveUp()
+	}
+	return r.Method != nil
+}
+
 // From is the actor whose send the turn handles.
 func (r *Request) From() actors.ActorID {
 	return actors.ActorID{Kind: r.Delivery.GetFromKind(), Key: r.Delivery.GetFromKey()}
@@ -48,7 +57,7 @@ type Turn struct {
 	Request
 	// Span is the span of the request at this replica; nil: it is not traced.
 	Span actors.TraceSpan
-	// Ran is false for the turns behind one that panicked.
+	// Ran is false for the turns behind one that panicked, and for those left by Batch.Yield.
 	Ran     bool
 	Effects actors.Effects
 	Err     error
@@ -67,10 +76,13 @@ type Panic struct {
 type Start struct {
 	Stored  actors.Stored
 	Buckets actors.Buckets
+	// Unreadable means that the behavior must not read the state. No turn of the batch may
+	// need it.
+	Unreadable bool
 }
 
 // Batch is some turns of one actor, run one after the other. The sender owns it until it
-// is sent and again when it comes back.
+// is sent and again when it comes back. In between, it owns the turns before Current.
 type Batch struct {
 	// Start activates the actor before the first turn. Nil: it is active, and the effects
 	// of its earlier turns show in its buckets.
@@ -88,6 +100,7 @@ type Batch struct {
 	instance *instance
 	replica  *actor.PID
 	begun    atomic.Bool
+	yield    atomic.Bool
 	current  atomic.Int32
 	first    [1]Turn
 }
@@ -103,6 +116,9 @@ func (b *Batch) Make(n int) {
 
 // Begun reports whether the first handler has started. Any goroutine may call it.
 func (b *Batch) Begun() bool { return b.begun.Load() }
+
+// Yield ends the batch after the turn that runs now. Any goroutine may call it.
+func (b *Batch) Yield() { b.yield.Store(true) }
 
 // reject answers the whole batch without running it.
 func (b *Batch) reject(id actors.ActorID) {

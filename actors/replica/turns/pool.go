@@ -18,8 +18,9 @@ type Activation struct {
 	instance *instance
 	// Started is the tick at which it got its newest batch.
 	Started uint64
-	// waited is how many ticks after Started the batch still waited for a worker.
+	// waited is how many ticks after Started the batch reached its turn of this number.
 	waited uint64
+	turn   int
 
 	idleSince int64 // nanoseconds of the steady clock
 	// member is the struct that embeds this one; nil while it is in no pool.
@@ -31,10 +32,11 @@ type Activation struct {
 
 func (a *Activation) activation() *Activation { return a }
 
-// Ran returns for how many ticks the handlers of the newest batch have run.
+// Ran returns for how many ticks the current turn of the newest batch has run. It must be
+// called at each tick.
 func (a *Activation) Ran(b *Batch, tick uint64) uint64 {
-	if !b.Begun() {
-		a.waited = tick - a.Started
+	if current := b.Current(); !b.Begun() || current != a.turn {
+		a.waited, a.turn = tick-a.Started, current
 	}
 	return tick - a.Started - a.waited
 }
@@ -148,7 +150,7 @@ func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, looks int) []A {
 // Start notes that an actor gets a batch.
 func (p *Pool[A]) Start(a A, tick uint64) {
 	v := a.activation()
-	v.Started, v.waited = tick, 0
+	v.Started, v.waited, v.turn = tick, 0, 0
 	p.running = append(p.running, a)
 }
 

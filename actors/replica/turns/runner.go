@@ -13,6 +13,7 @@ package turns
 import (
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -41,11 +42,11 @@ func (r *Runner) Run(b *Batch) {
 	began := r.Costs.now()
 	if b.Start == nil {
 		r.live.Taken()
+	} else if b.Start.Unreadable {
+		r.runWithoutState(b, nil)
+		return
 	} else if err := r.activate(b.Start); err != nil {
-		b.NotActivated = true
-		for i := range b.Turns {
-			b.Turns[i].Ran, b.Turns[i].Err = true, err
-		}
+		r.runWithoutState(b, err)
 		return
 	}
 	if b.Start != nil {
@@ -53,8 +54,14 @@ func (r *Runner) Run(b *Batch) {
 	}
 	// Sends between two actors take effect in order, so a failed one stops those behind it.
 	var failed map[actors.ActorID]bool
+	// The sender looked up the commands of timers before the batch. If a turn replaces one for the
+	// same time, it has to look again.
+	var changed []string
 	for i := range b.Turns {
 		t := &b.Turns[i]
+		if i > 0 && b.yield.Load() || t.Fired != nil && slices.Contains(changed, t.Fired.GetName()) {
+			return
+		}
 		b.current.Store(int32(i))
 		if t.Delivery != nil && failed[t.From()] {
 			t.Ran, t.Err = true, actors.FromReply(TooEarly(t.Delivery.GetAfter()))
@@ -67,12 +74,36 @@ func (r *Runner) Run(b *Batch) {
 			r.live = nil
 			return
 		}
+		for _, c := range t.Effects.Timers {
+			if c.GetTimer() != nil && c.GetTimer().GetDue() == c.GetWasDue() {
+				changed = append(changed, c.GetName())
+			}
+		}
 		if t.Err != nil && t.Delivery != nil {
 			if failed == nil {
 				failed = map[actors.ActorID]bool{}
 			}
 			failed[t.From()] = true
 		}
+	}
+}
+
+// runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to
+// the first one that needs no state. That one runs on an empty state and ends the batch.
+func (r *Runner) runWithoutState(b *Batch, why error) {
+	b.NotActivated = true
+	for i := range b.Turns {
+		t := &b.Turns[i]
+		if !t.NeedsState() {
+			why = r.activate(&Start{Stored: actors.Stored{Timers: b.Start.Stored.Timers}})
+		}
+		if why != nil {
+			t.Ran, t.Err = true, why
+			continue
+		}
+		r.turn(b, t, uint64(i))
+		r.live = nil
+		return
 	}
 }
 

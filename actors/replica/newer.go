@@ -1,0 +1,164 @@
+package replica
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// newerActors tracks the actors that a newer version of their behavior wrote than this node has:
+// during a rolling upgrade, or after a rollback. Its handlers would misread them.
+//
+// The master transfers to a node with a newer version if there is one; see transferForKind.
+// Otherwise it refuses these actors, lets their timers, sends and tasks wait, and serves all others.
+type newerActors struct {
+	m *master
+	// kinds are those that a newer version ever wrote to in this group, sorted.
+	kinds []*newerKind
+}
+
+// newerKind counts the newer actors of a kind, a page at a time: they may all be deleted, or in
+// another group since a split.
+type newerKind struct {
+	name string
+	// count and version are the result of the last scan, or of the first one so far.
+	count, version uint64
+	scan           *newerScan // nil: none is in progress
+	// changed: an actor was deleted since the last scan began.
+	changed bool
+}
+
+type newerScan struct {
+	offset         int
+	after          string
+	count, version uint64
+}
+
+// newerPartitionsPerTick limits the partitions with few actors that a scan reads in a tick.
+const newerPartitionsPerTick = 16
+
+// findNewer compares the group's committed data with this node's behaviors.
+func findNewer(m *master) newerActors {
+	r, kinds := m.r, map[string]bool{}
+	note := func(kind string, version uint64) {
+		if b := r.host.cfg.Behaviors[kind]; b != nil && version > b.Version() {
+			kinds[kind] = true
+		}
+	}
+	for _, k := range r.rows.base.GetKinds() {
+		note(k.GetKind(), k.GetVersion())
+	}
+	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+		for _, t := range e.GetTurns() {
+			note(t.GetKind(), t.GetBehaviorVersion())
+		}
+	})
+	n := newerActors{m: m}
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+		n.kinds = append(n.kinds, &newerKind{name: kind, scan: &newerScan{}})
+	}
+	return n
+}
+
+func (n *newerActors) find(kind string) *newerKind {
+	if i := slices.IndexFunc(n.kinds, func(k *newerKind) bool { return k.name == kind }); i >= 0 {
+		return n.kinds[i]
+	}
+	return nil
+}
+
+// versionOf returns the version that wrote an actor if it is newer than this node's, else 0.
+func (n *newerActors) versionOf(pt *partition, id actors.ActorID) uint64 {
+	if n.find(id.Kind) == nil {
+		return 0
+	}
+	row, err := pt.actor(id)
+	if err != nil {
+		panic(fmt.Errorf("partition %d: read %s: %w", pt.number, id, err))
+	}
+	if version := row.GetBehaviorVersion(); version > n.m.r.host.cfg.Behaviors[id.Kind].Version() {
+		return version
+	}
+	return 0
+}
+
+// committed notes a committed turn, which may have deleted a newer actor.
+func (n *newerActors) committed(t *messages.Turn) {
+	if k := n.find(t.GetKind()); k != nil && t.GetState().GetDeleted() && (k.count > 0 || k.scan != nil) {
+		k.changed = true
+	}
+}
+
+func (n *newerActors) counting() bool {
+	return slices.ContainsFunc(n.kinds, func(k *newerKind) bool { return k.scan != nil || k.changed })
+}
+
+// ticked continues the scans.
+func (n *newerActors) ticked() {
+	for _, k := range n.kinds {
+		if k.scan == nil && k.changed && n.m.r.tick%20 == 0 {
+			k.scan, k.changed = &newerScan{}, false
+		}
+		for rows, partitions := 0, 0; k.scan != nil && rows < listMax && partitions < newerPartitionsPerTick; partitions++ {
+			rows += n.scanPage(k)
+		}
+	}
+}
+
+// scanPage reads the next actors of a kind, and returns how many.
+func (n *newerActors) scanPage(k *newerKind) int {
+	r, s := n.m.r, k.scan
+	list, err := r.partitions()[s.offset].listActors(&messages.ListActors{Kind: k.name, After: s.after})
+	if err != nil {
+		panic(err)
+	}
+	for _, a := range list.GetActors() {
+		if a.GetBehaviorVersion() > r.host.cfg.Behaviors[k.name].Version() {
+			s.count, s.version = s.count+1, max(s.version, a.GetBehaviorVersion())
+		}
+	}
+	k.count, k.version = max(k.count, s.count), max(k.version, s.version)
+	if s.after = list.GetNextAfter(); !list.GetMore() {
+		s.offset++
+	}
+	if s.offset >= len(r.partitions()) {
+		k.count, k.version, k.scan = s.count, s.version, nil
+	}
+	return len(list.GetActors())
+}
+
+// report lists the kinds with actors that this master refuses.
+func (n *newerActors) report() []*messages.NewerActors {
+	var list []*messages.NewerActors
+	for _, k := range n.kinds {
+		if k.count > 0 {
+			list = append(list, &messages.NewerActors{Kind: k.name, Written: k.version, Running: n.m.r.host.cfg.Behaviors[k.name].Version(), Count: k.count})
+		}
+	}
+	return list
+}
+
+// refuseNewer answers a turn of an actor that a newer version wrote.
+func (m *master) refuseNewer(t *turn, id actors.ActorID, version uint64) {
+	m.r.reached("an actor of a newer behavior version was refused")
+	switch reply := m.newerReply(id, version); {
+	case m.successorFor(id.Kind) != 0:
+		m.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
+	case t.req.Call.GetCause() != nil:
+		m.conclude(t, waitForProgram(reply))
+	default:
+		m.conclude(t, reply)
+	}
+}
+
+func (m *master) newerReply(id actors.ActorID, version uint64) *messages.Reply {
+	if k := m.newer.find(id.Kind); k != nil {
+		k.count, k.version = max(k.count, 1), max(k.version, version)
+	}
+	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+		"version %d of its behavior wrote %s, but its master runs version %d; nothing was changed. Deploy a program with version %[1]d or later",
+		version, id, m.r.host.cfg.Behaviors[id.Kind].Version())}
+}

@@ -1,0 +1,38 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The slaves commit and apply an entry that the master's disk has not written. A caller that saw
+// its index on a slave must not get a lower one from the master.
+func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{})
+	g.add("x")
+	g.ticks(5)
+	master, slave := g.master(), g.nodes[g.slaveNode()].host.replicas[groupPartition]
+	withoutMastersDisk := func() {
+		for range 20 {
+			for _, id := range g.order {
+				if g.nodes[id].loop.Drain(nil); id != master.host.cfg.NodeID {
+					g.nodes[id].disk.Sync()
+				}
+			}
+		}
+	}
+	if err := master.rn.Propose(nil); err != nil {
+		t.Fatal(err)
+	}
+	master.wake()
+	withoutMastersDisk()
+	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.applied})
+	withoutMastersDisk()
+	if master.applied >= slave.applied {
+		t.Fatalf("the master has applied %d, the slave %d; want the slave ahead", master.applied, slave.applied)
+	}
+	if got := reply(); got.GetCode() != messages.Code_CODE_OK || got.GetIndex() < slave.applied {
+		t.Errorf("got %v, want an index of at least %d", got, slave.applied)
+	}
+}

@@ -1,0 +1,37 @@
+package rows
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Emptied returns the applied row of an empty partition that succeeds a lost one. Others
+// remember numbers of its predecessor: receivers those of its sends, watchers positions in its
+// log, and other systems the IDs of its tasks. The new numbers start at the time in
+// microseconds, which no counter has reached. receivers are the partitions that have received
+// sends, sorted.
+func Emptied(now time.Time, receivers []uint64) *messages.AppliedRow {
+	start := max(uint64(now.UnixMicro()), emptiedMin)
+	applied := &messages.AppliedRow{Index: start, Term: start, LastWork: start, EventsCutIndex: start}
+	for _, p := range receivers {
+		applied.LastSends = append(applied.LastSends, &messages.Delivered{Partition: p, Sequence: start})
+	}
+	return applied
+}
+
+// emptiedMin is a time in 2005, in microseconds.
+const emptiedMin = 1 << 50
+
+// WasEmptied reports whether a partition's applied row descends from one of Emptied, also
+// through backups.
+func WasEmptied(applied *messages.AppliedRow) bool { return applied.GetLastWork() >= emptiedMin }
+
+// SenderOf returns the partition whose sends a row records, by its relative key.
+func SenderOf(relative []byte) (partition uint64, ok bool) {
+	if !IsSession(relative) || !IsSendSession(string(relative[1:])) {
+		return 0, false
+	}
+	return binary.BigEndian.Uint64(relative[len(relative)-8:]), true
+}
