@@ -1,20 +1,32 @@
 package cluster
 
 import (
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
 // A token that is created on one node works on the others, and stops working everywhere.
 func TestNodesShareAccessFile(t *testing.T) {
+	t.Parallel()
 	a, dir := newAuthority(t), t.TempDir()
 	files := make([]string, 2)
 	nodes := make([]*Node, 2)
@@ -57,5 +69,213 @@ func TestNodesShareAccessFile(t *testing.T) {
 	waitFor(t, "the token to be revoked on the other node", func() bool { return actors.CodeOf(add()) == actors.CodeUnauthenticated })
 	if text, err := os.ReadFile(files[1]); err != nil || strings.Contains(string(text), secret) {
 		t.Errorf("the other node's file: %s, %v", text, err)
+	}
+}
+
+// startWithRoles starts nodes n1, n2, ... with certificates of the CA in the first one's
+// directory, and an access file beside them.
+func startWithRoles(t *testing.T, count int) (nodes []*Node, configs []Config) {
+	t.Helper()
+	home := t.TempDir()
+	ca, err := certs.Create(home, certs.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range count {
+		owner := &issued{dir: home, owner: certs.NodeOwner, name: localName(i)}
+		cfg := testConfig(t)
+		if i > 0 {
+			owner.dir, cfg.Join = t.TempDir(), []string{nodes[0].GossipAddr()}
+		}
+		owner.write(t, ca)
+		cfg.Expect, cfg.Dir, cfg.AccessFile = count, t.TempDir(), filepath.Join(owner.dir, "access.yaml")
+		if cfg.Certificates, err = certs.NewSource(owner.dir, certs.NodeOwner, nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := access.Create(cfg.AccessFile); err != nil {
+			t.Fatal(err)
+		}
+		nodes, configs = append(nodes, startNode(t, cfg)), append(configs, cfg)
+	}
+	for _, n := range nodes {
+		await(t, n.Name()+" to be ready", n.Ready())
+	}
+	return nodes, configs
+}
+
+func revoke(t *testing.T, n *Node, name string) {
+	t.Helper()
+	if _, err := access.Revoke(n.cfg.AccessFile, name); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.ReloadAccess(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// awaitAccessAlert waits until a node has an alert about certificates, or does not have it.
+func awaitAccessAlert(t *testing.T, n *Node, name string, want bool) {
+	t.Helper()
+	waitFor(t, fmt.Sprintf("the alert %s of %s to be %t", name, n.Name(), want), func() bool {
+		n.readCertificates(t.Context(), time.Now())
+		return slices.ContainsFunc(n.accessAlerts(time.Now()), func(a api.Alert) bool { return a.Name == name }) == want
+	})
+}
+
+func TestRevocationsInACluster(t *testing.T) {
+	t.Parallel()
+	nodes, configs := startWithRoles(t, 3)
+	add := func(file, name string) {
+		t.Helper()
+		if err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	accepts := func(n *Node, secret string) bool {
+		_, err := n.access.Authenticate(t.Context(), access.Credentials{Token: secret})
+		return err == nil
+	}
+	add(configs[0].AccessFile, "leaked")
+	waitFor(t, "the token to spread", func() bool { return accepts(nodes[1], "leaked") && accepts(nodes[2], "leaked") })
+
+	// A node misses a revocation, and returns with a higher revision.
+	if err := nodes[2].Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	revoke(t, nodes[1], "leaked")
+	add(configs[2].AccessFile, "a")
+	add(configs[2].AccessFile, "b")
+	nodes[2] = startNode(t, configs[2])
+	waitFor(t, "all edits on all nodes", func() bool {
+		return !slices.ContainsFunc(nodes, func(n *Node) bool { return accepts(n, "leaked") || !accepts(n, "b") })
+	})
+
+	// A revoked node loses its links, and its edits no longer count.
+	id := nodes[2].ID()
+	waitFor(t, "links", func() bool { return nodes[0].linked(id) && nodes[1].linked(id) })
+	revoke(t, nodes[0], "n3")
+	waitFor(t, "the links to end", func() bool { return !nodes[0].linked(id) && !nodes[1].linked(id) && !nodes[2].linked(nodes[0].ID()) })
+	if _, err := nodes[0].share.exchange(t.Context(), nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
+		t.Errorf("an exchange with the revoked node: %v", err)
+	}
+	awaitAccessAlert(t, nodes[0], "certificate_revoked", true)
+	// The others have no majority without each other now.
+	waitFor(t, "a stop to wait for n3", func() bool {
+		names, err := nodes[0].StopBlockers(t.Context())
+		return err == nil && slices.Equal(names, []string{"n3"})
+	})
+}
+
+func TestRevokedNameCannotJoin(t *testing.T) {
+	t.Parallel()
+	nodes, _ := startWithRoles(t, 1)
+	revoke(t, nodes[0], "n2")
+	others := nodes[0].cfg.forward()
+	defer others.CloseIdleConnections()
+	response, err := (&http.Client{Transport: others}).Post("https://"+nodes[0].Addr()+enroll.TokensPath, "application/json", strings.NewReader(`{"ttl_ms":600000,"uses":1}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	var view enroll.TokenView
+	if err := json.NewDecoder(response.Body).Decode(&view); err != nil {
+		t.Fatal(err)
+	}
+	token, err := enroll.ParseToken(view.Token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"n2", "N2"} {
+		if _, err := enroll.Join(t.Context(), token, enroll.Options{Dir: t.TempDir(), Name: name}); err == nil || !strings.Contains(err.Error(), "revoked in the access file") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if joined, err := enroll.Join(t.Context(), token, enroll.Options{Dir: t.TempDir()}); err != nil || joined.Name != "n3" {
+		t.Errorf("without a name: %+v, %v", joined, err)
+	}
+}
+
+func TestExpiredCertificates(t *testing.T) {
+	t.Parallel()
+	nodes, _ := startWithRoles(t, 2)
+	ca, err := certs.Open(nodes[0].cfg.Certificates.Dir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	expire := func(n *Node) {
+		t.Helper()
+		n.certificates.close() // the test renews instead
+		pair, err := ca.Renew(n.cfg.certificate(), -time.Minute)
+		if err == nil {
+			err = pair.Write(n.cfg.Certificates.Dir(), certs.NodeOwner)
+		}
+		if _, reload := n.cfg.Certificates.Reload(); err != nil || reload != nil {
+			t.Fatal(err, reload)
+		}
+	}
+	nodes[1].certificates.close()
+	expire(nodes[0])
+	nodes[1].seen.byNode.Clear()
+	for _, n := range nodes {
+		awaitAccessAlert(t, n, "certificate_expired", true)
+	}
+	nodes[0].certificates.renew(t.Context())
+	for _, n := range nodes {
+		awaitAccessAlert(t, n, "certificate_expired", false)
+	}
+}
+
+// The kubelet has no certificate.
+func TestProbesWithoutCertificate(t *testing.T) {
+	t.Parallel()
+	a := newAuthority(t)
+	ca, err := certs.Create(t.TempDir(), certs.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	fromFiles, fixed := testConfig(t), testConfig(t)
+	fromFiles.Certificates = issue(t, ca, certs.NodeOwner, "n1").source
+	fixed.APITLS = a.node("n1")
+	fixed.APITLS.ClientCAs, fixed.APITLS.ClientAuth = fixed.APITLS.RootCAs, tls.RequireAndVerifyClientCert
+	for _, cfg := range []Config{fromFiles, fixed} {
+		n := startNode(t, cfg)
+		await(t, "the node to be ready", n.Ready())
+		stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cfg.currentAPITLS().RootCAs}, DisableKeepAlives: true}}
+		for path, want := range map[string]int{
+			"/healthz": 200, "/readyz": 200, "/readyz?verbose": 401, "/": 401, "/assets/a.js": 401, "/v1/status": 401, "/v1/join": 401, "/v1/link": 401, "/v1/actors/counter/a": 401,
+		} {
+			response, err := stranger.Get("https://" + n.Addr() + path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if response.Body.Close(); response.StatusCode != want {
+				t.Errorf("%s: got %s, want %d", path, response.Status, want)
+			}
+		}
+	}
+}
+
+func TestStopBlockers(t *testing.T) {
+	for _, test := range []struct{ about, replicas, down, behind, want string }{
+		{"all are up", "a b c", "", "", ""},
+		{"one is down", "a b c", "b", "", "b"},
+		{"one is behind", "a b c", "", "c", "c"},
+		{"this one is behind", "a b c", "", "a", ""},
+		{"no majority", "a b c", "b c", "", ""},
+		{"one of five is down", "a b c d e", "b", "", ""},
+		{"two of five are down", "a b c d e", "b c", "", "b c"},
+		{"not its partition", "b c d", "b", "", ""},
+		{"a single node", "a", "", "", ""},
+	} {
+		s := &api.Status{
+			Name: "a", Partitions: []api.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
+			Health: &api.HealthStatus{Partitions: []api.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
+		}
+		for name := range strings.FieldsSeq("a b c d e") {
+			s.Members = append(s.Members, api.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
+		}
+		if got := strings.Join(stopBlockers(s), " "); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.about, got, test.want)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"syscall"
 )
 
@@ -20,6 +21,15 @@ func listen(l listener) (net.Listener, error) {
 	return opened, nil
 }
 
+// checkAdvertise rejects a value that no other node could connect to.
+func checkAdvertise(advertise string) error {
+	_, _, noPort := net.SplitHostPort(advertise)
+	if noPort == nil || strings.ContainsAny(advertise, "/ ") || net.ParseIP(strings.Trim(advertise, "[]")).IsUnspecified() {
+		return fmt.Errorf("Advertise (--advertise) is %q; it must be a host name or IP address at which others reach this node, without a scheme or port", advertise)
+	}
+	return nil
+}
+
 // advertised returns the host:port to advertise for an open port.
 func advertised(advertise string, bound net.Addr) (string, error) {
 	host, port, err := net.SplitHostPort(bound.String())
@@ -27,7 +37,7 @@ func advertised(advertise string, bound net.Addr) (string, error) {
 		return "", fmt.Errorf("advertise %s: %w", bound, err)
 	}
 	if advertise != "" {
-		return net.JoinHostPort(advertise, port), nil
+		return net.JoinHostPort(strings.Trim(advertise, "[]"), port), nil
 	}
 	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
 		return bound.String(), nil

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -102,6 +104,11 @@ func killedCluster(t *testing.T, limits replica.Limits, receipts int) ([]string,
 	if err := l.Restart(t.Context(), "n2"); err != nil {
 		t.Fatal(err)
 	}
+	if limits.LogBytes > 0 {
+		first := book.firstAddition()
+		v.until("the logs are cut", func() string { return uncut(t, l, first, limits.KeptLogBytes > 0) })
+		receipts = max(receipts, book.count()+100) // their writes sync the cuts
+	}
 	v.until("all of them", func() string { return fewer(book.count(), receipts) })
 	if err := l.Kill("n1", "n2", "n3"); err != nil {
 		t.Fatal(err)
@@ -114,6 +121,32 @@ func killedCluster(t *testing.T, limits replica.Limits, receipts int) ([]string,
 	return dirs, book
 }
 
+// firstAddition returns the first receipt of the load that only its actor's version can prove
+// once its entry is gone.
+func (b *receiptBook) firstAddition() *audit.Receipt {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.all[slices.IndexFunc(b.all, func(r *audit.Receipt) bool { return r.Kind == "counter" && !strings.HasPrefix(r.Key, "quiet-") })]
+}
+
+// uncut names a node that has not cut a receipt's entry from its log or, unless the log is kept,
+// still has the entry in its store.
+func uncut(t *testing.T, l *Local, r *audit.Receipt, kept bool) string {
+	t.Helper()
+	for _, n := range l.Nodes() {
+		cut := &messages.TruncatedRow{}
+		value, _, err := n.store.Get(rows.MetaKey(r.Partition, rows.MetaTruncated))
+		_, stored, entryErr := n.store.Get(rows.LogKey(r.Partition, r.Index))
+		if err := errors.Join(err, entryErr, proto.Unmarshal(value, cut)); err != nil {
+			t.Fatal(err)
+		}
+		if cut.GetIndex() < r.Index || stored && !kept {
+			return fmt.Sprintf("%s has entry %d of partition %d", n.Name(), r.Index, r.Partition)
+		}
+	}
+	return ""
+}
+
 func fewer(n, want int) string {
 	if n < want {
 		return fmt.Sprintf("%d of %d", n, want)
@@ -124,6 +157,7 @@ func fewer(n, want int) string {
 // TestAuditOfKilledCluster verifies every receipt after all nodes died at once: by the log
 // entries if the log is kept, otherwise by the remaining data.
 func TestAuditOfKilledCluster(t *testing.T) {
+	slow.Test(t)
 	for _, kept := range []int{0, 64 << 20} {
 		t.Run(fmt.Sprintf("%d MiB kept", kept>>20), func(t *testing.T) {
 			dirs, book := killedCluster(t, replica.Limits{LogBytes: 60_000, LogBytesMax: 120_000, FlushTicks: 2, KeptLogBytes: kept}, 3000)
@@ -142,7 +176,7 @@ func TestAuditOfKilledCluster(t *testing.T) {
 				t.Errorf("%d of %d receipts are verified by their entries, although the log is kept", report.ByEntry, len(book.all))
 			}
 			if kept == 0 && report.ByVersion == 0 {
-				t.Error("no log was truncated: the test is too short")
+				t.Error("no receipt is verified by its version, although its entry is gone")
 			}
 		})
 	}
@@ -195,6 +229,7 @@ func partitionRows(t *testing.T, s *storage.Store, partition uint64, sort byte, 
 // TestAuditFindsCorruption removes, duplicates and changes acknowledged writes on disk. The
 // audit must find each change.
 func TestAuditFindsCorruption(t *testing.T) {
+	slow.Test(t)
 	all, book := killedCluster(t, replica.Limits{FlushTicks: 2}, 600)
 	mine := book.all[0] // of a quiet actor
 	entry := func(s *storage.Store, index uint64) []byte {
@@ -287,6 +322,7 @@ func changedState(t *testing.T, s *storage.Store, of *audit.Receipt) (ops []rows
 
 // TestReceipts checks the receipts that a client gets for its commands.
 func TestReceipts(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, testConfig(t))
 	ctx, c := t.Context(), n.Client()
 	var first, again, second actors.Receipt

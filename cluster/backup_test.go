@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/checks/checkspb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -172,8 +173,9 @@ func (v *vault) notes(c *Client) string {
 // until polls until wrong returns nothing.
 func (v *vault) until(what string, wrong func() string) {
 	v.t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for deadline := time.Now().Add(3 * patience); ; <-tick.C {
 		why := wrong()
 		if why == "" {
 			return
@@ -194,6 +196,7 @@ func operatorOf(t *testing.T, l *Local) *Operator {
 // TestBackupUnderLoad makes backups while money and notes are in flight, one as a directory and
 // one as an archive, and restores them into clusters of other sizes.
 func TestBackupUnderLoad(t *testing.T) {
+	slow.Test(t)
 	l := startLocal(t, 3, vaultConfig(t))
 	v := &vault{t: t}
 	v.fill(l.Nodes()[0].Client())
@@ -286,6 +289,7 @@ func verified(t *testing.T, path string) *backup.Report {
 // TestRestoreOverDataIsRejected checks that a cluster with data rejects a backup and goes on
 // serving. An older program closed such a cluster; an abort reopens it.
 func TestRestoreOverDataIsRejected(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
 	path := filepath.Join(t.TempDir(), "one")
 	from := startLocal(t, 1, vaultConfig(t))
@@ -333,6 +337,7 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 // TestAbortPartialRestore aborts a restore of 3 of 8 partitions. They delete their data, and the
 // cluster accepts the backup again.
 func TestAbortPartialRestore(t *testing.T) {
+	t.Parallel()
 	ctx, path := t.Context(), filepath.Join(t.TempDir(), "one")
 	from, to := startLocal(t, 1, testConfig(t)), startLocal(t, 1, testConfig(t))
 	for i := range vaultAccounts {
@@ -391,6 +396,7 @@ func TestAbortPartialRestore(t *testing.T) {
 // TestBackupToFullDiskIsNotRetried removes the directory that a backup is written to:
 // another attempt would pause the masters again, and fail again.
 func TestBackupToFullDiskIsNotRetried(t *testing.T) {
+	t.Parallel()
 	l := startLocal(t, 1, testConfig(t))
 	dir, pauses := filepath.Join(t.TempDir(), "lost"), 0
 	o := NewOperator(Operator{Addrs: l.Addrs(), Say: func(format string, _ ...any) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -16,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
+	"github.com/ringmaster/ringmaster/cluster/transport"
 )
 
 // apiTLS returns the configuration of the port for clients. auth applies to Certificates.
@@ -45,14 +44,20 @@ func (c *Config) peerTLS() func() *tls.Config {
 
 // forward returns the client for requests to other nodes.
 func (c *Config) forward() *http.Transport {
-	t := &http.Transport{ForceAttemptHTTP2: true}
+	// Without pings, requests would keep using a dead HTTP/2 connection.
+	t := &http.Transport{ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
 	if c.currentAPITLS() == nil {
 		return t
 	}
 	t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		current := c.currentAPITLS().Clone()
 		current.NextProtos = []string{"h2", "http/1.1"}
-		return (&tls.Dialer{Config: current}).DialContext(ctx, network, address)
+		conn, err := (&tls.Dialer{Config: current}).DialContext(ctx, network, address)
+		if secure, ok := conn.(*tls.Conn); ok && c.revoked != nil && c.revoked(secure.ConnectionState().PeerCertificates[0]) {
+			conn.Close()
+			return nil, &net.OpError{Op: "dial", Net: network, Addr: conn.RemoteAddr(), Err: transport.ErrCertificateRevoked}
+		}
+		return conn, err
 	}
 	return t
 }
@@ -87,17 +92,14 @@ func (n *Node) checkCertificateName() {
 const (
 	// certificatesInterval is how often a node looks for new certificates.
 	certificatesInterval = 5 * time.Second
-	// expiryWarning is how long before it expires a certificate is reported, and
-	// expiryPause the time between two log messages.
-	expiryWarning = 30 * 24 * time.Hour
-	expiryPause   = 24 * time.Hour
+	// expiryPause is the time between two log messages about a certificate that expires soon.
+	expiryPause = 24 * time.Hour
 )
 
 // certificateWatch looks for new certificates while no connection needs one, renews the node's
 // own, and logs certificates that expire soon.
 type certificateWatch struct {
-	cfg     *Config
-	logger  *slog.Logger
+	n       *Node
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	warned  time.Time
@@ -111,7 +113,7 @@ func (n *Node) watchCertificates() *certificateWatch {
 		return nil
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	w := &certificateWatch{cfg: &n.cfg, logger: n.logger, stop: stop, renewal: n.renewalClient()}
+	w := &certificateWatch{n: n, stop: stop, renewal: n.renewalClient()}
 	w.running.Go(func() { w.run(ctx) })
 	return w
 }
@@ -121,10 +123,11 @@ func (w *certificateWatch) run(ctx context.Context) {
 	defer next.Stop()
 	for {
 		now := time.Now()
-		if w.renewal != nil && now.After(w.nextRenew) {
+		if now.After(w.nextRenew) {
 			w.nextRenew = now.Add(w.renew(ctx))
 		}
 		w.check(now)
+		w.n.readCertificates(ctx, now)
 		select {
 		case <-next.C:
 		case <-ctx.Done():
@@ -134,7 +137,7 @@ func (w *certificateWatch) run(ctx context.Context) {
 }
 
 func (w *certificateWatch) check(now time.Time) {
-	expiring := w.cfg.expiring(now)
+	expiring := w.n.cfg.expiring(now)
 	if len(expiring) == 0 {
 		w.warned = time.Time{}
 		return
@@ -144,7 +147,7 @@ func (w *certificateWatch) check(now time.Time) {
 	}
 	w.warned = now
 	for _, e := range expiring {
-		w.logger.Warn("certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer",
+		w.n.logger.Warn("certificate expires soon; replace it with 'ringmaster certs renew' or at its issuer",
 			"certificate", e.Certificate, "subject", e.Subject, "issuer", e.Issuer, "expires", e.Expires)
 	}
 }
@@ -153,7 +156,7 @@ func (w *certificateWatch) check(now time.Time) {
 func (c *Config) expiring(now time.Time) []certs.Expiry {
 	var soon []certs.Expiry
 	for _, e := range certs.Expiries(c.currentAPITLS()) {
-		if e.Expires.Sub(now) < expiryWarning {
+		if now.After(e.Warning) {
 			soon = append(soon, e)
 		}
 	}
@@ -165,16 +168,12 @@ func (n *Node) certificateStatus(now time.Time) []api.CertificateStatus {
 	var list []api.CertificateStatus
 	for _, e := range certs.Expiries(n.cfg.currentAPITLS()) {
 		s := api.CertificateStatus{Certificate: e.Certificate, Subject: e.Subject, Issuer: e.Issuer, Expires: e.Expires.UTC()}
-		if left := e.Expires.Sub(now); left < expiryWarning {
+		if now.After(e.Warning) {
 			what, fix := "the certificate of "+n.Name(), "ringmaster certs renew"
 			if e.Certificate == "ca" {
 				what, fix = "the CA "+e.Subject, "ringmaster certs renew --ca"
 			}
-			when := fmt.Sprintf("expires in %d days, on ", int(left.Hours()/24))
-			if left < 0 {
-				when = "expired on "
-			}
-			s.Warning = what + " " + when + e.Expires.Format(time.DateOnly) + "; renew it at its issuer, or with: " + fix
+			s.Warning = what + " " + expiryText(e.Expires, now) + "; renew it at its issuer, or with: " + fix
 		}
 		list = append(list, s)
 	}
@@ -183,22 +182,29 @@ func (n *Node) certificateStatus(now time.Time) []api.CertificateStatus {
 
 // certificateCollector exports when the node's certificates expire.
 type certificateCollector struct {
-	cfg    *Config
-	expiry *prometheus.Desc
+	cfg             *Config
+	expiry, warning *prometheus.Desc
 }
 
 func newCertificateCollector(cfg *Config) *certificateCollector {
-	return &certificateCollector{cfg, prometheus.NewDesc("ringmaster_certificate_expiry_timestamp_seconds",
-		"When the node's certificate and its CA expire.", []string{"certificate"}, nil)}
+	return &certificateCollector{
+		cfg,
+		prometheus.NewDesc("ringmaster_certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", []string{"certificate"}, nil),
+		prometheus.NewDesc("ringmaster_certificate_warning_timestamp_seconds", "When the renewal of the node's certificate and of its CA is overdue.", []string{"certificate"}, nil),
+	}
 }
 
 // Describe implements prometheus.Collector.
-func (c *certificateCollector) Describe(ch chan<- *prometheus.Desc) { ch <- c.expiry }
+func (c *certificateCollector) Describe(ch chan<- *prometheus.Desc) {
+	ch <- c.expiry
+	ch <- c.warning
+}
 
 // Collect implements prometheus.Collector.
 func (c *certificateCollector) Collect(ch chan<- prometheus.Metric) {
 	for _, e := range certs.Expiries(c.cfg.currentAPITLS()) {
 		ch <- gaugeOf(c.expiry, float64(e.Expires.Unix()), e.Certificate)
+		ch <- gaugeOf(c.warning, float64(e.Warning.Unix()), e.Certificate)
 	}
 }
 

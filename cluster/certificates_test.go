@@ -196,7 +196,8 @@ func TestCertificateWarnings(t *testing.T) {
 		want  string
 	}{
 		{0, ""},
-		{40 * day, "the certificate of n1 expires in 19 days, on "},
+		{41 * day, ""}, // an issuer renews it now
+		{50 * day, "the certificate of n1 expires in 9 days, on "},
 		{61 * day, "the certificate of n1 expired on "},
 	} {
 		status := n.certificateStatus(time.Now().Add(test.after))

@@ -125,6 +125,7 @@ func TestAllClocksMove(t *testing.T) {
 // TestWrongClockReachesNoLog sets the clock of one of three nodes ahead. Turns in all partitions
 // still see the right time, including those that the node masters.
 func TestWrongClockReachesNoLog(t *testing.T) {
+	t.Parallel()
 	tell := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Tell")
 	cfg := testConfig(t)
 	cfg.AllowChaos = true

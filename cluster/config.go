@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -141,6 +142,11 @@ type Config struct {
 	// APITLS. Clients then need a certificate or a token. Default: every client that can
 	// connect may do everything.
 	AccessFile string
+	// OIDCCAFile has CAs in PEM to trust for the OIDC issuers of AccessFile. Default: only
+	// those of the system.
+	OIDCCAFile string
+	// revoked reports whether AccessFile revokes a certificate; nil without one.
+	revoked func(*x509.Certificate) bool
 	// AuditLog is the file that records administrative actions and rejected requests, if there
 	// is an AccessFile. Default: audit.log in Dir; without Dir, the node's log.
 	AuditLog string
@@ -181,6 +187,9 @@ type Config struct {
 	TraceSample float64
 	// TraceKeys adds the keys of actors to traces. Default off: keys may be personal data.
 	TraceKeys bool
+	// TraceFromEnvironment takes the endpoint, protocol and sampler that are not set here from
+	// OpenTelemetry's variables, and lets them turn traces off. Default off.
+	TraceFromEnvironment bool
 
 	// EventListener has functions for events such as a new master. Default: none.
 	EventListener *EventListener
@@ -259,7 +268,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Rebalance == "" {
 		c.Rebalance = RebalanceAuto
 	}
-	if c.TraceSample == 0 {
+	if c.TraceSample == 0 && !c.TraceFromEnvironment {
 		c.TraceSample = DefaultTraceSample
 	}
 	if c.Weight == 0 {
@@ -343,6 +352,9 @@ func (c Config) check() error {
 	}
 	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil {
 		return errors.New("AccessFile (--access-file) needs certificates (APITLS, --certs-dir): tokens would cross the network in clear text")
+	}
+	if err := checkAdvertise(c.Advertise); err != nil {
+		return err
 	}
 	for _, l := range c.listeners() {
 		if err := l.check(c.Insecure); err != nil {

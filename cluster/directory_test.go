@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/examples/counter"
@@ -61,6 +63,7 @@ func tell(t *testing.T, c actors.Client, key string, n int64) {
 }
 
 func TestDirectoryOfActors(t *testing.T) {
+	t.Parallel()
 	l, remote := startFeed(t, 3)
 	var want []string
 	for i := range 30 {
@@ -114,6 +117,7 @@ func TestDirectoryOfActors(t *testing.T) {
 }
 
 func TestOutcomesOfRequests(t *testing.T) {
+	t.Parallel()
 	_, c := startFeed(t, 3)
 	ctx := within(t, patience)
 	named := func(key, name string) *actors.Request {
@@ -157,6 +161,7 @@ func TestOutcomesOfRequests(t *testing.T) {
 }
 
 func TestStaleQueriesGoForward(t *testing.T) {
+	t.Parallel()
 	l, c := startFeed(t, 3)
 	ctx := within(t, patience)
 	var info actors.ReadInfo
@@ -178,6 +183,12 @@ func TestStaleQueriesGoForward(t *testing.T) {
 	// Where no majority is left, a copy still answers whoever has not seen more than it
 	// has.
 	local := l.Node("n1").Client()
+	waitFor(t, "n1 to apply the last command", func() bool {
+		partition := ring.Partition("counter", "a", l.Node("n1").engine.Route().GetPartitionCount())
+		return slices.ContainsFunc(statusOfNode(t, l.Node("n1")).Partitions, func(p api.PartitionStatus) bool {
+			return p.ID == partition && p.Applied >= info.Index
+		})
+	})
 	before, err := counter.Get.Call(ctx, local, "a", &pb.GetRequest{}, actors.MaxLag(time.Millisecond), actors.WithReadInfo(&info))
 	if err != nil || before.GetValue() != 60 {
 		t.Fatalf("at one node: %v, %v", before, err)
@@ -191,6 +202,7 @@ func TestStaleQueriesGoForward(t *testing.T) {
 }
 
 func TestWatchOutlivesMasters(t *testing.T) {
+	t.Parallel()
 	l, c := startFeed(t, 3)
 	ctx, stop := context.WithCancel(within(t, 4*patience)) // two elections, on a busy machine
 	defer stop()
@@ -267,6 +279,7 @@ func TestWatchOutlivesMasters(t *testing.T) {
 
 // A watch goes on behind the event that a program saw last.
 func TestWatchGoesOn(t *testing.T) {
+	t.Parallel()
 	_, c := startFeed(t, 1)
 	for i := range int64(10) {
 		tell(t, c, "a", i)

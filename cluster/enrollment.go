@@ -18,7 +18,7 @@ const joinAddressesMax = 5
 func (n *Node) enrollRoutes() map[string]http.Handler {
 	s := &enroll.Server{
 		Node: n.enrollInfo, Peers: n.passOn, Audit: n.audit, Logger: n.logger,
-		Secure: n.cfg.currentAPITLS() != nil, Open: n.access != nil, AccessFile: n.cfg.AccessFile,
+		Secure: n.cfg.currentAPITLS() != nil, Open: n.access != nil, Policy: n.access,
 	}
 	if n.cfg.Certificates != nil {
 		s.Dir = n.cfg.Certificates.Dir()

@@ -63,6 +63,7 @@ func add(t *testing.T, n *Node, key string, value int64) int64 {
 // A request that repeatedly makes its handler panic is quarantined. The actor keeps its
 // state and serves other requests, and status lists it.
 func TestPanickingRequestIsQuarantined(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{faulty(nil, nil)}
 	cfg.Logger = slog.New(slog.DiscardHandler) // the stacks of the panics are of no interest

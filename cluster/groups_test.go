@@ -44,6 +44,7 @@ func splitAt(t *testing.T, n *Node, starts ...uint64) {
 
 // The history of an actor and the audit find entries from before a split.
 func TestLogsContinueAcrossSplits(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l, book := startLocal(t, 1, cfg), &receiptBook{}
@@ -75,6 +76,7 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 
 // The only node that is left has missed a split. Its replica is recovered, and splits again.
 func TestRecoverReplicaFromBeforeSplit(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l, book, v := startLocal(t, 3, cfg), &receiptBook{}, &vault{t: t}

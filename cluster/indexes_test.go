@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -143,6 +144,7 @@ func (p *profiles) audit() (dirs, violations []string) {
 }
 
 func TestRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
+	slow.Test(t)
 	p := startProfiles(t, 3)
 	p.change()
 	if err := p.lookup(); actors.CodeOf(err) != actors.CodeNotFound {
@@ -159,6 +161,7 @@ func TestRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
 
 // Programs of the first level could not read index changes.
 func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.level = new(uint32(ring.FirstLevel))
 	p := startProfilesWith(t, cfg, 1, actors.Index("age"))
@@ -180,6 +183,7 @@ func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
 }
 
 func TestBackupAndAuditIncludeIndexes(t *testing.T) {
+	t.Parallel()
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()
 	p.await("age")
@@ -220,6 +224,7 @@ func TestBackupAndAuditIncludeIndexes(t *testing.T) {
 }
 
 func TestFindOverGRPC(t *testing.T) {
+	t.Parallel()
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()
 	p.await("age")

@@ -48,6 +48,7 @@ func reachable(t *testing.T, n *Node) int {
 // TestFaultsIsolateNode drops all messages between n1 and two other nodes. The two others
 // serve, n1 does not, and it recovers when the faults are removed.
 func TestFaultsIsolateNode(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.AllowChaos, cfg.Logger = true, slog.New(slog.DiscardHandler)
 	l := startLocal(t, 3, cfg)

@@ -30,6 +30,7 @@ func TestJoinProblems(t *testing.T) {
 // TestJoinOfClientPort joins the port for clients instead of that for gossip. /readyz must have
 // the reason, which only gossip knows.
 func TestJoinOfClientPort(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	cfg := testConfig(t)

@@ -11,6 +11,7 @@ import (
 // TestLevelNeverFalls downgrades a node before the upgrade is finalized. The node rejoins, and the
 // cluster keeps its feature level.
 func TestLevelNeverFalls(t *testing.T) {
+	t.Parallel()
 	cfg, first, old := movesConfig(t), uint32(ring.FirstLevel), uint32(0)
 	cfg.level = &first
 	l := startLocal(t, 3, cfg)
@@ -34,6 +35,7 @@ func TestLevelNeverFalls(t *testing.T) {
 // TestOldProgramDelaysMoves adds a node while another runs a program that cannot move replicas.
 // The new node serves calls, but receives replicas only after the last upgrade.
 func TestOldProgramDelaysMoves(t *testing.T) {
+	t.Parallel()
 	old, newer := uint32(0), uint32(ring.FirstLevel)
 	first := movesConfig(t)
 	first.Dir, first.Expect, first.Name, first.level = t.TempDir(), 3, "n1", &newer
@@ -91,6 +93,7 @@ func (l *Local) setLevel(name string, level *uint32) {
 
 // The first calls of a new cluster may use every feature.
 func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
+	t.Parallel()
 	for _, n := range startLocal(t, 3, testConfig(t)).Nodes() {
 		if got := n.engine.Table().GetLevel(); got != n.level() {
 			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.level())

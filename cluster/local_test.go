@@ -11,10 +11,19 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/ringmaster/ringmaster/internal/portblock"
 )
 
+// startLocal starts a cluster on reserved ports, which stay free while a node restarts.
 func startLocal(t *testing.T, n int, cfg Config) *Local {
 	t.Helper()
+	port, release, err := portblock.Claim(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	cfg.Listen = fmt.Sprintf("127.0.0.1:%d", port)
 	l, err := StartLocal(t.Context(), n, cfg)
 	if err != nil {
 		t.Fatalf("StartLocal: %v", err)
@@ -116,6 +125,7 @@ func TestAStoppedNodeHandsItsMastershipsOver(t *testing.T) {
 }
 
 func TestLocalSaysWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	l := startLocal(t, 1, testConfig(t))
 	for name, err := range map[string]error{
 		"kill unknown":    l.Kill("n9"),

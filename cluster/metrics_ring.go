@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"strings"
@@ -20,8 +21,9 @@ type ringCollector struct {
 	epoch, level, moves, standings *prometheus.Desc
 	replicas, lacking              *prometheus.Desc
 	tolerance, missing             *prometheus.Desc
-	restarts, decisions            *prometheus.Desc
+	restarts, stopped, decisions   *prometheus.Desc
 	partitions                     *prometheus.Desc
+	lost, leftover                 *prometheus.Desc
 	masterless, masterChanges      *prometheus.Desc
 	activations, failing           *prometheus.Desc
 	sends, tasks                   *prometheus.Desc
@@ -46,9 +48,12 @@ func newRingCollector(n *Node) *ringCollector {
 		tolerance: desc("failure_tolerance_nodes", "How many nodes can be lost now, whichever and with their disks, without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
 		missing:   desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
 		restarts:  desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
+		stopped:   desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),
 		decisions: desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event"),
 
 		partitions:    desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node."),
+		lost:          desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node."),
+		leftover:      desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves."),
 		masterless:    desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait."),
 		masterChanges: desc("master_changes_total", "How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node."),
 		activations:   desc("actors_active", "Actors in memory, on the masters of this node."),
@@ -60,8 +65,10 @@ func newRingCollector(n *Node) *ringCollector {
 
 // Describe implements prometheus.Collector.
 func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
+	describeBacklog(ch)
 	for _, d := range []*prometheus.Desc{
 		c.epoch, c.level, c.moves, c.standings, c.replicas, c.lacking, c.tolerance, c.missing, c.restarts, c.decisions,
+		c.stopped, c.lost, c.leftover,
 		c.partitions, c.masterless, c.masterChanges, c.activations, c.failing, c.sends, c.tasks,
 	} {
 		ch <- d
@@ -107,6 +114,7 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 	for actor, n := range restarts {
 		ch <- counterOf(c.restarts, n, actor)
 	}
+	ch <- gaugeOf(c.stopped, float64(len(stoppedEngineActors(c.n.stats.failures()))))
 	for event, n := range c.n.stats.decisions() {
 		ch <- counterOf(c.decisions, n, string(event))
 	}
@@ -131,6 +139,9 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 			short[p.ID] = p.Current < p.Wanted
 		}
 	}
+	ch <- gaugeOf(c.lost, float64(len(status.LostPartitions)))
+	ch <- gaugeOf(c.leftover, float64(len(status.LeftoverKinds)))
+	collectBacklog(ch, cmp.Or(status.Health, &api.HealthStatus{}))
 	ch <- gaugeOf(c.missing, float64(status.MissingReplicas))
 	roles := map[string]int{api.RoleMaster: 0, api.RoleSlave: 0, api.RoleLearner: 0, api.RoleStopped: 0}
 	lacking, activations, failing, sends, tasks := 0, uint64(0), 0, uint64(0), uint64(0)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,10 +10,19 @@ import (
 )
 
 func TestMetricsAreShownAndWellNamed(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
 	mustCall(t, n, "page", "Add", `{"delta":1}`)
 
+	for _, want := range []string{
+		`ringmaster_build_info{go="go1.`, `ringmaster_fsync_duration_seconds_count`, `ringmaster_fsync_batch_writes_bucket`,
+		`ringmaster_members{state="alive"} 1`, `ringmaster_links{state="up"} 0`, `ringmaster_calls_total`,
+		`ringmaster_ring_epoch `, `ringmaster_moves_under_way 0`, `ringmaster_member_standings{standing="drained"} 0`,
+		`ringmaster_replicas{role="master"} `, `ringmaster_partitions_under_replicated `, `ringmaster_failure_tolerance_nodes 0`, `ringmaster_missing_replicas 0`, `ringmaster_ring_owner_events_total{event="activated"} 1`,
+	} {
+		waitFor(t, "/metrics to show "+want, func() bool { return strings.Contains(httpText(t, http.MethodGet, n, "/metrics"), want) })
+	}
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(newCollector(n), newRingCollector(n))
 	families, err := registry.Gather()
@@ -28,29 +36,4 @@ func TestMetricsAreShownAndWellNamed(t *testing.T) {
 	for _, p := range problems {
 		t.Errorf("%s: %s", p.Metric, p.Text)
 	}
-
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addr()+"/metrics", http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{
-		`ringmaster_build_info{go="go1.`, `ringmaster_fsync_duration_seconds_count`, `ringmaster_fsync_batch_writes_bucket`,
-		`ringmaster_members{state="alive"} 1`, `ringmaster_links{state="up"} 0`, `ringmaster_calls_total`,
-		`ringmaster_ring_epoch `, `ringmaster_moves_under_way 0`, `ringmaster_member_standings{standing="drained"} 0`,
-		`ringmaster_replicas{role="master"} `, `ringmaster_partitions_under_replicated `, `ringmaster_failure_tolerance_nodes 0`, `ringmaster_missing_replicas 0`, `ringmaster_ring_owner_events_total{event="activated"} 1`,
-	} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("/metrics does not show %s\n%s", want, text)
-		}
-	}
-	http.DefaultClient.CloseIdleConnections()
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"crypto/tls"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -148,12 +149,13 @@ func (q query) problems(metrics map[string][]string) (list []string) {
 
 // The dashboards and alert rules in deploy use metrics and labels that nodes have.
 func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	cfg := testConfig(t)
 	cfg.Name, cfg.APITLS = "n1", ca.node("n1")
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
-	metrics := scrape(t, n, ca.node("prometheus"))
+	subscribeIdle(t, n)
 
 	queries := ruleQueries(t, "../deploy/prometheus/rules.yaml")
 	boards, err := filepath.Glob("../deploy/grafana/*.json")
@@ -163,11 +165,19 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	for _, file := range boards {
 		queries = append(queries, boardQueries(t, file)...)
 	}
-	for _, q := range queries {
-		for _, p := range q.problems(metrics) {
-			t.Errorf("%s: there is no %s in %s", q.place, p, q.expr)
+	// Some metrics appear with the first reports of the masters.
+	var metrics map[string][]string
+	prometheus := ca.node("prometheus")
+	(&vault{t: t}).until("the node has all that the queries use", func() string {
+		metrics = scrape(t, n, prometheus)
+		var all []string
+		for _, q := range queries {
+			for _, p := range q.problems(metrics) {
+				all = append(all, fmt.Sprintf("%s: there is no %s in %s", q.place, p, q.expr))
+			}
 		}
-	}
+		return strings.Join(all, "\n")
+	})
 	if len(queries) < 50 {
 		t.Errorf("only %d queries were found", len(queries))
 	}

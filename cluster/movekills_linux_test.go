@@ -71,7 +71,11 @@ func (c *crew) killUntilSettled(what string, nodes int) {
 		if time.Since(began) > 2*time.Minute {
 			c.t.Fatalf("%s: not settled after %v: %+v", what, time.Since(began), c.owner())
 		}
-		c.pause(rand.N(1500 * time.Millisecond))
+		if c.killed == 0 {
+			c.pause(10 * time.Millisecond) // the moves must not end unseen
+		} else {
+			c.pause(rand.N(1500 * time.Millisecond))
+		}
 		view := c.owner()
 		if view == nil || !slices.ContainsFunc(view.Moves, func(m api.MoveView) bool { return !m.Since.IsZero() }) {
 			continue

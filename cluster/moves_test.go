@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,6 +77,11 @@ func (l *traffic) work(ctx context.Context, worker int) {
 // end stops the load and compares the counters with the acknowledged calls.
 func (l *traffic) end(client *Client) {
 	l.t.Helper()
+	waitFor(l.t, "an acknowledged call", func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return len(l.sure) > 0
+	})
 	l.stop()
 	l.workers.Wait()
 	total := int64(0)
@@ -95,9 +101,6 @@ func (l *traffic) end(client *Client) {
 		total += l.sure[key]
 	}
 	l.t.Logf("%d calls were acknowledged, the longest took %v", total, l.longest)
-	if total == 0 {
-		l.t.Error("no call was acknowledged")
-	}
 }
 
 // newest returns the newest table that any of the nodes has.
@@ -186,6 +189,7 @@ func clientsOf(nodes []*Node) (list []*Client) {
 // TestThreeToFourToThree adds a node to a loaded cluster, which gets its share of replicas, and
 // decommissions it. No call fails.
 func TestThreeToFourToThree(t *testing.T) {
+	slow.Test(t)
 	cfg := movesConfig(t)
 	l := startLocal(t, 3, cfg)
 	work := startTraffic(t, clientsOf(l.Nodes())...)
@@ -227,6 +231,7 @@ func copiesOn(t *testing.T, n *Node) int {
 
 // TestDeadNodeIsReplaced kills one of four nodes. Its replicas are rebuilt on the others.
 func TestDeadNodeIsReplaced(t *testing.T) {
+	slow.Test(t)
 	l := startLocal(t, 4, movesConfig(t))
 	work := startTraffic(t, l.Node("n1").Client(), l.Node("n2").Client(), l.Node("n3").Client())
 	if err := l.Kill("n4"); err != nil {
@@ -239,6 +244,7 @@ func TestDeadNodeIsReplaced(t *testing.T) {
 // TestWipedNodeKeepsItsName restarts a node without its disk. It returns under its name and
 // address with a new ID, and receives the replicas of the old node.
 func TestWipedNodeKeepsItsName(t *testing.T) {
+	slow.Test(t)
 	cfg := movesConfig(t)
 	cfg.Dir, cfg.ReplaceAfter = t.TempDir(), time.Hour
 	l := startLocal(t, 3, cfg)

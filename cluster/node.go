@@ -106,6 +106,7 @@ type Node struct {
 	access *access.Policy
 	audit  *access.AuditLog
 	share  *accessShare
+	seen   seenCertificates
 	ending ending
 }
 
@@ -321,7 +322,7 @@ func (n *Node) startEngine() error {
 	n.workers.off = n.cfg.loopOnly
 	n.delivery = delivery.New(view{n}, n.logger)
 	engine, err := node.Start(node.Config{
-		System: n.system, Loop: l, Self: n.self, Store: n.store, Identities: n.store, Behaviors: n.cfg.Behaviors, KindsOf: n.links.KindsOf,
+		System: n.system, Loop: l, Self: n.self, Store: n.store, Identities: n.store, Behaviors: n.cfg.Behaviors, KindsOf: n.links.KindsOf, VersionOf: n.links.VersionOf,
 		Clock: n.clock(), Steady: steady(), ClusterTime: n.clusterTime.now, Seed: binary.BigEndian.Uint64(seed[:]),
 		After:         func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 		ReplicaLimits: n.cfg.ReplicaLimits, CoordinatorLimits: n.cfg.CoordinatorLimits, Manual: n.cfg.Rebalance == RebalanceManual,
@@ -329,6 +330,7 @@ func (n *Node) startEngine() error {
 		Work:        (&taskPool{most: n.cfg.Works}).run,
 		Background:  func(f func()) { go f() },
 		Workers:     n.workers,
+		DiskFull:    n.diskFull,
 		Synced:      n.store.Synced, SyncedAtStart: n.store.SyncedAtStart(), RejoinWait: n.cfg.RejoinWait, Checked: n.decided,
 		TickInterval: n.cfg.TickInterval, Expect: uint32(n.cfg.Expect),
 		Partitions: uint32(n.cfg.Partitions), Replication: uint32(n.cfg.Replicas), SharedLogs: !n.cfg.SeparateLogs,
@@ -351,7 +353,9 @@ func (n *Node) startEngine() error {
 func (n *Node) startServer(others *http.Transport) error {
 	registry := prometheus.NewRegistry()
 	if err := errors.Join(registry.Register(newCollector(n)), registry.Register(newRingCollector(n)), registry.Register(newCertificateCollector(&n.cfg)),
+		registry.Register(newAccessCollector(n)),
 		registry.Register(n.delivery),
+		registry.Register(newSpaceCollector(n.store)),
 		registry.Register(collectors.NewGoCollector()), registry.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))); err != nil {
 		return err
 	}
@@ -363,12 +367,14 @@ func (n *Node) startServer(others *http.Transport) error {
 		NodeFaults: n.nodeFaults(others), Turns: n.turnsOf,
 		AllowOrigins: n.cfg.AllowOrigins, Hosts: []string{n.cfg.Listen, n.cfg.Advertise, n.Addr()}, Tracer: n.apiTracer(),
 		Routes: n.routes(),
+
+		RequireCertificate: n.requiresCertificate(),
 	})
 	if err != nil {
 		return err
 	}
 	n.server, n.client = server, client.InProcess(view{n}, n.clientOptions()...)
-	n.share = n.shareAccess(others)
+	n.share = n.shareAccess()
 	n.certificates = n.watchCertificates()
 	go func() {
 		if err := server.Serve(n.port); err != nil {

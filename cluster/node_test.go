@@ -130,6 +130,7 @@ func TestOneNodeIsACluster(t *testing.T) {
 }
 
 func TestANodeRemembersWhatItsDirectoryHolds(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Name = t.TempDir(), "ada"
 	n := startNode(t, cfg)
@@ -194,6 +195,7 @@ func TestStartSaysWhatIsTaken(t *testing.T) {
 }
 
 func TestANodeWhoseDiskFailsEndsItself(t *testing.T) {
+	t.Parallel()
 	broken := make(chan struct{})
 	disk := errorfs.Wrap(storage.NewDisk().FS(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		select {

@@ -146,12 +146,32 @@ func (o operations) Copies(ctx context.Context) (*messages.CopyReports, error) {
 		if err != nil {
 			return nil, err
 		}
+		table := o.n.engine.Table()
 		return &messages.CopyReports{
-			NodeId: o.n.ID(), Name: o.n.Name(), ClusterId: o.n.clusterID(), Table: o.n.engine.Table(), Copies: a.copies, Reachable: status.Reachable,
+			NodeId: o.n.ID(), Name: o.n.Name(), ClusterId: o.n.clusterID(), Table: table, Copies: withDuplicates(a.copies, table), Reachable: status.Reachable,
 		}, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("node %s: its replicas do not answer: %w", o.n.Name(), ctx.Err())
 	}
+}
+
+// withDuplicates repeats the report of a group for each further partition. Version 0.1.0 knows no
+// groups, and would take these partitions for lost. The release after it cannot tell duplicates from
+// replicas, so only groups with a master get them: no plan for those can be applied.
+func withDuplicates(reports []*messages.CopyReport, table *messages.Table) []*messages.CopyReport {
+	for _, c := range reports {
+		settled := c.GetTableEpoch() <= table.GetEpoch() && len(ring.Group(table, c.GetPartition())) == int(c.GetOthers())+1 &&
+			ring.GroupOf(table, c.GetPartition()) == c.GetPartition()
+		if c.GetMaster() == 0 || !settled {
+			continue
+		}
+		for i := range uint64(c.GetOthers()) {
+			duplicate := proto.CloneOf(c)
+			duplicate.Partition, duplicate.Others, duplicate.Duplicate = c.GetPartition()+i+1, 0, true
+			reports = append(reports, duplicate)
+		}
+	}
+	return reports
 }
 
 // engineStatus returns the status of the engine.

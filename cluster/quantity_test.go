@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -81,6 +82,7 @@ func papers() []*actors.Behavior {
 // more than documented. docs/concepts/life.md has the figures of
 // -quantity=200000.
 func TestQuantity(t *testing.T) {
+	slow.Test(t)
 	if testing.Short() {
 		t.Skip("writes many actors to disk")
 	}

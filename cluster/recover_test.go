@@ -13,6 +13,7 @@ import (
 // TestRecoverFromOneReplica loses two of three nodes permanently. The third one rejects a wrong
 // confirmation and serves again after the recovery. The lost nodes are former members.
 func TestRecoverFromOneReplica(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	l := startLocal(t, 3, cfg)
 	n1 := l.Node("n1")
@@ -26,9 +27,20 @@ func TestRecoverFromOneReplica(t *testing.T) {
 	t.Cleanup(o.Close)
 	v := &vault{t: t}
 	v.until("every copy has all", func() string { return lagging(l, t) })
-	if p, err := o.PlanRecovery(t.Context()); err != nil || len(p.Partitions) != 0 {
-		t.Fatalf("the plan of a healthy cluster: %+v, %v; want an empty one", p, err)
+	plansSomething := func() string {
+		if p, err := o.PlanRecovery(t.Context()); err != nil || len(p.Partitions) != 0 {
+			return fmt.Sprintf("%+v, %v", p, err)
+		}
+		return ""
 	}
+	v.until("the plan of the healthy cluster is empty", plansSomething)
+	// Version 0.1.0 looks for a report of each partition.
+	v.until("each partition has a report", func() string {
+		if r, err := (operations{n1}).Copies(t.Context()); err != nil || len(r.GetCopies()) != cfg.Partitions+1 {
+			return fmt.Sprint(r.GetCopies(), err)
+		}
+		return ""
+	})
 	if err := l.Kill("n2", "n3"); err != nil {
 		t.Fatal(err)
 	}
@@ -75,9 +87,7 @@ func TestRecoverFromOneReplica(t *testing.T) {
 	if len(table.GetFormer()) != 2 || table.GetEpoch() <= p.Table.GetEpoch() {
 		t.Errorf("the table has epoch %d and the former members %v", table.GetEpoch(), table.GetFormer())
 	}
-	if again, err := o.PlanRecovery(t.Context()); err != nil || len(again.Partitions) != 0 {
-		t.Errorf("the plan after the recovery: %+v, %v; want an empty one", again, err)
-	}
+	v.until("the plan after the recovery is empty", plansSomething)
 }
 
 // lagging returns a replica that lacks entries of another one; empty: there is none.

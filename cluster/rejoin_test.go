@@ -47,6 +47,7 @@ func retired(t *testing.T, dir string) (list []string) {
 
 // TestStaleDataStartsNewNode restarts a node on an old copy of its directory.
 func TestStaleDataStartsNewNode(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
@@ -93,6 +94,7 @@ func TestStaleDataStartsNewNode(t *testing.T) {
 // TestClusterRestart restarts all nodes. They confirm each other's data and keep their identities.
 // The first one is alone and waits for the full RejoinWait.
 func TestClusterRestart(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
@@ -128,6 +130,7 @@ func TestClusterRestart(t *testing.T) {
 
 // TestSingleNodeRestart restarts a cluster of one node, which has no other node to wait for.
 func TestSingleNodeRestart(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.RejoinWait = t.TempDir(), 10*time.Minute
 	for boot := range 3 {
@@ -148,6 +151,7 @@ func TestSingleNodeRestart(t *testing.T) {
 // TestDuplicateNameIsRejected starts a second node with the name of a running one. It fails during
 // or just after its start, and the first node does not list it as a failed member.
 func TestDuplicateNameIsRejected(t *testing.T) {
+	t.Parallel()
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)
@@ -178,6 +182,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 // TestBootstrapJoinsExistingCluster starts a node that expects to form a new cluster with members of
 // a running one. It joins that cluster instead.
 func TestBootstrapJoinsExistingCluster(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	l := startLocal(t, 3, cfg)
 	countUp(t, l.Node("n1"), "page")
@@ -196,6 +201,7 @@ func TestBootstrapJoinsExistingCluster(t *testing.T) {
 // TestNamesAndAddressesChange restarts a node with another name and other ports. Its identity is in
 // its directory and stays the same.
 func TestNamesAndAddressesChange(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)
@@ -227,6 +233,7 @@ func TestNamesAndAddressesChange(t *testing.T) {
 // TestRejectedNameIsNotKept starts a node with the name of another one by mistake. Without a
 // configured name it then has its old name again, even if its directory has the wrong one.
 func TestRejectedNameIsNotKept(t *testing.T) {
+	t.Parallel()
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)
@@ -270,6 +277,7 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 // TestCopiedDirectoryIsRejected starts a node on a copy of a running node's directory: with the same
 // name, with another one, and with a higher boot number. The original keeps running.
 func TestCopiedDirectoryIsRejected(t *testing.T) {
+	t.Parallel()
 	first := testConfig(t)
 	first.Name = "ada"
 	ada := startNode(t, first)

@@ -41,7 +41,7 @@ func (n *Node) renewalClient() *renewal.Client {
 	}
 	dir := n.cfg.Certificates.Dir()
 	if _, err := os.Stat(filepath.Join(dir, certs.CAKeyFile)); err == nil {
-		return nil // 'certs renew' replaces its files
+		return nil // it renews them itself
 	}
 	name := n.Name()
 	if cert := n.cfg.certificate(); cert == nil || cert.VerifyHostname(name) != nil {
@@ -63,22 +63,29 @@ func (n *Node) renewalClient() *renewal.Client {
 	}
 }
 
-// renew asks for new certificates, and returns when to ask again.
+// renew replaces the node's certificate if that is due, and returns when to check again.
 func (w *certificateWatch) renew(ctx context.Context) time.Duration {
-	if len(w.renewal.Members()) == 0 {
-		return renewalInterval // it has not joined yet
+	source, next := w.n.cfg.Certificates, renewalInterval
+	var changed bool
+	var err error
+	switch {
+	case source == nil:
+	case w.renewal == nil:
+		next = 0 // this needs no other node
+		changed, err = renewal.Own(source.Dir(), w.n.cfg.certificate())
+	case len(w.renewal.Members()) > 0: // it has joined
+		changed, err = w.renewal.Renew(ctx)
 	}
-	changed, err := w.renewal.Renew(ctx)
 	switch {
 	case errors.Is(err, renewal.ErrNoIssuer):
 		return renewalPause
 	case err != nil:
-		w.logger.Warn("cannot renew the node's certificate", "error", err, "retry_in", renewalPause)
+		w.n.logger.Warn("cannot renew the node's certificate", "error", err, "retry_in", renewalPause)
 		return renewalPause
 	case changed:
-		w.logger.Info("the cluster's CA renewed the node's certificate")
+		w.n.logger.Info("the cluster's CA renewed the node's certificate")
 		// The files are complete, so this can only fail if they change again.
-		_, _ = w.cfg.Certificates.Reload()
+		_, _ = source.Reload()
 	}
-	return renewalInterval
+	return next
 }

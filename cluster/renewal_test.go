@@ -15,6 +15,7 @@ import (
 // TestNodesGetNewCertificatesFromTheCA changes the CA on the node that has its key. The other
 // node has no files from an operator.
 func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
+	t.Parallel()
 	home := t.TempDir()
 	ca, err := certs.Create(home, certs.Options{})
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"crypto/x509/pkix"
 	"math/big"
 	"net"
-	"runtime"
 	"testing"
 	"time"
 
@@ -74,6 +73,7 @@ func (a *authority) node(name string) *tls.Config {
 }
 
 func TestCertificateSpeaksForOneNode(t *testing.T) {
+	t.Parallel()
 	table := &messages.Table{Members: []*messages.Member{{NodeId: "A", Name: "ada"}, {NodeId: "B", Name: "bob"}}}
 	for _, test := range []struct {
 		about        string
@@ -116,6 +116,7 @@ func TestCertificateSpeaksForOneNode(t *testing.T) {
 }
 
 func TestSecuredNodesFormAClusterWithEachOtherOnly(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	secured := func(name string, ca *authority) Config {
 		cfg := testConfig(t)
@@ -146,16 +147,12 @@ func TestSecuredNodesFormAClusterWithEachOtherOnly(t *testing.T) {
 	stranger := secured("eve", newAuthority(t))
 	stranger.Join, stranger.Expect = second.Join, 0
 	eve := startNode(t, stranger)
-	deadline := time.Now().Add(patience)
-	for refused := false; !refused; {
-		if time.Now().After(deadline) {
-			t.Fatal("no node rejected the untrusted one")
-		}
+	waitFor(t, "a node to reject the untrusted one", func() (refused bool) {
 		for _, p := range eve.links.Peers() {
 			refused = refused || p.Known && !p.Up && p.Err != nil && p.NodeID == ada.ID()
 		}
-		runtime.Gosched()
-	}
+		return refused
+	})
 	for _, p := range append(ada.links.Peers(), bob.links.Peers()...) {
 		if p.NodeID == eve.ID() && p.Up {
 			t.Errorf("there is a link to a node with a certificate of another authority")

@@ -169,6 +169,7 @@ func (s subscriber) restored() subscriber {
 }
 
 func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
+	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, nil)
 	s.post("good", "0") // before the subscription
 	s.create(in, http.StatusOK)
@@ -194,6 +195,7 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 }
 
 func TestRestoredSubscriptionContinues(t *testing.T) {
+	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, nil)
 	s.create(in, http.StatusOK)
 	in.refuse("bad")
@@ -219,6 +221,7 @@ func TestRestoredSubscriptionContinues(t *testing.T) {
 }
 
 func TestExpiredEventsAreReported(t *testing.T) {
+	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, func(c *Config) { c.ReplicaLimits.EventsKept = 3 })
 	s.create(in, http.StatusOK)
 	s.pause()
@@ -237,6 +240,7 @@ func TestExpiredEventsAreReported(t *testing.T) {
 }
 
 func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
+	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, nil)
 	old := startSubscriber(t, func(c *Config) { c.level = new(uint32(ring.FirstLevel)) })
 	if got := old.create(in, http.StatusUnprocessableEntity); !strings.Contains(got, "upgrade finalize") {
@@ -249,6 +253,7 @@ func TestSubscriptionsNeedFinalizedUpgrade(t *testing.T) {
 }
 
 func TestSubscriptionRoutes(t *testing.T) {
+	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, nil)
 	shown := s.create(in, http.StatusOK) + s.create(in, http.StatusUnprocessableEntity)
 	for _, path := range []string{delivery.Path, delivery.Path + "/show?name=Chat", "/v1/audit"} {

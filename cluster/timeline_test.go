@@ -10,6 +10,7 @@ import (
 )
 
 func TestHistoryHasOutagesAtEveryNode(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir = t.TempDir()
 	l := startLocal(t, 3, cfg)

@@ -1,8 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
+	"os"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
@@ -15,20 +18,24 @@ const DefaultTraceSample = 0.01
 
 // startTracing starts the export of traces, if there is a collector.
 func (n *Node) startTracing(ctx context.Context) error {
-	if n.cfg.TraceEndpoint == "" {
+	cfg := tracing.Config{
+		Endpoint: n.cfg.TraceEndpoint, Sample: max(cmp.Or(n.cfg.TraceSample, DefaultTraceSample), 0), Keys: n.cfg.TraceKeys,
+		NodeID: n.ID(), Name: n.Name(), Version: n.cfg.Version, Logger: n.logger,
+	}
+	if n.cfg.TraceFromEnvironment {
+		cfg = cfg.WithEnvironment(os.Getenv, n.cfg.TraceSample != 0)
+	}
+	if cfg.Endpoint == "" {
 		return nil
 	}
-	tracer, err := tracing.Start(ctx, tracing.Config{
-		Endpoint: n.cfg.TraceEndpoint, Sample: max(n.cfg.TraceSample, 0), Keys: n.cfg.TraceKeys,
-		NodeID: n.ID(), Name: n.Name(), Version: n.cfg.Version, Logger: n.logger,
-	})
+	tracer, err := tracing.Start(ctx, cfg)
 	n.tracer = tracer
 	return err
 }
 
 // checkTracing checks the settings for traces.
 func (c Config) checkTracing() error {
-	if c.TraceSample > 1 {
+	if c.TraceSample > 1 || math.IsNaN(c.TraceSample) {
 		return fmt.Errorf("TraceSample (--trace-sample) is %v; it is the share of requests to trace, at most 1", c.TraceSample)
 	}
 	if c.TraceEndpoint == "" {

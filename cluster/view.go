@@ -48,6 +48,11 @@ func (v view) Status(ctx context.Context) (*api.Status, error) {
 	if v.n.failed() { // the engine no longer answers
 		return v.n.status(&node.Status{}), nil
 	}
+	return afterHandovers(ctx, v.Route, v.statusNow)
+}
+
+// statusNow returns the status at this moment.
+func (v view) statusNow(ctx context.Context) (*api.Status, error) {
 	got := make(chan *node.Status, 1)
 	v.n.engine.Status(func(s *node.Status) { got <- s })
 	select {
@@ -92,13 +97,20 @@ func (n *Node) status(s *node.Status) *api.Status {
 		status.Former = append(status.Former, api.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
 	}
 	status.Certificates = n.certificateStatus(time.Now())
+	status.Alerts = append(status.Alerts, n.accessAlerts(time.Now())...)
+	status.Alerts = append(status.Alerts, n.diskAlerts(s.BlockingDisks)...)
+	status.Alerts = append(status.Alerts, engineAlerts(n.Name(), status.Supervised)...)
 	status.JoinProblems = joinProblems(n.gossip.Members(), n.gossip.Problems())
 	if err := n.failure.get(); err != nil {
 		status.Failure = err.Error()
 	}
 	status.Partitions = n.partitions(s, table)
 	status.OpenStates = api.OpenStates(table, status.Partitions)
+	status.Alerts = append(status.Alerts, n.delivery.Alerts()...)
 	status.Members = n.memberList(s, table, status.Partitions)
+	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), n.leftoverKinds(s)
+	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
+		refusedAlerts(n.gossip.Members(), s.Reachable, table, time.Now()))
 	return status
 }
 
@@ -154,7 +166,7 @@ func (n *Node) reported(p *api.PartitionStatus, r *messages.ReplicaReport, table
 	if p.Role != api.RoleMaster {
 		return
 	}
-	p.Recovered = r.GetRecovered()
+	p.Recovered, p.Blocked = r.GetRecovered(), r.GetBlocked()
 	p.Turns, p.Reads, p.CallsPerSec = r.GetTurns(), r.GetReads(), n.stats.rate(p.ID, r.GetTerm())
 	nodes := map[uint64]string{}
 	a := ring.AssignmentOf(table, p.ID)
@@ -234,10 +246,11 @@ func (n *Node) memberList(s *node.Status, table *messages.Table, partitions []ap
 		decided(m, table)
 	}
 	// Gossip remembers former members for a while, and nodes that never belonged to the
-	// cluster, such as one that was rejected.
+	// cluster. A refused node has no link, and does not affect the cluster's health.
 	list = slices.DeleteFunc(list, func(m api.MemberStatus) bool {
 		foreign := table.GetEpoch() > 0 && !inTable(table, m.NodeID)
-		return (foreign || m.Standing == api.StandingFormer) && m.State != gossip.Alive.String()
+		alive, former := m.State == gossip.Alive.String(), m.Standing == api.StandingFormer
+		return former && !alive || foreign && !former && (!alive || !m.Linked)
 	})
 	slices.SortFunc(list, func(a, b api.MemberStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,11 +20,20 @@ func (v view) Newest(ctx context.Context) (*messages.Table, error) {
 	return table, v.n.askRing(ctx, &messages.Call{Method: ringowner.GetTable.Name(), Query: true}, &messages.GetTableRequest{}, table)
 }
 
-// Owner implements api.Ring.
+// Owner implements api.Ring. Like a call, it waits while the ring owner changes.
 func (v view) Owner(ctx context.Context, plan bool) (*messages.OwnerView, error) {
-	if err := v.n.failure.get(); err != nil {
-		return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the engine of this node stopped; ask another node", Err: err}
+	for {
+		if err := v.n.failure.get(); err != nil {
+			return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the engine of this node stopped; ask another node", Err: err}
+		}
+		if answer, err := v.askOwner(ctx, plan); err == nil || sleep.For(ctx, handoverPoll) != nil {
+			return answer, err
+		}
 	}
+}
+
+// askOwner asks the node that is the ring owner now.
+func (v view) askOwner(ctx context.Context, plan bool) (*messages.OwnerView, error) {
 	type answer struct {
 		view *messages.OwnerView
 		err  error

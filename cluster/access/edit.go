@@ -16,8 +16,8 @@ import (
 // newFileText is a new access file. Clients with the certificates of 'ringmaster certs' have
 // the roles in them.
 const newFileText = `# Who may do what in this cluster: see docs/operating/access.md.
-# Add tokens with 'ringmaster access token'. The nodes take the file with the highest revision
-# from each other, so increase it when you edit the file.
+# Add tokens with 'ringmaster access token'. The nodes merge their edits of this file.
+# Increase the revision when you edit it by hand.
 revision: 1
 `
 
@@ -34,15 +34,32 @@ func PutToken(name string, t Token) error {
 	return edit(name, func(e *editor) error { return e.put("tokens", t.Name, t) })
 }
 
+// AddToken adds a token to a file. If a token that is not revoked has its name, the error
+// matches fs.ErrExist.
+func AddToken(name string, t Token) error {
+	return edit(name, func(e *editor) error {
+		if slices.ContainsFunc(e.file.Tokens, func(old Token) bool { return old.Name == t.Name && !old.Revoked }) {
+			return fmt.Errorf("token %q: %w", t.Name, fs.ErrExist)
+		}
+		return e.put("tokens", t.Name, t)
+	})
+}
+
 // Revoke revokes the token with a name, or else certificates: those with the name or serial
 // number. It returns "token" or "certificate".
 func Revoke(name, revoked string) (what string, err error) {
 	err = edit(name, func(e *editor) error {
 		for _, t := range e.file.Tokens {
-			if t.Name == revoked {
+			// The second name is that of a token that was created as NAME on another node.
+			if t.Name == revoked || t.Name == t.secondName(revoked) {
 				what, t.Revoked = "token", true
-				return e.put("tokens", t.Name, t)
+				if err := e.put("tokens", t.Name, t); err != nil {
+					return err
+				}
 			}
+		}
+		if what != "" {
+			return nil
 		}
 		what = "certificate"
 		return e.put("certificates", revoked, CertificateRule{Name: revoked, Revoked: true})
@@ -57,6 +74,7 @@ type editor struct {
 }
 
 func edit(name string, change func(*editor) error) error {
+	defer files.Lock(name)()
 	text, err := files.ReadText(name)
 	if err != nil {
 		return fmt.Errorf("access file: %w", err)

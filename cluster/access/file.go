@@ -18,8 +18,8 @@ import (
 
 // File is the content of an access file, in YAML. Unknown fields are errors.
 type File struct {
-	// Revision orders the versions of the file. Nodes take the newest one from each other, so
-	// increase it with every change. 0: the node's file is its own.
+	// Revision orders the versions of the file. Nodes merge the edits of files that have
+	// one; increase it with every change. 0: the node's file is its own.
 	Revision uint64 `yaml:"revision,omitempty"`
 	// Tokens are the bearer tokens, each with the SHA-256 hash of its secret.
 	Tokens []Token `yaml:"tokens,omitempty"`
@@ -65,7 +65,8 @@ type OIDCConfig struct {
 	Audience string `yaml:"audience"`
 	// Name is the claim with the caller's name. Default "sub".
 	Name string `yaml:"name,omitempty"`
-	// Claim is the claim, a text or a list, whose values the grants name. Default "groups".
+	// Claim is the claim, a text or a list, whose values the grants name. Dots separate
+	// nested claims. Default "groups".
 	Claim string `yaml:"claim,omitempty"`
 	// Grants are the rights by value of the claim. The first one that fits counts.
 	Grants []OIDCGrant `yaml:"grants"`

@@ -9,8 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -19,40 +17,21 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 )
 
-const (
-	// oidcTimeout limits a request to an issuer.
-	oidcTimeout = 10 * time.Second
-	// oidcRetry is the pause after a failed discovery, so that calls don't wait for an issuer
-	// that is down.
-	oidcRetry = 5 * time.Second
-	// verifiedMax limits the tokens whose signature is known to be valid.
-	verifiedMax = 10_000
-)
+// verifiedMax limits the tokens whose signature is known to be valid.
+const verifiedMax = 10_000
 
-// issuer verifies the tokens of an OpenID Connect provider. It finds the provider's keys when
-// the first token arrives, so a node starts without it.
+// issuer verifies the tokens of an OpenID Connect provider by the rules of one file.
 type issuer struct {
-	cfg    OIDCConfig
-	client *http.Client
+	*provider
+	// entries are those of the file for this issuer.
+	entries []OIDCConfig
 
-	mu       sync.Mutex
-	verifier *oidc.IDTokenVerifier
-	failure  error
-	retryAt  time.Time
-	// verified saves the signature check of repeated tokens.
-	verified map[[sha256.Size]byte]*Identity
-}
-
-// issuerOf returns the previous issuer if it has not changed, else a new one.
-func issuerOf(cfg OIDCConfig, previous *ruleSet) *issuer {
-	if previous != nil {
-		for _, i := range previous.issuers {
-			if reflect.DeepEqual(i.cfg, cfg) {
-				return i
-			}
-		}
+	// verified saves the signature check of repeated tokens, while the keys stay the same.
+	verified struct {
+		sync.Mutex
+		keys   *keySet
+		tokens map[[sha256.Size]byte]*Identity
 	}
-	return &issuer{cfg: cfg, client: &http.Client{Timeout: oidcTimeout}, verified: make(map[[sha256.Size]byte]*Identity)}
 }
 
 // isJWT distinguishes signed tokens from those in the file, which have no dot.
@@ -60,117 +39,138 @@ func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // jwt verifies a token of the issuer that it names.
 func (r *ruleSet) jwt(ctx context.Context, token string) (*Identity, error) {
-	named, err := issuerIn(token)
-	if err != nil {
-		return nil, err
+	// These are not verified yet. They only select the key.
+	var header struct {
+		KeyID string `json:"kid"`
 	}
-	for _, i := range r.issuers {
-		if i.cfg.Issuer == named {
-			return i.verify(ctx, token)
-		}
-	}
-	return nil, fmt.Errorf("token of the issuer %.200q: %w", named, ErrUnknownToken)
-}
-
-// issuerIn returns the issuer that a token names, before its signature is verified.
-func issuerIn(token string) (string, error) {
-	body, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
 	var claims struct {
 		Issuer string `json:"iss"`
 	}
-	if err == nil {
-		err = json.Unmarshal(body, &claims)
+	for i, into := range []any{&header, &claims} {
+		text, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[i])
+		if err == nil {
+			err = json.Unmarshal(text, into)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("malformed JWT: %w", err)
+		}
 	}
-	if err != nil {
-		return "", fmt.Errorf("malformed JWT: %w", err)
+	i := r.issuers[claims.Issuer]
+	if i == nil {
+		return nil, fmt.Errorf("token of the issuer %.200q: %w", claims.Issuer, ErrUnknownToken)
 	}
-	return claims.Issuer, nil
+	return i.verify(ctx, header.KeyID, token)
 }
 
-func (i *issuer) verify(ctx context.Context, token string) (*Identity, error) {
+func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, error) {
+	keys, err := i.current(ctx, false)
+	if err != nil {
+		return nil, err
+	}
 	hash := sha256.Sum256([]byte(token))
-	i.mu.Lock()
-	known := i.verified[hash]
-	i.mu.Unlock()
-	if known != nil && known.Valid(time.Now()) {
+	i.verified.Lock()
+	known, checked := i.verified.tokens[hash], i.verified.keys
+	i.verified.Unlock()
+	if known != nil && checked == keys && known.Valid(time.Now()) {
 		return known, nil
 	}
-	verifier, err := i.find()
-	if err != nil {
-		return nil, fmt.Errorf("the OIDC issuer %s: %w", i.cfg.Issuer, err)
+	verified, err := keys.verify(ctx, i.issuer, keyID, token)
+	if errors.Is(err, errUnknownKey) {
+		if keys, err = i.current(ctx, true); err != nil {
+			return nil, err
+		}
+		verified, err = keys.verify(ctx, i.issuer, keyID, token)
 	}
-	verified, err := verifier.Verify(oidc.ClientContext(ctx, i.client), token)
 	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
-		return nil, fmt.Errorf("token of %s: %w at %s", i.cfg.Issuer, ErrExpired, Date{expired.Expiry})
+		return nil, fmt.Errorf("token of %s: %w at %s", i.issuer, ErrExpired, Date{expired.Expiry})
 	} else if err != nil {
-		return nil, fmt.Errorf("token of %s: %w", i.cfg.Issuer, err)
+		return nil, fmt.Errorf("token of %s: %w", i.issuer, err)
 	}
 	identity, err := i.identity(verified)
 	if err != nil {
 		return nil, err
 	}
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if len(i.verified) >= verifiedMax {
-		clear(i.verified)
+	i.verified.Lock()
+	defer i.verified.Unlock()
+	if i.verified.keys != keys || len(i.verified.tokens) >= verifiedMax {
+		i.verified.keys, i.verified.tokens = keys, make(map[[sha256.Size]byte]*Identity)
 	}
-	i.verified[hash] = identity
+	i.verified.tokens[hash] = identity
 	return identity, nil
 }
 
-// find returns the verifier, after it has found the provider's keys.
-func (i *issuer) find() (*oidc.IDTokenVerifier, error) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.verifier != nil || time.Now().Before(i.retryAt) {
-		return i.verifier, i.failure
-	}
-	// The provider outlives this request, and so do its keys.
-	ctx := oidc.ClientContext(context.Background(), i.client)
-	provider, err := oidc.NewProvider(ctx, i.cfg.Issuer)
-	if err != nil {
-		i.failure, i.retryAt = err, time.Now().Add(oidcRetry)
-		return nil, err
-	}
-	i.verifier, i.failure = provider.VerifierContext(ctx, &oidc.Config{ClientID: i.cfg.Audience}), nil
-	return i.verifier, nil
-}
-
-// identity returns the rights of the first grant whose value a token has. Without one, the
-// caller has no role.
+// identity returns the rights of the first grant whose audience and value a token has. Without
+// one, the caller has no role.
 func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
 	var claims map[string]any
 	if err := token.Claims(&claims); err != nil {
-		return nil, fmt.Errorf("the claims of a token of %s: %w", i.cfg.Issuer, err)
+		return nil, fmt.Errorf("the claims of a token of %s: %w", i.issuer, err)
 	}
-	name := token.Subject
-	if text, ok := claims[i.cfg.Name].(string); ok && text != "" {
-		name = text
-	}
-	values := textsOf(claims[cmp.Or(i.cfg.Claim, "groups")])
-	for _, g := range i.cfg.Grants {
-		if slices.Contains(values, g.Value) {
-			return g.identity(name, token.Expiry), nil
+	var withoutRole *Identity
+	for _, e := range i.entries {
+		if !slices.Contains(token.Audience, e.Audience) {
+			continue
 		}
+		name, _ := claimAt(claims, e.Name).(string)
+		name = cmp.Or(name, token.Subject)
+		values := valuesOf(claims, e.claim())
+		for _, g := range e.Grants {
+			if slices.Contains(values, g.Value) {
+				return g.identity(name, token.Expiry), nil
+			}
+		}
+		withoutRole = cmp.Or(withoutRole, (&Grant{}).identity(name, token.Expiry))
 	}
-	return (&Grant{}).identity(name, token.Expiry), nil
+	if withoutRole == nil {
+		return nil, fmt.Errorf("token of %s: the access file has no entry for its audience %.200q", i.issuer, token.Audience)
+	}
+	return withoutRole, nil
 }
 
-// textsOf returns the values of a claim, which is a text or a list.
-func textsOf(claim any) []string {
-	switch c := claim.(type) {
+// claim returns the claim whose values the grants name.
+func (c *OIDCConfig) claim() string { return cmp.Or(c.Claim, "groups") }
+
+// claimAt returns a claim, or nil. Dots separate nested claims, but names may have dots, too.
+// A claim that the issuer calls unverified, as with email_verified, is the user's own word and
+// does not count.
+func claimAt(claims map[string]any, path string) any {
+	if value, ok := claims[path]; ok {
+		// Some issuers write it as a string.
+		if verified := claims[path+"_verified"]; verified != nil && !strings.EqualFold(fmt.Sprint(verified), "true") {
+			return nil
+		}
+		return value
+	}
+	for i, c := range path {
+		if c != '.' {
+			continue
+		}
+		if nested, ok := claims[path[:i]].(map[string]any); ok {
+			if value := claimAt(nested, path[i+1:]); value != nil {
+				return value
+			}
+		}
+	}
+	return nil
+}
+
+// valuesOf returns the values of a claim, which is a text or a list. Only scopes are separated
+// by spaces (RFC 8693); other values may contain them.
+func valuesOf(claims map[string]any, path string) []string {
+	var texts []string
+	switch c := claimAt(claims, path).(type) {
 	case string:
-		return []string{c}
+		if texts = []string{c}; path == "scope" || path == "scp" {
+			texts = append(texts, strings.Fields(c)...)
+		}
 	case []any:
-		var texts []string
 		for _, v := range c {
 			if text, ok := v.(string); ok {
 				texts = append(texts, text)
 			}
 		}
-		return texts
 	}
-	return nil
+	return texts
 }
 
 func isLoopback(host string) bool {

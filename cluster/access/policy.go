@@ -2,14 +2,15 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
+	"maps"
 	"net/http"
-	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +26,11 @@ const reloadInterval = 2 * time.Second
 type Config struct {
 	// File is the access file; see [File].
 	File string
+	// HistoryFile keeps the edits of the access file across restarts, so that they can be merged
+	// with those of other nodes. Default: they are kept in memory.
+	HistoryFile string
+	// OIDCCAFile has CAs in PEM to trust for OIDC issuers, besides those of the system.
+	OIDCCAFile string
 	// IsNode reports whether a certificate belongs to a member of the cluster. Default: none
 	// does.
 	IsNode func(*x509.Certificate) bool
@@ -44,25 +50,36 @@ type Policy struct {
 		all map[*follower]struct{}
 	}
 
-	mu sync.Mutex
-	// seen is the file's last known state, problem its last error.
-	seen    fs.FileInfo
-	problem error
+	// mu guards store. Requests and probes never wait for it.
+	mu    sync.Mutex
+	store store
+	// problem is the result of Problem.
+	problem atomic.Pointer[error]
 
+	// now is the clock for the age of issuers' keys.
+	now     func() time.Time
 	stop    context.CancelFunc
 	life    context.Context //nolint:containedctx // the life of the policy, not of a call
 	running sync.WaitGroup
 }
 
 // New reads the access file and returns its policy, which the caller closes.
-func New(cfg Config) (*Policy, error) {
+func New(cfg Config) (*Policy, error) { return newPolicy(cfg, time.Now) }
+
+func newPolicy(cfg Config, now func() time.Time) (*Policy, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.IsNode == nil {
 		cfg.IsNode = func(*x509.Certificate) bool { return false }
 	}
-	p := &Policy{cfg: cfg}
+	if _, err := issuerRoots(cfg.OIDCCAFile); err != nil {
+		return nil, err
+	}
+	p := &Policy{cfg: cfg, now: now, store: store{name: cfg.File, stateFile: cfg.HistoryFile}}
+	if err := p.store.load(); err != nil {
+		cfg.Logger.Warn("the history of the access file is unusable and begins again", "file", cfg.HistoryFile, "error", err)
+	}
 	p.followers.all = make(map[*follower]struct{})
 	p.life, p.stop = context.WithCancel(context.Background())
 	if _, err := p.Reload(); err != nil {
@@ -88,13 +105,19 @@ func (p *Policy) watch() {
 			return
 		case <-ticker.C:
 		}
+		p.refreshKeys()
 		p.mu.Lock()
-		now, err := os.Stat(p.cfg.File)
-		same := err == nil && p.seen != nil && os.SameFile(now, p.seen) && now.ModTime().Equal(p.seen.ModTime()) && now.Size() == p.seen.Size()
+		outdated := p.store.outdated()
 		p.mu.Unlock()
-		if !same {
+		if outdated {
 			_, _ = p.Reload() // it logs the error
 		}
+	}
+}
+
+func (p *Policy) refreshKeys() {
+	for _, i := range p.rules.Load().issuers {
+		i.refresh()
 	}
 }
 
@@ -103,69 +126,92 @@ func (p *Policy) watch() {
 func (p *Policy) Reload() (changed bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	before := p.rules.Load()
-	// The state comes first: a change during the read is then noticed.
-	seen, err := os.Stat(p.cfg.File)
-	var text []byte
-	if err == nil {
-		text, err = files.ReadText(p.cfg.File)
+	defer files.Lock(p.cfg.File)()
+	broken := p.store.unusable != nil
+	if p.store.read(); p.store.unusable != nil && p.rules.Load() == nil {
+		return false, p.store.unusable
 	}
-	p.seen = seen
-	if err == nil && before != nil && p.problem == nil && bytes.Equal(text, before.text) {
-		return false, nil
-	}
-	var file *File
-	if err == nil {
-		file, err = Parse(text)
-	}
-	if err != nil {
-		err = fmt.Errorf("access file %s: %w", p.cfg.File, err)
-		if before != nil && (p.problem == nil || p.problem.Error() != err.Error()) {
-			p.cfg.Logger.Error("the new access file is unusable; the previous rules stay in force", "error", err)
-		}
-		p.problem = err
-		return false, err
-	}
-	p.rules.Store(newRuleSet(text, file, before))
-	p.problem = nil
-	if before != nil {
-		if file.Revision > 0 && file.Revision <= before.revision {
-			p.cfg.Logger.Warn("the access file changed, but not its revision, so the other nodes keep their rules; increase the revision", "file", p.cfg.File)
-		}
-		p.notifyFollowers()
-		p.cfg.Logger.Info("new access rules are in force", "file", p.cfg.File, "revision", file.Revision)
-	}
-	return true, nil
+	return p.apply() || broken && p.store.unusable == nil, p.store.unusable
 }
 
-// Shared returns the file if nodes pass it on to each other, and its revision. Revision 0 means
+// apply stores the current version and puts it in force. It reports whether its text is new.
+func (p *Policy) apply() (changed bool) {
+	s, before := &p.store, p.rules.Load()
+	s.write()
+	problem := cmp.Or(s.unusable, s.unwritten, s.unsaved)
+	if s.unusable != nil {
+		problem = fmt.Errorf("the previous rules stay in force: %w", problem)
+	}
+	// The texts of failed writes differ in the names of temporary files.
+	if old := p.problem.Swap(&problem); problem != nil && (old == nil || *old == nil || s.unusable != nil && (*old).Error() != problem.Error()) {
+		p.cfg.Logger.Error("the access file needs attention", "error", problem)
+	}
+	if before != nil && before.version == s.current {
+		return false
+	}
+	p.rules.Store(newRuleSet(p, s.current, before))
+	if before != nil && bytes.Equal(before.text, s.current.text) {
+		return false
+	}
+	if before != nil {
+		if revision := s.current.file.Revision; revision > 0 && revision < before.file.Revision {
+			p.cfg.Logger.Warn("the access file has a lower revision than before, so it counts as an old copy and the other nodes keep their rules; to edit it, increase the revision",
+				"file", p.cfg.File, "before", before.file.Revision)
+		}
+		p.notifyFollowers()
+		p.cfg.Logger.Info("new access rules are in force", "file", p.cfg.File, "revision", s.current.file.Revision)
+	}
+	return true
+}
+
+// Shared returns the file as nodes pass it on to each other, and its revision. Revision 0 means
 // that they don't.
 func (p *Policy) Shared() (text []byte, revision uint64) {
 	rules := p.rules.Load()
-	return rules.text, rules.revision
+	return rules.shared(), rules.file.Revision
 }
 
-// Adopt replaces the file by that of another node if it has a higher revision. Nodes whose file
-// has no revision keep theirs.
+// Adopt merges the edits in the file of another node into this node's, and reports whether that
+// has changed. Files without a revision are not merged.
 func (p *Policy) Adopt(text []byte) (adopted bool, err error) {
-	file, err := Parse(text)
+	if own, _ := p.Shared(); bytes.Equal(text, own) {
+		return false, nil
+	}
+	theirs, err := parseVersion(text)
 	if err != nil {
 		return false, fmt.Errorf("the access file of another node: %w", err)
 	}
-	if _, own := p.Shared(); own == 0 || file.Revision <= own {
+	if theirs.history == nil {
 		return false, nil
 	}
-	if err := files.Replace(p.cfg.File, text, 0o600); err != nil {
-		return false, err
-	}
-	return p.Reload()
-}
-
-// Problem is the error of the file if its newest version is invalid, else nil.
-func (p *Policy) Problem() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.problem
+	defer files.Lock(p.cfg.File)()
+	// The file may have an edit that the policy has not noticed yet.
+	if p.store.read(); p.store.current.history != nil {
+		var merged *version
+		if merged, err = p.store.current.merge(theirs); err == nil {
+			p.store.current = merged
+		} else {
+			err = fmt.Errorf("cannot merge the access file of another node: %w", err)
+		}
+	}
+	return p.apply(), err
+}
+
+// Problem is why the file differs from the rules in force, such as a mistake in it, or nil.
+func (p *Policy) Problem() error { return *p.problem.Load() }
+
+// IssuerProblems are the errors of the OIDC issuers whose keys could not be fetched.
+func (p *Policy) IssuerProblems() []error {
+	var problems []error
+	issuers := p.rules.Load().issuers
+	for _, name := range slices.Sorted(maps.Keys(issuers)) {
+		if err := issuers[name].problem(); err != nil {
+			problems = append(problems, err)
+		}
+	}
+	return problems
 }
 
 // Credentials are what a client presents.

@@ -204,15 +204,24 @@ func TestReload(t *testing.T) {
 
 // An open connection loses its rights when its credentials expire.
 func TestFollowExpiry(t *testing.T) {
-	p := newPolicy(t, `tokens: [{name: web, hash: "`+hash("one")+`", role: viewer, expires: `+time.Now().Add(time.Second).Format(time.RFC3339Nano)+`}]`)
-	web, err := p.token("one")
-	if err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan *access.Identity, 1)
-	defer p.Follow(access.Credentials{Token: "one"}, web, func(i *access.Identity) { ended <- i })()
-	if i := <-ended; i.Has(access.Describe) {
-		t.Errorf("got %+v", i)
+	// On a busy machine, the token may expire before it is used.
+	for lifetime := time.Second; ; lifetime *= 2 {
+		expires := time.Now().Add(lifetime)
+		p := newPolicy(t, `tokens: [{name: web, hash: "`+hash("one")+`", role: viewer, expires: `+expires.Format(time.RFC3339Nano)+`}]`)
+		web, err := p.token("one")
+		if err != nil && time.Now().After(expires) {
+			continue
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		ended := make(chan *access.Identity, 1)
+		stop := p.Follow(access.Credentials{Token: "one"}, web, func(i *access.Identity) { ended <- i })
+		if i := <-ended; i.Has(access.Describe) {
+			t.Errorf("got %+v", i)
+		}
+		stop()
+		return
 	}
 }
 

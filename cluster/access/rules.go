@@ -41,6 +41,7 @@ var rules = []Rule{
 	{"GET /readyz", Open, ""},
 	{RouteReadyVerbose, View, ""},
 	{"POST /grpc.health.v1.Health/Check", Open, ""},
+	{"POST /grpc.health.v1.Health/Watch", Open, ""},
 
 	{RouteKnown, Describe, ""},
 	{RouteForward, Describe, ""},
@@ -99,6 +100,10 @@ var rules = []Rule{
 	{RouteLinkWatch, ReadState, ""},
 	{RouteLinkOutcome, Call, ""},
 
+	{"GET /v1/failing", ReadState, ""},
+	{"POST /v1/failing/retry", Operate, "retry failing work"},
+	{"POST /v1/failing/discard", Operate, "discard failing work"},
+
 	{"GET /v1/audit", Operate, ""},
 	{"POST /v1/members/{name}/drain", Operate, "drain"},
 	{"POST /v1/members/{name}/undrain", Operate, "undrain"},
@@ -106,7 +111,7 @@ var rules = []Rule{
 	{"POST /v1/members/{name}/recommission", Operate, "recommission"},
 	{"POST /v1/rebalance/apply", Operate, "apply moves"},
 	{"POST /v1/rebalance/cancel", Operate, "cancel moves"},
-	{"POST /v1/backup/hold", Operate, "back up"},
+	{"POST /v1/backup/hold", Operate | ReadState, "back up"},
 	{"POST /v1/backup/release", Operate, ""},
 	{"GET /v1/backup/rows", Operate | ReadState, ""},
 	{"POST /v1/restore", Operate, "restore"},

@@ -9,33 +9,45 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
 // ruleSet is a parsed access file. It does not change.
 type ruleSet struct {
-	// text is the file.
-	text     []byte
-	revision uint64
+	*version
+	// shared returns the text for other nodes.
+	shared func() []byte
 	// tokens finds tokens by the first bytes of their hashes.
 	tokens       map[tokenIndex][]*Token
 	certificates []CertificateRule
-	issuers      []*issuer
+	issuers      map[string]*issuer
 }
 
 type tokenIndex [8]byte
 
-// newRuleSet prepares a file's rules. It reuses the issuers of the previous rules, with their
-// keys, if they have not changed.
-func newRuleSet(text []byte, f *File, previous *ruleSet) *ruleSet {
-	r := &ruleSet{text: text, revision: f.Revision, tokens: make(map[tokenIndex][]*Token), certificates: f.Certificates}
+// newRuleSet prepares a file's rules. Issuers of the previous rules keep their keys.
+func newRuleSet(p *Policy, v *version, previous *ruleSet) *ruleSet {
+	f := v.file
+	r := &ruleSet{
+		version: v, shared: sync.OnceValue(v.withHistory),
+		tokens: make(map[tokenIndex][]*Token), certificates: f.Certificates, issuers: make(map[string]*issuer),
+	}
 	for i := range f.Tokens {
 		t := &f.Tokens[i]
 		at := tokenIndex(t.Hash[:8])
 		r.tokens[at] = append(r.tokens[at], t)
 	}
 	for _, cfg := range f.OIDC {
-		r.issuers = append(r.issuers, issuerOf(cfg, previous))
+		i := r.issuers[cfg.Issuer]
+		if i == nil {
+			i = &issuer{provider: &provider{policy: p, issuer: cfg.Issuer}}
+			if previous != nil && previous.issuers[cfg.Issuer] != nil {
+				i.provider = previous.issuers[cfg.Issuer].provider
+			}
+			r.issuers[cfg.Issuer] = i
+		}
+		i.entries = append(i.entries, cfg)
 	}
 	return r
 }
@@ -64,13 +76,15 @@ func (r *ruleSet) token(ctx context.Context, secret string) (*Identity, error) {
 // checkCertificate returns an error for an expired or revoked certificate. Its issuer was
 // verified when it connected.
 func (r *ruleSet) checkCertificate(cert *x509.Certificate) error {
-	if time.Now().After(cert.NotAfter) {
-		return fmt.Errorf("%w at %s", ErrExpired, cert.NotAfter.UTC().Format(time.RFC3339))
-	}
 	for i := range r.certificates {
-		if c := &r.certificates[i]; c.Revoked && c.matches(cert) {
+		c := &r.certificates[i]
+		// Nodes compare DNS names in any letter case.
+		if c.Revoked && (c.matches(cert) || slices.ContainsFunc(cert.DNSNames, func(name string) bool { return strings.EqualFold(name, c.Name) })) {
 			return ErrRevoked
 		}
+	}
+	if time.Now().After(cert.NotAfter) {
+		return fmt.Errorf("%w at %s", ErrExpired, cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

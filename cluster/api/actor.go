@@ -22,6 +22,7 @@ const (
 	HeaderTerm           = "Actor-Term"
 	HeaderIndex          = "Actor-Index"
 	HeaderReplayed       = "Actor-Replayed"
+	HeaderCommitted      = "Actor-Committed"
 	HeaderRead           = "Read"
 	HeaderLag            = "Actor-Lag"
 	HeaderVersion        = "Actor-Version"
@@ -48,12 +49,25 @@ func (s *Server) serveCall(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.write(w)
 		return
 	}
-	body, err := m.EncodeJSON(reply.GetPayload())
+	body, err := replyJSON(m, reply.GetPayload())
 	if err != nil {
-		(&Problem{Code: "failed", Message: err.Error(), Partition: &partition, status: http.StatusInternalServerError}).write(w)
+		s.problemOf(asError(err), &partition).write(w)
 		return
 	}
-	writeBody(w, http.StatusOK, "application/json", append(body, '\n'))
+	writeBody(w, http.StatusOK, "application/json", body)
+}
+
+// replyJSON converts the reply of a successful call to a line of JSON. Its error says whether
+// the call changed anything.
+func replyJSON(m *method, payload []byte) ([]byte, error) {
+	body, err := m.EncodeJSON(payload)
+	switch {
+	case err == nil:
+		return append(body, '\n'), nil
+	case m.Query:
+		return nil, &actors.Error{Code: actors.CodeFailed, Message: err.Error()}
+	}
+	return nil, &actors.Error{Code: actors.CodeOutcomeUnknown, Committed: true, Message: "the command took effect, but its reply cannot be sent: " + err.Error()}
 }
 
 // partitionOf is the partition that answers a call; 0 while the node has no cluster.
@@ -77,7 +91,7 @@ func (s *Server) receipt(w http.ResponseWriter, reply *messages.Reply, partition
 
 func (s *Server) receiptHeaders(h http.Header, reply *messages.Reply, partition uint64, stale bool) {
 	h.Set(HeaderPartition, strconv.FormatUint(partition, 10))
-	ok := reply.GetCode() == messages.Code_CODE_OK
+	ok := reply.GetCode() == messages.Code_CODE_OK || reply.GetReplyDropped()
 	if ok || reply.GetCode() == messages.Code_CODE_REJECTED {
 		h.Set(HeaderNode, s.nodeName(reply.GetMasterNode()))
 		h.Set(HeaderTerm, strconv.FormatUint(reply.GetTerm(), 10))
@@ -187,12 +201,12 @@ func (s *Server) setIdempotencyKey(call *messages.Call, key string) *Problem {
 		return p
 	}
 	call.Request = wire.KeyRequestID(call.GetKind(), call.GetKey(), key)
-	call.IdempotencyKey = true
+	call.IdempotencyKey, call.KeyAlias = true, wire.KeyAlias(call.GetKind(), call.GetKey(), key)
 	return nil
 }
 
 func (s *Server) checkIdempotencyKey(key string) *Problem {
-	if n, most := len(key), s.cfg.Limits.IdempotencyKeyBytes; n == 0 || n > most {
+	if n, most := len(wire.BareKey(key)), s.cfg.Limits.IdempotencyKeyBytes; n == 0 || n > most {
 		return invalid("%s has %d bytes; it must have 1 to %d", HeaderIdempotencyKey, n, most)
 	}
 	return nil

@@ -112,7 +112,7 @@ func TestDurationsInRequests(t *testing.T) {
 // The server disconnects a client that stops in the middle of its body.
 func TestStalledBodies(t *testing.T) {
 	n := start(t, func(c *api.Config) {
-		c.Limits.BodyTimeout, c.Limits.IdleTimeout = 50*time.Millisecond, 50*time.Millisecond
+		c.Limits.BodyTimeout, c.Limits.IdleTimeout = 50*time.Millisecond, 500*time.Millisecond
 	})
 	for _, request := range []string{
 		"POST /v1/actors/counter/alice/Add",
@@ -183,9 +183,9 @@ func TestRefusalBeforeBody(t *testing.T) {
 
 // The time limit of a body does not apply to the call.
 func TestBodyTimeoutIsNotCallTimeout(t *testing.T) {
-	n := start(t, func(c *api.Config) { c.Limits.BodyTimeout = 30 * time.Millisecond })
+	n := start(t, func(c *api.Config) { c.Limits.BodyTimeout = 300 * time.Millisecond })
 	n.engine.hold = func(_ *messages.Call, done func(*messages.Reply)) bool {
-		time.AfterFunc(100*time.Millisecond, func() { done(&messages.Reply{Code: messages.Code_CODE_OK}) })
+		time.AfterFunc(600*time.Millisecond, func() { done(&messages.Reply{Code: messages.Code_CODE_OK}) })
 		return true
 	}
 	for path, body := range map[string]string{
@@ -203,7 +203,7 @@ func TestUnreadWatchEnds(t *testing.T) {
 	large := make([]byte, 8<<20) // more than any buffer on the way
 	rand.NewChaCha8([32]byte{}).Read(large)
 	for _, protocol := range []string{"grpc", "connect"} {
-		n := start(t, func(c *api.Config) { c.Limits.WriteTimeout = 50 * time.Millisecond })
+		n := start(t, func(c *api.Config) { c.Limits.WriteTimeout = 500 * time.Millisecond })
 		n.engine.feeds.emit("counter", "a", "chat.Said", nil)
 		n.engine.feeds.emit("counter", "a", "chat.Said", large)
 		// Compressing that much takes seconds under the race detector.

@@ -28,6 +28,8 @@ type Config struct {
 	TLS *tls.Config
 	// Access decides who may do what. Nil: every client may do everything.
 	Access *access.Policy
+	// RequireCertificate refuses all requests without a verified client certificate, except probes.
+	RequireCertificate bool
 	// Audit records administrative actions and, if Access is set, rejected requests. Nil: no log.
 	Audit *access.AuditLog
 	// AllowOrigins are the origins, such as https://app.example, whose web pages may call
@@ -113,6 +115,9 @@ type Limits struct {
 	// Watches limits the open watches over HTTP and gRPC. The watch of a kind polls every
 	// partition. Default 1024.
 	Watches int
+	// WatchBytes limits the events that all watches, also those of Go clients, read ahead while they
+	// catch up. Beyond it, each reads 32 KiB ahead, or one larger event. Default 16 MiB.
+	WatchBytes int
 	// WatchWait limits one long poll of a partition, at most 20 s. Default 15 s: polls then
 	// cost nearly nothing while there are no events.
 	WatchWait time.Duration
@@ -160,6 +165,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.LinkIdle, 30*time.Second)
 	set(&l.Links, 4096)
 	set(&l.Watches, 1024)
+	set(&l.WatchBytes, 16<<20)
 	set(&l.WatchWait, directory.WatchWait)
 	set(&l.Heartbeat, 15*time.Second)
 	set(&l.BackupIdle, time.Minute)

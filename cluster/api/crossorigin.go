@@ -41,7 +41,7 @@ const preflightAge = 10 * time.Minute
 // the few standard ones.
 var exposedHeaders = strings.Join([]string{
 	HeaderNode, HeaderPartition, HeaderTerm, HeaderIndex, HeaderVersion, HeaderReplayed, HeaderLag, HeaderExplain,
-	HeaderCode, HeaderRejection,
+	HeaderCode, HeaderRejection, HeaderCommitted,
 	"Allow", "Retry-After", "Grpc-Status", "Grpc-Message", "Grpc-Status-Details-Bin",
 }, ", ")
 
@@ -195,8 +195,8 @@ func (c *crossOrigin) refuses(r *http.Request, changes bool) string {
 		return notAllowedOrigin(origin)
 	}
 	switch {
-	case origin != "" && changes && !isOriginOf(origin, r.Host):
-		return notAllowedOrigin(origin)
+	case origin != "" && changes && !isOriginOf(origin, r.Host) && !c.ofProxy(r, origin):
+		return notAllowedOrigin(origin) + ". If the page comes from a proxy in front of this node, let the proxy pass the header Host with its port"
 	case c.knownHost(r):
 	case origin != "" && changes:
 		return notAllowedOrigin(origin) + "; the domain of another site could point to this node"
@@ -210,9 +210,19 @@ func notAllowedOrigin(origin string) string {
 	return fmt.Sprintf("cross-origin request from %.100s rejected; to allow it, start the nodes with --allow-origin %.100s", origin, origin)
 }
 
+// isOriginOf reports whether an origin has a host. Proxies may add the default port, which origins lack.
 func isOriginOf(origin, host string) bool {
 	u, err := url.Parse(origin)
-	return err == nil && u.Host != "" && strings.EqualFold(u.Host, host)
+	return err == nil && u.Host != "" && (strings.EqualFold(u.Host, host) || strings.EqualFold(u.Host+":"+defaultPorts[u.Scheme], host))
+}
+
+// ofProxy reports whether a page has the origin of a proxy that replaced Host, and that is known as
+// the node itself would have to be. A page of another origin cannot forge the header: that needs a
+// preflight request, which lacks it.
+func (c *crossOrigin) ofProxy(r *http.Request, origin string) bool {
+	host, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	host = strings.TrimSpace(host)
+	return isOriginOf(origin, host) && c.knownHost(&http.Request{Host: host})
 }
 
 // knownHost reports whether a request names the node in a way that no foreign domain

@@ -123,6 +123,7 @@ func (s *Server) serveDashboardNode(w http.ResponseWriter, r *http.Request) {
 		notReady(err.Error()).write(w)
 		return
 	}
+	s.redactStatus(r.Context(), report.Status)
 	writeJSON(w, http.StatusOK, report)
 }
 
@@ -144,7 +145,8 @@ func (s *Server) serveDashboardWatch(w http.ResponseWriter, r *http.Request) {
 	for stream.flush() == nil {
 		select {
 		case update, ok := <-updates:
-			if !ok {
+			update, err := s.redactUpdate(ctx, update)
+			if !ok || err != nil {
 				return
 			}
 			stream.buf.Write(update)

@@ -2,11 +2,13 @@ package api
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -81,6 +83,8 @@ type ListView struct {
 	Actors []ListedView `json:"actors"`
 	// Next is the parameter after of the next page; empty on the last page.
 	Next string `json:"next"`
+	// Lacks names the lost partitions that a list with partial=true leaves out.
+	Lacks string `json:"lacks,omitempty"`
 	LookupView
 }
 
@@ -112,6 +116,8 @@ type CountView struct {
 	Kind   string `json:"kind"`
 	Prefix string `json:"prefix"`
 	Count  uint64 `json:"count"`
+	// Lacks is as in ListView.
+	Lacks string `json:"lacks,omitempty"`
 	LookupView
 }
 
@@ -128,7 +134,29 @@ func (s *Server) ask(ctx context.Context, c *messages.Call) *messages.Reply {
 		return noCluster()
 	}
 	s.metrics.stale(c)
-	return s.wait(ctx, c, true)
+	replies := make(chan *messages.Reply, 1)
+	s.submit(ctx, c, func(r *messages.Reply) { replies <- r })
+	select {
+	case reply := <-replies:
+		return reply
+	case <-ctx.Done():
+		return unanswered(true, "the caller disconnected")
+	}
+}
+
+// submit is like ask, but does not wait. done must not block.
+func (s *Server) submit(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
+	var answered atomic.Bool
+	answer := func(r *messages.Reply) {
+		if answered.CompareAndSwap(false, true) {
+			done(r)
+		}
+	}
+	stuck := time.AfterFunc(stuckAfter(c), func() { answer(unanswered(true, engineStuck)) })
+	s.submitPaced(c, func() bool { return ctx.Err() != nil }, func(r *messages.Reply) {
+		stuck.Stop()
+		answer(r)
+	})
 }
 
 // serveRead answers GET /v1/actors/{kind}/{key}.
@@ -188,8 +216,12 @@ func (k *kind) view(id actors.ActorID, partition uint64, a *messages.ActorState)
 		Kind: id.Kind, Key: id.Key, Partition: partition, Version: a.GetVersion(), BehaviorVersion: a.GetBehaviorVersion(),
 		StateBytes: len(a.GetState()), Timers: []TimerView{}, Buckets: []BucketView{},
 	}
-	c := contentOf(string(k.behavior.State().Descriptor().FullName()), k.behavior.State().New().Interface(), a.GetState())
-	v.State, v.Payload, v.Note = c.json, c.payload, c.note
+	if k.behavior == nil {
+		v.Payload, v.Note = base64.StdEncoding.EncodeToString(a.GetState()), "no node serves the kind, so the state is shown in base64"
+	} else {
+		c := contentOf(string(k.behavior.State().Descriptor().FullName()), k.behavior.State().New().Interface(), a.GetState())
+		v.State, v.Payload, v.Note = c.json, c.payload, c.note
+	}
 	for _, t := range a.GetTimers() {
 		v.Timers = append(v.Timers, k.timerView(t))
 	}
@@ -238,7 +270,7 @@ func listRoute(r *http.Request) string {
 
 // serveList answers GET /v1/actors/{kind}.
 func (s *Server) serveList(w http.ResponseWriter, r *http.Request, path *actorPath) {
-	read, timeout, values, p := s.parseReadRequest(r, "prefix", "after", "limit", "count", "where")
+	read, timeout, values, p := s.parseReadRequest(r, "prefix", "after", "limit", "count", "where", "partial")
 	if p != nil {
 		p.write(w)
 		return
@@ -267,21 +299,26 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request, path *actorPa
 		Kind: path.names[0], Prefix: given("prefix"), Where: given("where"), After: given("after"), Limit: limit,
 		MaxLag: time.Duration(read.MaxLagMillis) * time.Millisecond,
 	}
+	reader, lacks, p := s.listReader(r)
+	if p != nil {
+		p.write(w)
+		return
+	}
 	var list *directory.Listing
 	if len(values["where"]) > 0 {
-		list, err = s.directory.Find(r.Context(), q, count, timeout)
+		list, err = reader.Find(r.Context(), q, count, timeout)
 	} else {
 		ask := &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit), Count: count}
-		list, err = s.directory.List(r.Context(), ask, read, timeout)
+		list, err = reader.List(r.Context(), ask, read, timeout)
 	}
 	if err != nil {
 		s.writeError(w, err)
 		return
 	}
-	writeList(w, q, count, list)
+	writeList(w, q, count, list, lacks)
 }
 
-func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *directory.Listing) {
+func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *directory.Listing, lacks string) {
 	if q.MaxLag > 0 {
 		w.Header().Set(HeaderLag, lagText(list.LagMillis))
 	}
@@ -290,10 +327,10 @@ func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *dire
 		lookup = LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
 	}
 	if count {
-		writeJSON(w, http.StatusOK, CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, LookupView: lookup})
+		writeJSON(w, http.StatusOK, CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
 		return
 	}
-	view := ListView{Kind: q.Kind, Actors: []ListedView{}, Next: list.Next, LookupView: lookup}
+	view := ListView{Kind: q.Kind, Actors: []ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
 	for _, a := range list.Actors {
 		view.Actors = append(view.Actors, ListedView{
 			Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion(),

@@ -75,6 +75,8 @@ type Status struct {
 	Health *HealthStatus `json:"health,omitempty"`
 	// Cluster is the verdict on the cluster, as this node sees it.
 	Cluster *Verdict `json:"cluster,omitempty"`
+	// Alerts are the conditions that need an operator, as far as this node knows.
+	Alerts []Alert `json:"alerts,omitempty"`
 
 	// Access is "roles", or "open" if every client may do everything. AccessProblem is what an
 	// operator should do about it; empty: nothing.
@@ -107,6 +109,11 @@ type Status struct {
 	// this node knows, each with the command for it.
 	OpenStates []OpenState `json:"open_states"`
 
+	// LeftoverKinds are the kinds that this node stores actors of and no node serves, sorted.
+	LeftoverKinds []string `json:"leftover_kinds,omitempty"`
+	// LostPartitions have no replica left after a recovery.
+	LostPartitions []uint64 `json:"lost_partitions,omitempty"`
+
 	Members    []MemberStatus    `json:"members"`
 	Partitions []PartitionStatus `json:"partitions"`
 }
@@ -118,7 +125,7 @@ type CertificateStatus struct {
 	Subject     string    `json:"subject"`
 	Issuer      string    `json:"issuer"`
 	Expires     time.Time `json:"expires"`
-	// Warning is set from 30 days before the certificate expires.
+	// Warning is set in the last quarter of its lifetime, at most 30 days before it expires.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -257,6 +264,8 @@ type PartitionStatus struct {
 	// Outdated is set if this replica was elected but cannot serve, because its program is
 	// older than the one that wrote the partition's state.
 	Outdated string `json:"outdated,omitempty"`
+	// Blocked is why this replica does not serve calls although it is the master.
+	Blocked string `json:"blocked,omitempty"`
 
 	// Target are the nodes that the replicas are moving to; empty: no move. MoveReason and
 	// MoveSince are the reason and the start of the move.

@@ -57,9 +57,9 @@ func (e *engine) answer(partition uint64, q *messages.Question) *messages.Reply 
 	case s.fenced:
 		return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED})
 	case s.reply.GetRejection() != nil:
-		return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_REJECTED, Rejection: s.reply.GetRejection()})
+		return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_REJECTED, Rejection: s.reply.GetRejection(), Method: s.method})
 	}
-	return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: s.reply.GetPayload(), Index: s.reply.GetIndex()})
+	return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: s.reply.GetPayload(), Index: s.reply.GetIndex(), Method: s.method})
 }
 
 // list returns at most two actors at a time, like a partition with a small budget.

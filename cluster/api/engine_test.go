@@ -40,6 +40,7 @@ type engine struct {
 
 // stored is the reply to a command.
 type stored struct {
+	method  string
 	payload []byte
 	reply   *messages.Reply
 	// fenced means that the command will never run.
@@ -141,7 +142,7 @@ func (e *engine) run(c *messages.Call) *messages.Reply {
 	}
 	r := e.turn(c)
 	if c.GetRequest() != nil && (r.GetCode() == messages.Code_CODE_OK || r.GetCode() == messages.Code_CODE_REJECTED) {
-		e.done[number] = &stored{payload: c.GetPayload(), reply: r}
+		e.done[number] = &stored{method: c.GetMethod(), payload: c.GetPayload(), reply: r}
 	}
 	return r
 }

@@ -43,6 +43,7 @@ const (
 	ErrorIDDisk              = "RM-0111"
 	ErrorIDGossipKey         = "RM-0112"
 	ErrorIDOtherCluster      = "RM-0113"
+	ErrorIDDiskNearlyFull    = "RM-0114"
 	ErrorIDUnavailable       = "RM-0201"
 	ErrorIDOverloaded        = "RM-0202"
 	ErrorIDOutcomeUnknown    = "RM-0203"
@@ -61,6 +62,7 @@ const (
 	ErrorIDForbidden         = "RM-0310"
 	ErrorIDInternal          = "RM-0311"
 	ErrorIDUnauthenticated   = "RM-0312"
+	ErrorIDReplyMissing      = "RM-0313"
 )
 
 // catalog has all errors, ordered by ID.
@@ -134,7 +136,7 @@ var catalog = []ErrorInfo{
 	{
 		ErrorIDCorruptData, "corrupt data on disk",
 		"The data read differs from the data written: the disk is failing, or the files were changed. The other replicas are not affected; acknowledged writes are safe while a majority of them survives.",
-		[]string{"move the directory away and start with an empty one: the node joins as a new node and receives its data", "if the old node stays listed, remove it: ringmaster node decommission NAME", "test the disk"},
+		[]string{"move the directory away and start with an empty one: the node joins as a new node and receives its data", "if the old node stays listed, remove it: ringmaster node decommission NAME", "without other replicas, restore a backup; see docs/operating/replace.md", "test the disk"},
 	},
 	{
 		ErrorIDNewerData, "data written by a newer version",
@@ -143,7 +145,7 @@ var catalog = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskFull, "disk full",
-		"The node stopped at the first write that did not fit. Its acknowledged writes are on disk, and the other nodes continue without it.",
+		"The node stopped at the first write that did not fit, or could not start: something has used up its reserve. Its acknowledged writes are on disk, and the other nodes continue without it.",
 		[]string{"free space on the file system named in the message, then restart the node", "see which partitions use the space: ringmaster partitions -o wide"},
 	},
 	{
@@ -160,6 +162,11 @@ var catalog = []ErrorInfo{
 		ErrorIDOtherCluster, "cluster ID mismatch",
 		"The data directory belongs to one cluster, and --join names nodes of another.",
 		[]string{"check --join", "to move the node to the other cluster, start it with an empty --data-dir"},
+	},
+	{
+		ErrorIDDiskNearlyFull, "disk nearly full",
+		"A node takes no more data when only its reserve is free. If a majority of a partition's replicas is not left with space, commands are rejected and do not run; timers, sends and task results wait. Queries and deletions work. The nodes continue by themselves when space returns.",
+		[]string{"find the nodes and the space they need: ringmaster status", "remove other files from that file system, or enlarge it", "or delete actors: ringmaster actor delete KIND/KEY", "see docs/operating/disk-space.md"},
 	},
 
 	{
@@ -178,7 +185,7 @@ var catalog = []ErrorInfo{
 	},
 	{
 		ErrorIDOutcomeUnknown, "call outcome unknown",
-		"The call timed out while it was in progress. It took effect once or not at all, or may still take effect once.",
+		"The call timed out, its node stopped or its connection broke while it was in progress. It took effect once or not at all, or may still take effect once.",
 		[]string{"resolve the outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY", "or retry with the same Idempotency-Key: the call takes effect only once"},
 	},
 	{
@@ -271,6 +278,15 @@ var catalog = []ErrorInfo{
 			"use a certificate (--certs-dir DIR) or a token (--token-file FILE, or the variable RINGMASTER_TOKEN)",
 			"see the cause in the node's log or audit log",
 			"create a new token: ringmaster access token NAME --role ROLE",
+		},
+	},
+	{
+		ErrorIDReplyMissing, "command took effect, reply missing",
+		"The command ran once and is durable. Its reply has no JSON form, or it was too large to store for a retry.",
+		[]string{
+			"do not repeat the command with a new key, or without one: it would run again",
+			"read the actor for the result",
+			"if the reply has no JSON form, get it in binary form: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY -o json",
 		},
 	},
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -60,7 +61,11 @@ func (s *Server) proxy(w http.ResponseWriter, r *http.Request, name string, fail
 		},
 		ErrorHandler: failed,
 	}
-	proxy.ServeHTTP(w, r)
+	// The other node cannot see when the certificate of a watching client is revoked.
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	defer s.followRights(ctx, cancel)()
+	proxy.ServeHTTP(w, r.WithContext(ctx))
 }
 
 // notForwarded is the problem of a forwarded request that got no answer; it says whether

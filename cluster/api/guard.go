@@ -1,11 +1,13 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/messages"
@@ -20,6 +22,8 @@ type caller struct {
 	credentials access.Credentials
 	// needs are the permissions of the request that is being served.
 	needs access.Permission
+	// kind is the kind of actors that it concerns, or "".
+	kind string
 }
 
 type callerKey struct{}
@@ -50,7 +54,11 @@ func (s *Server) guarded(w http.ResponseWriter, r *http.Request, route string, o
 	c, err := s.authenticate(r)
 	if err != nil {
 		s.reject(r, c, route, on, err.Error())
-		s.deny(w, r, unauthenticated())
+		if errors.Is(err, access.ErrIssuerUnavailable) {
+			s.deny(w, r, issuerUnavailable())
+		} else {
+			s.deny(w, r, unauthenticated())
+		}
 		return
 	}
 	// The methods of ActorService have the kind in their message; see permit.
@@ -60,7 +68,7 @@ func (s *Server) guarded(w http.ResponseWriter, r *http.Request, route string, o
 		s.deny(w, r, forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
 	}
-	c.needs = rule.Needs
+	c.needs, c.kind = rule.Needs, on.kind
 	s.recorded(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, c)), c.Name, rule.Action, on, serve)
 }
 
@@ -108,7 +116,7 @@ func (s *Server) authenticate(r *http.Request) (*caller, error) {
 // seesDetails reports whether the client of an open route may see more than its result.
 func (s *Server) seesDetails(r *http.Request) bool {
 	if s.cfg.Access == nil {
-		return true
+		return !s.lacksCertificate(r)
 	}
 	c, err := s.authenticate(r)
 	return err == nil && c.Has(access.View)
@@ -145,18 +153,67 @@ func unauthenticated() *Problem {
 	}
 }
 
+// issuerUnavailable is the problem of a token that cannot be checked now. A client must not
+// discard it, as it would after status 401.
+func issuerUnavailable() *Problem {
+	return &Problem{
+		Code: "unavailable", status: http.StatusServiceUnavailable, RetryAfterMillis: 5000,
+		Message: "this node cannot fetch the keys of the token's issuer; nothing was changed, retry",
+	}
+}
+
+// lacksCertificate reports whether a client has no certificate although the node requires one.
+func (s *Server) lacksCertificate(r *http.Request) bool {
+	return s.cfg.RequireCertificate && access.CredentialsOf(r).Certificate == nil
+}
+
+// refusesStranger answers a request that lacks the required certificate, unless it is a probe.
+func (s *Server) refusesStranger(w http.ResponseWriter, r *http.Request) bool {
+	if !s.lacksCertificate(r) {
+		return false
+	}
+	switch routeOf(r) {
+	case "GET /healthz", "GET " + readyPath, "POST /grpc.health.v1.Health/Check", "POST " + healthWatchPath:
+		if r.URL.RawPath == "" {
+			return false
+		}
+	}
+	p := unauthenticated()
+	p.Message = "this cluster needs a client certificate; tokens work only with an access file"
+	s.deny(w, r, p)
+	return true
+}
+
+// challenge returns the WWW-Authenticate header of a response, as in RFC 6750, or "".
+func challenge(r *http.Request, status int) string {
+	const bearer = `Bearer realm="ringmaster"`
+	scheme, _, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
+	switch hasToken := strings.EqualFold(scheme, "Bearer"); {
+	case status == http.StatusUnauthorized && hasToken:
+		return bearer + `, error="invalid_token"`
+	case status == http.StatusUnauthorized:
+		return bearer
+	case status == http.StatusForbidden && hasToken:
+		return bearer + `, error="insufficient_scope"`
+	}
+	return ""
+}
+
 // deny sends the problem in the protocol of the request.
 func (s *Server) deny(w http.ResponseWriter, r *http.Request, p *Problem) {
-	if p.status == http.StatusUnauthorized {
-		w.Header().Set("WWW-Authenticate", "Bearer")
+	if header := challenge(r, p.status); header != "" {
+		w.Header().Set("WWW-Authenticate", header)
 	}
 	if !s.endpoints[r.URL.Path].rpc || !s.rpcErrors.IsSupported(r) {
 		p.write(w)
 		return
 	}
 	code := messages.Code_CODE_FORBIDDEN
-	if p.status == http.StatusUnauthorized {
+	switch p.status {
+	case http.StatusUnauthorized:
 		code = messages.Code_CODE_UNAUTHENTICATED
+	case http.StatusServiceUnavailable:
+		code = messages.Code_CODE_UNAVAILABLE
 	}
 	_ = s.rpcErrors.Write(w, r, rpcError(&messages.Reply{Code: code, Message: p.Message})) // fails only if the client is gone
 }
@@ -165,6 +222,7 @@ func (s *Server) deny(w http.ResponseWriter, r *http.Request, p *Problem) {
 func (s *Server) permit(ctx context.Context, p access.Permission, kind, method string) error {
 	c := s.callerOf(ctx)
 	if c.Allows(p, kind, method) {
+		c.kind = kind
 		return nil
 	}
 	return rpcError(forbiddenReply(c.Identity, p, kind, method))
@@ -183,11 +241,21 @@ func (s *Server) followAccess(ctx context.Context, end func(error)) (stop func()
 		return func() {}
 	}
 	c := s.callerOf(ctx)
+	needs, kind := c.needs, c.kind
 	return s.cfg.Access.Follow(c.credentials, c.Identity, func(now *access.Identity) {
-		if !now.Has(c.needs) {
+		if !now.Allows(needs, kind, "") {
 			end(errAccessEnded)
 		}
 	})
+}
+
+// followRights ends a forwarded request when the rights with which it was sent change.
+func (s *Server) followRights(ctx context.Context, end func(error)) (stop func()) {
+	c := s.callerOf(ctx)
+	if s.cfg.Access == nil || c.credentials.Token != "" { // the other node follows a token itself
+		return func() {}
+	}
+	return s.cfg.Access.Follow(c.credentials, c.Identity, func(*access.Identity) { end(errAccessEnded) })
 }
 
 // recordedStatus remembers the status of a response.
@@ -238,7 +306,7 @@ func (s *Server) accessProblem() string {
 	switch {
 	case s.cfg.Access != nil:
 		if err := s.cfg.Access.Problem(); err != nil {
-			return s.self() + " keeps its previous rules: " + err.Error()
+			return s.self() + ": " + err.Error()
 		}
 	case s.cfg.TLS != nil:
 		return "open: every client with a certificate may do everything; create roles with 'ringmaster access init'"
@@ -248,8 +316,8 @@ func (s *Server) accessProblem() string {
 	return ""
 }
 
-// AccessFilePath receives the access file of another node and returns that of this node, if it
-// has a higher revision.
+// AccessFilePath merges the access file of another node into that of this node, and returns the
+// result unless it is the same.
 const AccessFilePath = "/v1/access/file"
 
 func (s *Server) serveAccessFile(w http.ResponseWriter, r *http.Request) {
@@ -262,16 +330,12 @@ func (s *Server) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 		p.write(w)
 		return
 	}
-	theirs, err := access.Parse(text)
-	if err == nil {
-		_, err = s.cfg.Access.Adopt(text)
-	}
-	if err != nil {
+	if _, err := s.cfg.Access.Adopt(text); err != nil {
 		invalid("%v", err).write(w)
 		return
 	}
 	own, revision := s.cfg.Access.Shared()
-	if revision <= theirs.Revision {
+	if revision == 0 || bytes.Equal(own, text) {
 		own = nil
 	}
 	writeBody(w, http.StatusOK, "application/yaml", own)

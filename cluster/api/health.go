@@ -23,11 +23,11 @@ type Verdict struct {
 
 // Words of a Verdict.
 const (
-	// Healthy: every partition has all its replicas.
+	// Healthy: every partition serves all its actors, and has all its replicas.
 	Healthy = "HEALTHY"
-	// Degraded: the cluster serves, but lacks nodes, links, replicas or some masters.
+	// Degraded: the cluster serves, but lacks nodes, links or replicas, or some calls fail.
 	Degraded = "DEGRADED"
-	// Unavailable: no partition has a master.
+	// Unavailable: no partition has a master that serves.
 	Unavailable = "UNAVAILABLE"
 	// Forming: the cluster has no table yet.
 	Forming = "FORMING"
@@ -41,14 +41,16 @@ type HealthStatus struct {
 	// CanLose is how many nodes, whichever they are, can be lost with their disks before a
 	// partition loses data or its majority; -1: a partition has no majority.
 	CanLose int `json:"can_lose"`
-	// Partitions are those without a master or with too few replicas.
+	// Partitions are those without a serving master or with too few replicas.
 	Partitions []PartitionHealth `json:"partitions"`
 	Members    []MemberHealth    `json:"members"`
 	// Removable are the IDs of removed nodes whose data can be deleted.
 	Removable []string `json:"removable"`
+	// Backlog is nil if no work or actor needs an operator.
+	Backlog *Backlog `json:"backlog,omitempty"`
 }
 
-// PartitionHealth is a partition without a master or with too few replicas.
+// PartitionHealth is a partition without a serving master or with too few replicas.
 type PartitionHealth struct {
 	ID     uint64 `json:"id"`
 	Master string `json:"master"`
@@ -58,6 +60,8 @@ type PartitionHealth struct {
 	// Lacking are the nodes of the other replicas.
 	Lacking []string `json:"lacking,omitempty"`
 	CanLose int      `json:"can_lose"`
+	// Blocked is why its master does not serve calls; empty: it does.
+	Blocked string `json:"blocked,omitempty"`
 }
 
 // MemberHealth is the health of a member.
@@ -90,10 +94,11 @@ func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 		return out
 	}
 	h := &HealthStatus{Epoch: v.GetEpoch(), CanLose: int(v.GetCanLose()), Partitions: []PartitionHealth{}, Members: []MemberHealth{}, Removable: append([]string{}, v.GetRemovable()...)}
+	h.Backlog = backlogOf(v.GetBacklog())
 	for _, p := range v.GetPartitions() {
 		h.Partitions = append(h.Partitions, PartitionHealth{
 			ID: p.GetPartition(), Master: ring.NameOf(table, p.GetMaster()), Current: int(p.GetCurrent()), Wanted: int(p.GetWanted()),
-			Lacking: names(p.GetLacking()), CanLose: int(p.GetCanLose()),
+			Lacking: names(p.GetLacking()), CanLose: int(p.GetCanLose()), Blocked: p.GetBlocked(),
 		})
 	}
 	for _, m := range v.GetMembers() {

@@ -36,7 +36,9 @@ type link struct {
 	// ready are the replies to be written, readyBytes their approximate size.
 	ready      []*messages.Reply
 	readyBytes int
-	pong       bool
+	// reserved is their part of the budget of watches.
+	reserved int
+	pong     bool
 	// ending means that no more calls are read; the link closes once all calls in flight
 	// are answered, or immediately if hurry is set.
 	ending, hurry bool

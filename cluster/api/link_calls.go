@@ -20,7 +20,7 @@ func (l *link) read() {
 	defer func() {
 		if cause := recover(); cause != nil {
 			l.server.logger.Error("link failed by a panic", "client", l.conn.RemoteAddr(), "cause", cause)
-			l.end(true, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: "this node failed while it read the link; its log has the details"})
+			l.end(true, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "this node failed while it read the link; its log has the details"})
 		}
 	}()
 	for {
@@ -84,7 +84,7 @@ func (l *link) take(c *messages.Call) {
 	}
 	if problem != nil {
 		problem.Id = id
-		l.reply(problem, nil)
+		l.reply(problem, 0, nil)
 		return
 	}
 	l.server.metrics.stale(c)

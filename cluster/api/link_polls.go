@@ -6,8 +6,13 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+// unlimitedWatchBytes is shared among the polls of a watch whose client, of an earlier release,
+// sets no limit.
+const unlimitedWatchBytes = 4 << 20
 
 // longPoll is a request for events, which may wait long for its answer.
 type longPoll struct {
@@ -25,12 +30,34 @@ func (l *link) takeQuestion(c *messages.Call) {
 		l.answer(leaving(p.id), 0)
 		return
 	}
-	l.server.engine.Submit(c, func(r *messages.Reply) {
+	reserved := 0
+	if polls {
+		reserved = l.server.limitEvents(c.GetQuestion().GetWatch())
+	}
+	l.server.submitPaced(c, p.answered.Load, func(r *messages.Reply) {
 		if polls && !l.endPoll(p) {
+			l.server.directory.Budget.Release(reserved)
 			return
 		}
-		l.answer(withID(r, p.id), 0)
+		l.reply(withID(r, p.id), reserved, func() { l.calls.Add(-1) })
 	})
+}
+
+// limitEvents limits the answer to a link's request for events, and returns the bytes that it
+// reserved in the node's budget.
+func (s *Server) limitEvents(w *messages.WatchEvents) int {
+	if w.GetMaxBytes() == 0 {
+		w.MaxBytes = unlimitedWatchBytes / max(s.engine.Route().GetPartitionCount(), 1)
+	}
+	size := int(w.GetMaxBytes())
+	if size <= directory.SmallReadBytes || w.GetFromNow() || w.GetWaitMs() > 0 {
+		return 0
+	}
+	if s.directory.Budget.Reserve(size) {
+		return size
+	}
+	w.MaxBytes = directory.SmallReadBytes
+	return 0
 }
 
 // beginPoll registers a long poll, unless the link is ending.
@@ -86,6 +113,10 @@ func (l *link) permitQuestion(c *messages.Call) *messages.Reply {
 		// random and so known only to its owner, but not for idempotency keys, which it could guess.
 		if q.Outcome.GetRequest().GetSequence() > 0 && l.caller.Load().Has(access.Call) {
 			return nil
+		}
+		if i := l.caller.Load(); i.Methods != nil && i.Has(access.Call) {
+			return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf(
+				"%.80s may call only some methods, so it cannot resolve idempotency keys over a link; retry the command with its key", i.Name)}
 		}
 		return l.permit(access.RouteLinkOutcome, "", "")
 	}

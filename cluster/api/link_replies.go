@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -22,22 +24,25 @@ const (
 // answer queues the reply to a call in flight.
 func (l *link) answer(r *messages.Reply, weight int) {
 	// Under the lock of the queue: a link that ends waits for both.
-	l.reply(r, func() {
+	l.reply(r, 0, func() {
 		l.calls.Add(-1)
 		l.bytes.Add(-int64(weight))
 	})
 }
 
-// reply queues a reply and calls also under the same lock. It never blocks.
-func (l *link) reply(r *messages.Reply, also func()) {
+// reply queues a reply and calls also under the same lock. It never blocks. The reply keeps
+// its reserved part of the budget of watches until it is written.
+func (l *link) reply(r *messages.Reply, reserved int, also func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if also != nil {
 		also()
 	}
 	if l.closed {
+		l.server.directory.Budget.Release(reserved)
 		return
 	}
+	l.reserved += reserved
 	first := len(l.ready) == 0
 	l.ready = append(l.ready, r)
 	l.readyBytes += replyOverheadBytes + len(r.GetPayload()) + len(r.GetMessage())
@@ -69,7 +74,8 @@ func (l *link) write() {
 	for {
 		l.mu.Lock()
 		taken, l.ready = l.ready, taken[:0]
-		l.readyBytes = 0
+		reserved := l.reserved
+		l.readyBytes, l.reserved = 0, 0
 		pong, closed := l.pong, l.closed
 		l.pong = false
 		done := l.ending && len(taken) == 0 && (l.hurry || l.calls.Load() == 0)
@@ -77,6 +83,7 @@ func (l *link) write() {
 		l.mu.Unlock()
 		notify(l.drained)
 		if closed || done {
+			l.server.directory.Budget.Release(reserved)
 			l.conn.Close()
 			return
 		}
@@ -94,11 +101,12 @@ func (l *link) write() {
 		if err == nil && len(buf) > 0 {
 			err = l.send(buf)
 		}
+		l.server.directory.Budget.Release(reserved)
 		if err != nil {
 			l.abort()
 			continue
 		}
-		if cap(buf) > bufferKeptMax {
+		if cap(buf) > bufferKeptMax || reserved > 0 {
 			buf = nil
 		}
 		if len(taken) > 0 {
@@ -134,11 +142,27 @@ func appendFrames(buf []byte, route *messages.Route, replies []*messages.Reply) 
 		if buf, err = wire.AppendReply(buf, r); err == nil {
 			continue
 		}
-		failed := &messages.Reply{Id: r.GetId(), Code: messages.Code_CODE_FAILED, Message: "cannot encode the reply: " + strings.ToValidUTF8(err.Error(), "?")}
-		if buf, err = wire.AppendReply(buf[:before], failed); err != nil {
+		if buf, err = wire.AppendReply(buf[:before], withValidText(r)); err != nil {
 			return buf, err
 		}
 	}
 	wire.EndFrame(buf, at)
 	return buf, nil
+}
+
+// withValidText returns a reply with the same result whose texts are valid UTF-8, which protobuf
+// requires.
+func withValidText(r *messages.Reply) *messages.Reply {
+	r = proto.CloneOf(r)
+	texts := []*string{&r.Message, &r.MasterNode}
+	for i := range r.Missing {
+		texts = append(texts, &r.Missing[i])
+	}
+	if r.Rejection != nil {
+		texts = append(texts, &r.Rejection.Code, &r.Rejection.Message)
+	}
+	for _, text := range texts {
+		*text = strings.ToValidUTF8(*text, "?")
+	}
+	return r
 }

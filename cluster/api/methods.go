@@ -21,6 +21,7 @@ type methodTable struct {
 }
 
 type kind struct {
+	// behavior is nil for a kind that no node serves; see serveLeftover.
 	behavior *actors.Behavior
 	methods  map[string]*method
 	// names are the methods that clients may call.

@@ -1,16 +1,21 @@
 package api
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -80,8 +85,9 @@ func (s *Server) resolveOutcome(w http.ResponseWriter, r *http.Request, path *ac
 	if !given {
 		return invalid("%s is missing; it identifies the command", HeaderIdempotencyKey)
 	}
+	call := &messages.Call{Kind: id.Kind, Key: id.Key, Method: values.Get("method")}
 	if p == nil {
-		p = s.checkIdempotencyKey(key)
+		p = s.setIdempotencyKey(call, key)
 	}
 	if p != nil {
 		return p
@@ -90,7 +96,7 @@ func (s *Server) resolveOutcome(w http.ResponseWriter, r *http.Request, path *ac
 	if p != nil {
 		return p
 	}
-	outcome, reply, err := s.directory.Outcome(r.Context(), id, wire.KeyRequestID(id.Kind, id.Key, key), age, min(timeout, s.cfg.Limits.CallTimeoutMax))
+	outcome, reply, err := s.resolve(r.Context(), call, age, min(timeout, s.cfg.Limits.CallTimeoutMax))
 	if err != nil {
 		s.writeError(w, err)
 		return nil
@@ -99,6 +105,51 @@ func (s *Server) resolveOutcome(w http.ResponseWriter, r *http.Request, path *ac
 	w.Header().Set(HeaderIndex, strconv.FormatUint(outcome.GetIndex(), 10))
 	writeJSON(w, http.StatusOK, outcomeView(m, outcome))
 	return nil
+}
+
+// deletionTurn is the method of a deletion in an outcome.
+const deletionTurn = "delete"
+
+// resolve returns the outcome of a call, of which it needs the actor, the request ID and, if the
+// caller named one, the method. Keys can be guessed, so the caller gets only the outcomes of
+// methods that it may call.
+func (s *Server) resolve(ctx context.Context, c *messages.Call, age, timeout time.Duration) (*messages.OutcomeOf, *messages.Reply, error) {
+	caller, id := s.callerOf(ctx), c.GetRequest()
+	allows := func(method string) bool { return caller.Allows(access.Call, c.GetKind(), method) }
+	forbidden := func(text string) error {
+		return &actors.Error{Code: actors.CodeForbidden, Message: fmt.Sprintf("%.80s %s", caller.Name, text)}
+	}
+	if !allows(c.GetMethod()) {
+		return nil, nil, forbidden("needs " + caller.Lacks(access.Call, c.GetKind(), c.GetMethod()))
+	}
+	if !s.methods.kinds[c.GetKind()].anyCommand(allows) {
+		return nil, nil, forbidden("may call no command of " + c.GetKind() + ", so it cannot resolve or fence one")
+	}
+	outcome, reply, err := s.directory.Resolve(ctx, &actors.Request{
+		Kind: c.GetKind(), Key: c.GetKey(), Client: id.GetClient(), Sequence: id.GetSequence(), KeyAlias: c.GetKeyAlias(), Made: time.Now().Add(-age),
+	}, timeout)
+	if err == nil {
+		err = directory.CheckMethod(outcome, c.GetMethod())
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	state := outcome.GetState()
+	ran := state == messages.OutcomeState_OUTCOME_STATE_COMMITTED || state == messages.OutcomeState_OUTCOME_STATE_REJECTED
+	switch method := outcome.GetMethod(); {
+	case !ran || id.GetSequence() != 0 || caller.Methods == nil:
+	case method == "":
+		return nil, nil, forbidden("may call only some methods, and an earlier release stored this key without its method; retry the command with its key")
+	case method == deletionTurn && allows(deletionName):
+	case !allows(method):
+		return nil, nil, forbidden("may not call the command that used this idempotency key")
+	}
+	return outcome, reply, nil
+}
+
+// anyCommand reports whether allows accepts one of the kind's commands, or its deletion.
+func (k *kind) anyCommand(allows func(method string) bool) bool {
+	return allows(deletionName) || slices.ContainsFunc(k.names, func(name string) bool { return !k.methods[name].Query && allows(name) })
 }
 
 // outcomeView converts an outcome; m is nil if the method is unknown.

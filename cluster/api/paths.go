@@ -27,7 +27,8 @@ type actorPath struct {
 	kind  *kind
 }
 
-// parsePath parses what follows /v1/actors/, percent-encoded. Unknown kinds are errors.
+// parsePath parses what follows /v1/actors/, percent-encoded. For an unknown kind, it returns
+// both the path and a problem.
 func (s *Server) parsePath(rest string) (*actorPath, *Problem) {
 	parts := strings.Split(rest, "/")
 	path := &actorPath{parts: len(parts)}
@@ -40,7 +41,7 @@ func (s *Server) parsePath(rest string) (*actorPath, *Problem) {
 	}
 	path.kind = s.methods.kinds[path.names[0]]
 	if path.names[0] != "" && path.kind == nil {
-		return nil, notFound(s.unknownKind(path.names[0]))
+		return path, notFound(s.unknownKind(path.names[0]))
 	}
 	return path, nil
 }
@@ -59,6 +60,10 @@ func (s *Server) serveActors(w http.ResponseWriter, r *http.Request, rest string
 		}
 	}
 	path, p := s.parsePath(rest)
+	if p != nil && path != nil {
+		s.serveLeftover(w, r, path, p)
+		return
+	}
 	if p != nil {
 		s.answerProblem(w, r, p)
 		return

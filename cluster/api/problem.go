@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"net/http"
 	"strconv"
@@ -23,6 +24,9 @@ type Problem struct {
 	Explain string `json:"explain"`
 	// Rejection is set with the code "rejected".
 	Rejection *RejectionProblem `json:"rejection,omitempty"`
+	// Committed means, with the code "outcome_unknown", that the command took effect and only
+	// its reply is missing.
+	Committed bool `json:"committed,omitempty"`
 	// DidYouMean is the most similar of the names in Known, which exist.
 	DidYouMean string   `json:"did_you_mean,omitempty"`
 	Known      []string `json:"known,omitempty"`
@@ -95,6 +99,12 @@ func (s *Server) problemOf(e *actors.Error, partition *uint64) *Problem {
 		RetryAfterMillis: e.RetryAfter.Milliseconds(),
 		status:           statusOf(e.Code),
 	}
+	if e.Committed {
+		p.Committed, p.errorID = true, ErrorIDReplyMissing
+	}
+	if errors.Is(e, actors.ErrDiskFull) {
+		p.errorID = ErrorIDDiskNearlyFull
+	}
 	if e.Master != "" {
 		p.Master = s.nodeName(e.Master)
 	}
@@ -114,6 +124,9 @@ func (s *Server) problemOf(e *actors.Error, partition *uint64) *Problem {
 func (p *Problem) write(w http.ResponseWriter) {
 	p.Explain = cmp.Or(p.errorID, ErrorID(p.Code, len(p.Missing) > 0))
 	h := w.Header()
+	if p.Committed {
+		h.Set(HeaderCommitted, "true")
+	}
 	if p.allow != "" {
 		h.Set("Allow", p.allow)
 	}

@@ -2,16 +2,21 @@ package api_test
 
 import (
 	"context"
+	"encoding/base64"
+	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -31,7 +36,7 @@ type guardedNode struct {
 	file, audit string
 }
 
-func startGuarded(t *testing.T) *guardedNode {
+func startGuarded(t *testing.T, changes ...func(*api.Config)) *guardedNode {
 	t.Helper()
 	dir := t.TempDir()
 	g := &guardedNode{file: filepath.Join(dir, "access.yaml"), audit: filepath.Join(dir, "audit.log")}
@@ -46,7 +51,12 @@ func startGuarded(t *testing.T) *guardedNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = audit.Close() })
-	g.node = start(t, func(c *api.Config) { c.Access, c.Audit = g.policy, audit })
+	g.node = start(t, func(c *api.Config) {
+		c.Access, c.Audit = g.policy, audit
+		for _, change := range changes {
+			change(c)
+		}
+	})
 	return g
 }
 
@@ -196,5 +206,113 @@ func TestRolesOnLinks(t *testing.T) {
 	}
 	if actors.CodeOf(err) != actors.CodeForbidden {
 		t.Errorf("after the role changed: %v", err)
+	}
+}
+
+func TestChallenges(t *testing.T) {
+	g := startGuarded(t)
+	for header, want := range map[string]string{
+		"":              `Bearer realm="ringmaster"`,
+		"Basic YTpi":    `Bearer realm="ringmaster"`,
+		"Bearer nobody": `Bearer realm="ringmaster", error="invalid_token"`,
+		"bearer caller": `Bearer realm="ringmaster", error="insufficient_scope"`,
+		"Bearer viewer": "",
+	} {
+		if got := g.do("GET", "/v1/status", "", "Authorization", header).header.Get("WWW-Authenticate"); got != want {
+			t.Errorf("%q: got %q, want %q", header, got, want)
+		}
+	}
+}
+
+func TestIssuerDownIsNotTheTokensFault(t *testing.T) {
+	g := startGuarded(t)
+	issuer := httptest.NewServer(http.NotFoundHandler())
+	defer issuer.Close()
+	g.reload(t, "oidc: [{issuer: '"+issuer.URL+"', audience: a, grants: [{value: a, role: admin}]}]")
+	part := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) + "." }
+	got := g.do("GET", "/v1/status", "", "Authorization", "Bearer "+part(`{"alg":"RS256"}`)+part(`{"iss":"`+issuer.URL+`"}`)+"AA")
+	if got.status != http.StatusServiceUnavailable || got.header.Get("Retry-After") == "" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func (g *guardedNode) reload(t *testing.T, text string) {
+	t.Helper()
+	if err := os.WriteFile(g.file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := g.policy.Reload(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestWatchEndsWithoutItsKind(t *testing.T) {
+	g := startGuarded(t)
+	rules := `tokens: [{name: a, hash: "` + access.HashOf("a").String() + `", role: admin, kinds: [KIND]}]`
+	g.reload(t, strings.Replace(rules, "KIND", "counter", 1))
+	response, err := access.Client(g.client.Transport, "a").Get("http://" + g.addr + "/v1/actors/counter/watch")
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatal(response, err)
+	}
+	defer response.Body.Close()
+	g.reload(t, strings.Replace(rules, "KIND", "register", 1))
+	if _, err := io.ReadAll(response.Body); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestHealthWatchNeedsNoToken(t *testing.T) {
+	var draining atomic.Bool
+	g := startGuarded(t)
+	g.engine.view = func(s *api.Status) { s.Draining = draining.Load() }
+	events := grpchealth.NewClient(g.client, "http://"+g.addr, connect.WithGRPCWeb()).Watch(t.Context(), &grpchealth.CheckRequest{})
+	for _, want := range []grpchealth.Status{grpchealth.StatusServing, grpchealth.StatusNotServing} {
+		if got := <-events; got.Err != nil || got.Response.Status != want {
+			t.Fatalf("got %+v, want %v", got, want)
+		}
+		draining.Store(true)
+	}
+}
+
+// oneUpdate is a dashboard whose stream has one message.
+type oneUpdate struct {
+	status *api.Status
+	update string
+}
+
+func (d oneUpdate) Watch(string) (<-chan []byte, func()) {
+	updates := make(chan []byte, 1)
+	updates <- []byte(d.update)
+	close(updates)
+	return updates, func() {}
+}
+
+func (d oneUpdate) Report(context.Context) (*api.NodeReport, error) {
+	return &api.NodeReport{Status: new(*d.status)}, nil
+}
+
+func TestPanicTextsNeedReadState(t *testing.T) {
+	failing := []api.PartitionStatus{{Troubled: []api.FailingActor{{Actor: "counter/a", Reason: "Add panicked: secret"}}}}
+	g := startGuarded(t, func(c *api.Config) {
+		c.Dashboard = oneUpdate{
+			&api.Status{Partitions: failing},
+			"id: a-1\nevent: delta\ndata: " + `{"seq":1,"failing":[{"actor":"counter/a","reason":"Add panicked: secret"}]}` + "\n\n",
+		}
+	})
+	g.engine.view = func(s *api.Status) { s.Partitions = failing }
+	for _, path := range []string{"/v1/status", "/v1/dashboard/node", "/v1/dashboard/watch"} {
+		for _, token := range []string{"viewer", "operator", "admin"} {
+			got := g.do("GET", path, "", "Authorization", "Bearer "+token)
+			if !strings.Contains(got.body, "Add panicked: ") || strings.Contains(got.body, "secret") != (token == "admin") {
+				t.Errorf("%s as %s: %s", path, token, got.body)
+			}
+		}
+	}
+}
+
+func TestPauseForBackupNeedsReadState(t *testing.T) {
+	g := startGuarded(t, func(c *api.Config) { c.Operations = struct{ api.Operations }{} })
+	if got := g.do("POST", api.BackupHoldPath, "{}", "Authorization", "Bearer operator"); got.status != http.StatusForbidden {
+		t.Errorf("got %+v", got)
 	}
 }

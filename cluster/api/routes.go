@@ -87,6 +87,7 @@ func (s *Server) route() {
 		s.endpoints[FinalizePath] = endpoint{methods: []string{http.MethodPost}, handler: http.HandlerFunc(s.serveUpgrade)}
 	}
 	s.addRoutes()
+	s.addFailingRoutes()
 	rpc := func(path string, h http.Handler, methods ...string) {
 		for _, m := range methods {
 			s.endpoints[path+m] = endpoint{methods: []string{http.MethodPost}, handler: h, rpc: true, streams: m == reflectionMethod}
@@ -99,6 +100,7 @@ func (s *Server) route() {
 	}
 	path, h := grpchealth.NewHandler(checker{s, services}, limits...)
 	rpc(path, h, "Check")
+	rpc(path, s.healthWatch(services, limits), "Watch")
 	reflector := grpcreflect.NewStaticReflector(services...)
 	path, h = grpcreflect.NewHandlerV1(reflector, limits...)
 	rpc(path, h, reflectionMethod)

@@ -39,7 +39,11 @@ func (s *Server) rpcOptions() []connect.HandlerOption {
 		connect.WithReadMaxBytes(s.cfg.Limits.BodyBytes + rpcOverheadBytes),
 		connect.WithRecover(func(_ context.Context, spec connect.Spec, _ http.Header, cause any) error {
 			s.logger.Error("request failed by a panic", "path", spec.Procedure, "cause", cause)
-			return connect.NewError(connect.CodeInternal, errors.New("this node failed while it handled the request; its log has the details"))
+			// INTERNAL is the status of a failed handler, which promises that nothing changed.
+			e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
+			e.Meta().Set(HeaderCode, CodeInternal)
+			e.Meta().Set(HeaderExplain, ErrorIDInternal)
+			return e
 		}),
 	}
 }
@@ -155,7 +159,7 @@ func connectError(r *messages.Reply) *connect.Error {
 	if detail, err := connect.NewErrorDetail(&messages.Reply{
 		Code: r.GetCode(), Rejection: r.GetRejection(), Message: r.GetMessage(), Partition: r.GetPartition(), Term: r.GetTerm(),
 		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), Missing: r.GetMissing(), Replayed: r.GetReplayed(),
-		Index: r.GetIndex(), Version: r.GetVersion(),
+		Index: r.GetIndex(), Version: r.GetVersion(), ReplyDropped: r.GetReplyDropped(),
 	}); err == nil {
 		e.AddDetail(detail)
 	}
@@ -167,6 +171,10 @@ func connectError(r *messages.Reply) *connect.Error {
 		e.Meta().Set("Retry-After", strconv.FormatUint((millis+999)/1000, 10))
 	}
 	e.Meta().Set(HeaderExplain, ErrorID(actors.CodeName(r.GetCode()), len(r.GetMissing()) > 0))
+	if r.GetReplyDropped() {
+		e.Meta().Set(HeaderCommitted, "true")
+		e.Meta().Set(HeaderExplain, ErrorIDReplyMissing)
+	}
 	return e
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
-	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -111,37 +110,38 @@ func (s *Server) rpcOutcome(ctx context.Context, req *connect.Request[messages.O
 	if _, err := s.rpcActor(ctx, access.Call, in.GetKind(), in.GetKey(), ""); err != nil {
 		return nil, err
 	}
-	id, err := s.requestID(in)
+	call, err := s.callOf(in)
 	if err != nil {
 		return nil, connect.NewError(connect.CodeInvalidArgument, err)
 	}
 	age := time.Duration(min(in.GetAgeMs(), ageMaxMillis)) * time.Millisecond
-	outcome, reply, err := s.directory.Outcome(ctx, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, id, age, s.rpcTimeout(ctx))
+	outcome, reply, err := s.resolve(ctx, call, age, s.rpcTimeout(ctx))
 	if err != nil {
 		return nil, rpcError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.OutcomeResponse{
 		State: outcome.GetState(), Payload: outcome.GetReply(), ReplyDropped: outcome.GetReplyDropped(),
-		Rejection: outcome.GetRejection(), Partition: reply.GetPartition(), Index: outcome.GetIndex(),
+		Rejection: outcome.GetRejection(), Partition: reply.GetPartition(), Index: outcome.GetIndex(), Method: outcome.GetMethod(),
 	}), nil
 }
 
 // ageMaxMillis is older than anything: a hundred years.
 const ageMaxMillis = 100 * 365 * 24 * 3600 * 1000
 
-// requestID is the ID of the request whose outcome the caller wants.
-func (s *Server) requestID(in *messages.OutcomeRequest) (*messages.RequestID, error) {
+// callOf identifies the call whose outcome the caller wants.
+func (s *Server) callOf(in *messages.OutcomeRequest) (*messages.Call, error) {
+	call := &messages.Call{Kind: in.GetKind(), Key: in.GetKey()}
 	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
 	case key != "" && len(session) > 0:
 		return nil, errors.New("idempotency_key and session both name the request; give one of them")
 	case len(session) > 0:
-		id := &messages.RequestID{Client: session, Sequence: in.GetSequence()}
-		return id, checkRequestID(id, false)
+		call.Request = &messages.RequestID{Client: session, Sequence: in.GetSequence()}
+		return call, checkRequestID(call.GetRequest(), false)
 	default:
-		if p := s.checkIdempotencyKey(key); p != nil {
+		if p := s.setIdempotencyKey(call, key); p != nil {
 			return nil, errors.New(p.Message)
 		}
-		return wire.KeyRequestID(in.GetKind(), in.GetKey(), key), nil
+		return call, nil
 	}
 }
 
@@ -160,10 +160,13 @@ func (s *Server) rpcWatch(ctx context.Context, req *connect.Request[messages.Wat
 		return connect.NewError(connect.CodeResourceExhausted, errors.New(p.Message))
 	}
 	defer release()
+	out, _ := ctx.Value(streamKey{}).(*streamWriter) // see streaming
 	err = s.directory.Watch(ctx, s.watchingOf(in.GetKind(), in.GetKey(), actors.Position(in.GetFrom())), func(i *directory.WatchItem) error {
 		if i.Note != "" {
 			return nil // notes are for humans
 		}
+		out.beginEncoding()
+		defer out.endEncoding()
 		return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
 	})
 	var wrong *actors.Error

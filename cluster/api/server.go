@@ -50,6 +50,7 @@ type Server struct {
 	views backupViews
 	// directory queries partitions for callers.
 	directory directory.Reader
+	pacing    pacing
 	// life ends all watches when the server ends.
 	life    context.Context //nolint:containedctx // the life of the server, not of a request
 	endLife context.CancelFunc
@@ -72,6 +73,7 @@ func New(cfg Config) (*Server, error) {
 		cfg:        cfg,
 		engine:     cfg.Engine,
 		logger:     cfg.Logger,
+		pacing:     newPacing(),
 		links:      make(map[*link]struct{}),
 		linksEnded: make(chan struct{}),
 		linked:     make(chan struct{}, 1),
@@ -91,7 +93,10 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.methods = newMethodTable(cfg.Engine.Kinds(), s.metrics)
-	s.directory = directory.Reader{Ask: s.ask, Partitions: func() uint32 { return s.engine.Route().GetPartitionCount() }}
+	s.directory = directory.Reader{
+		Ask: s.ask, Submit: s.submit, Partitions: func() uint32 { return s.engine.Route().GetPartitionCount() },
+		Budget: directory.NewWatchBudget(cfg.Limits.WatchBytes),
+	}
 	s.views.idle = cfg.Limits.BackupIdle
 	s.life, s.endLife = context.WithCancel(context.Background())
 	s.route()
@@ -167,8 +172,17 @@ func (s *Server) Close() error {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recovered(w, r)
 	r = s.timed(w, r)
-	if s.pages.serve(w, r) {
+	if s.refusesStranger(w, r) || s.pages.serve(w, r) {
 		return
+	}
+	if binary := binaryGRPCWeb(r); binary != nil {
+		text := &base64Writer{ResponseWriter: w}
+		defer text.finish()
+		w, r = text, binary
+	} else if fromEventSource(r) {
+		source := &eventSourceWriter{ResponseWriter: w}
+		defer source.finish()
+		w = source
 	}
 	if s.wantsPage(r) {
 		s.cfg.Pages.ServeHTTP(w, r)
@@ -234,7 +248,7 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 	s.logger.Error("request failed by a panic", "path", r.URL.Path, "cause", cause, "stack", string(debug.Stack()))
 	p := &Problem{
 		Code: CodeInternal, status: http.StatusInternalServerError,
-		Message: "this node failed while it handled the request, a bug of ringmaster; its log has the details",
+		Message: "this node failed while it handled the request, which may have run. This is a bug of ringmaster; its log has the details",
 	}
 	p.write(w)
 }
@@ -283,8 +297,7 @@ func (s *Server) call(ctx context.Context, m *method, c *messages.Call) *message
 func (s *Server) wait(ctx context.Context, c *messages.Call, repeatable bool) *messages.Reply {
 	replies := make(chan *messages.Reply, 1)
 	s.engine.Submit(c, func(r *messages.Reply) { replies <- r })
-	// The engine keeps the deadline; this one is for an engine that is stuck.
-	stuck := time.NewTimer(time.Duration(c.GetTimeoutMs())*time.Millisecond + time.Second)
+	stuck := time.NewTimer(stuckAfter(c))
 	defer stuck.Stop()
 	var reply *messages.Reply
 	select {
@@ -292,10 +305,18 @@ func (s *Server) wait(ctx context.Context, c *messages.Call, repeatable bool) *m
 	case <-ctx.Done():
 		reply = unanswered(repeatable, "the caller disconnected")
 	case <-stuck.C:
-		reply = unanswered(repeatable, "this node did not answer in time")
+		reply = unanswered(repeatable, engineStuck)
 	}
 	return wire.CheckReplay(reply)
 }
+
+// stuckAfter is how long to wait for the reply to a call. The engine enforces the call's timeout;
+// this limit is for an engine that is stuck.
+func stuckAfter(c *messages.Call) time.Duration {
+	return time.Duration(c.GetTimeoutMs())*time.Millisecond + time.Second
+}
+
+const engineStuck = "this node did not answer in time"
 
 // unanswered is the reply to a call that may still run.
 func unanswered(repeatable bool, why string) *messages.Reply {

@@ -56,8 +56,9 @@ func (s *Server) addServices() (names []string) {
 func (s *Server) serviceEndpoint(keyHeader string, declared actors.ServiceMethod, m *method) endpoint {
 	e := &service.Endpoint{
 		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
-		Call:  func(ctx context.Context, r *service.Request) ([]byte, error) { return s.callService(ctx, m, r) },
-		Error: func(err error) *connect.Error { return connectError(actors.ToReply(err)) },
+		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.callService(ctx, m, r) },
+		Error:     func(err error) *connect.Error { return connectError(actors.ToReply(err)) },
+		ReplyJSON: func(reply []byte) ([]byte, error) { return replyJSON(m, reply) },
 		JSONText: func(body []byte) ([]byte, error) {
 			text, p := jsonText(body)
 			if p == nil && len(bytes.TrimSpace(text)) == 0 && m.Request.Descriptor().Fields().Len() > 0 {
@@ -99,9 +100,6 @@ func (s *Server) callService(ctx context.Context, m *method, r *service.Request)
 	reply := s.call(ctx, m, call)
 	s.reportTrace(call, r.ResponseHeader)
 	s.receiptHeaders(r.ResponseHeader, reply, s.partitionOf(call), call.GetMaxLagMs() > 0)
-	if reply.GetReplayed() { // also if the reply was too large to store
-		r.ResponseHeader.Set(HeaderReplayed, "true")
-	}
 	return reply.GetPayload(), actors.FromReply(reply)
 }
 
@@ -118,7 +116,7 @@ func (s *Server) serviceOutcome(ctx context.Context, m *method, call *messages.C
 		return nil, invalidCall(p)
 	}
 	timeout := time.Duration(call.GetTimeoutMs()) * time.Millisecond
-	outcome, reply, err := s.directory.Outcome(ctx, actors.ActorID{Kind: m.Kind, Key: r.Key}, call.GetRequest(), age, timeout)
+	outcome, reply, err := s.resolve(ctx, call, age, timeout)
 	if err != nil {
 		return nil, err
 	}

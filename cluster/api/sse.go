@@ -117,6 +117,11 @@ func watchFrom(r *http.Request) (actors.Position, *Problem) {
 	return actors.Position(values.Get("from")), nil
 }
 
+const sseContentType = "text/event-stream; charset=utf-8"
+
+// sseBufferBytes is the size at which a stream is flushed although more events follow.
+const sseBufferBytes = 16 << 10
+
 // sseStream writes a watch as server-sent events.
 type sseStream struct {
 	out *streamWriter
@@ -140,6 +145,8 @@ func (e *sseStream) emit(i *directory.WatchItem) error {
 			Partition: i.Partition,
 		})
 	case i.Event != nil:
+		e.out.beginEncoding()
+		defer e.out.endEncoding()
 		if data := e.show(i.Event, i.Position); data != nil {
 			e.event(i.Event.GetType(), i.Position, data)
 		}
@@ -148,7 +155,7 @@ func (e *sseStream) emit(i *directory.WatchItem) error {
 	default:
 		e.keepalive("alive", i.Position)
 	}
-	if i.More {
+	if i.More && e.buf.Len() < sseBufferBytes {
 		return nil
 	}
 	return e.flush()
@@ -157,7 +164,7 @@ func (e *sseStream) emit(i *directory.WatchItem) error {
 func (e *sseStream) begin() {
 	e.begun = true
 	h := e.out.Header()
-	h.Set("Content-Type", "text/event-stream; charset=utf-8")
+	h.Set("Content-Type", sseContentType)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // for proxies that buffer responses
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -206,6 +213,9 @@ func (e *sseStream) flush() error {
 		err = e.out.FlushError()
 	}
 	e.buf.Reset()
+	if e.buf.Cap() > 4*sseBufferBytes {
+		e.buf = bytes.Buffer{} // one large event must not cost memory for the life of the watch
+	}
 	e.failure = err
 	return err
 }

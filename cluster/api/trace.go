@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"net/http"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -33,11 +34,31 @@ const traceStateMax = 512
 
 // checkTrace returns the span that a client sent over its link, or nil if it is invalid.
 func checkTrace(c *messages.TraceContext) *messages.TraceContext {
-	if len(c.GetTraceId()) != 16 || len(c.GetSpanId()) != 8 || len(c.GetState()) > traceStateMax {
+	if len(c.GetTraceId()) != 16 || len(c.GetSpanId()) != 8 {
 		return nil
 	}
-	c.Hops = 0
+	c.Hops, c.State = 0, truncateState(c.GetState())
 	return c
+}
+
+// truncateState shortens a tracestate as the standard says: it removes long members first, then
+// the last ones.
+func truncateState(state string) string {
+	const longMember = 128
+	if len(state) <= traceStateMax {
+		return state
+	}
+	var kept []byte
+	for member := range strings.SplitSeq(state, ",") {
+		if len(member) > longMember {
+			continue
+		}
+		if len(kept)+len(member) > traceStateMax {
+			break
+		}
+		kept = append(append(kept, member...), ',')
+	}
+	return strings.TrimSuffix(string(kept), ",")
 }
 
 // startSpan starts the span of a call, and makes it the caller of the following ones. It

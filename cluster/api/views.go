@@ -102,6 +102,7 @@ func (s *Server) serveStatus(w http.ResponseWriter, r *http.Request) {
 		notReady(err.Error()).write(w)
 		return
 	}
+	s.redactStatus(r.Context(), status)
 	writeJSON(w, http.StatusOK, status)
 }
 

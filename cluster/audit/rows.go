@@ -86,5 +86,20 @@ func sameValue(x, y *row) bool {
 	}
 	a, errA := rows.Parse(&messages.Row{Key: x.key, Value: x.value})
 	b, errB := rows.Parse(&messages.Row{Key: y.key, Value: y.value})
-	return errA == nil && errB == nil && a.Value != nil && proto.Equal(a.Value, b.Value)
+	if errA != nil || errB != nil || a.Value == nil {
+		return false
+	}
+	if s, ok := a.Value.(*messages.SessionRow); ok {
+		alignMethods(s.GetAnswers(), b.Value.(*messages.SessionRow).GetAnswers())
+	}
+	return proto.Equal(a.Value, b.Value)
+}
+
+// alignMethods clears the methods that only one replica has: earlier releases do not store them.
+func alignMethods(a, b []*messages.Answer) {
+	for i := range min(len(a), len(b)) {
+		if a[i].GetMethod() == "" || b[i].GetMethod() == "" {
+			a[i].Method, b[i].Method = "", ""
+		}
+	}
 }

@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -85,6 +87,17 @@ func sound(t testing.TB) memorySource {
 		0: chunkOf(0, &messages.AppliedRow{Index: 11, Term: 1}),
 		1: chunkOf(1, sent(2, 4), sendRow(t, 2, 3), sendRow(t, 2, 4), actorRow(t, keyIn(1))),
 		2: chunkOf(2, &messages.AppliedRow{Index: 11, Term: 1}, streamRow(t, 1, 2, 2, 4)),
+	}
+}
+
+// The sends that a partition lost with its data are no damage of later backups.
+func TestVerifyAcceptsEmptiedPartitions(t *testing.T) {
+	for emptied, receivers := range map[uint64][]uint64{1: {2}, 2: nil} {
+		s := sound(t)
+		s[emptied] = chunkOf(emptied, rows.Emptied(time.Unix(1<<31, 0), receivers))
+		if report, err := Verify(s); err != nil || len(report.Problems) > 0 {
+			t.Errorf("with partition %d emptied: %v, %v", emptied, report.Problems, err)
+		}
 	}
 }
 

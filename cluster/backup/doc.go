@@ -23,10 +23,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Format is the newest format that this program writes and reads. Format 2 has the same files as
+// Format is the newest format of complete backups. Format 2 has the same files as
 // format 1. It marks a cluster that uses feature level 2: its undelivered sends may ask for
 // replies, which programs that read only format 1 would lose.
 const Format = 2
+
+// partialFormat marks a backup that lacks lost partitions, so that older programs refuse it.
+// They would call it complete.
+const partialFormat = 3
 
 // formatOf returns the format of a backup of a cluster with this table.
 func formatOf(table *messages.Table) uint32 {

@@ -29,6 +29,8 @@ type Report struct {
 	// but not yet confirmed to their sender.
 	Sends   uint64 `json:"sends"`
 	Arrived uint64 `json:"sends_arrived"`
+	// Lost are the partitions that a partial backup lacks.
+	Lost []uint64 `json:"lost_partitions,omitempty"`
 	// Problems lists at most problemsMax problems; a consistent backup has none.
 	Problems []string `json:"problems"`
 }
@@ -54,6 +56,8 @@ type verification struct {
 	newest  map[route]uint64
 	waiting map[route][]uint64
 	streams map[route]*messages.SessionRow
+	// emptied are the partitions that once lost their data, and with it sends.
+	emptied map[uint64]bool
 }
 
 // Verify checks every row of a backup: it must be readable and in the right partition. All
@@ -63,7 +67,7 @@ type verification struct {
 // content.
 func Verify(s Source) (*Report, error) {
 	v := &verification{
-		report: &Report{Problems: []string{}}, count: s.Manifest().GetTable().GetPartitionCount(),
+		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost()}, count: s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{},
 		newest: map[route]uint64{}, waiting: map[route][]uint64{}, streams: map[route]*messages.SessionRow{},
 	}
 	for p := range uint64(v.count) + 1 {
@@ -116,6 +120,7 @@ func (v *verification) partition(s Source, p uint64) error {
 	if lastWork > applied.GetLastWork() {
 		v.report.problem("partition %d: has task %d, but the newest one is %d", p, lastWork, applied.GetLastWork())
 	}
+	v.emptied[p] = rows.WasEmptied(applied)
 	for _, d := range applied.GetLastSends() {
 		v.newest[route{p, d.GetPartition()}] = d.GetSequence()
 	}
@@ -213,6 +218,9 @@ func (v *verification) route(w route) {
 // arrived checks that the sends from next up to, but not including, until were received. It
 // returns the first number that it did not check.
 func (v *verification) arrived(w route, received map[uint64]bool, next, until uint64) uint64 {
+	if v.emptied[w.from] || v.emptied[w.to] {
+		return until
+	}
 	for ; next < until; next++ {
 		if !received[next] {
 			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received", next, w.from, w.to)

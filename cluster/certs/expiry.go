@@ -14,6 +14,14 @@ type Expiry struct {
 	Subject     string
 	Issuer      string
 	Expires     time.Time
+	// Warning is the result of [WarningTime].
+	Warning time.Time
+}
+
+// WarningTime returns when operators should hear that a certificate expires: 30 days before, but
+// not before the last quarter of its lifetime. Automatic renewal comes earlier, after two thirds.
+func WarningTime(c *x509.Certificate) time.Time {
+	return c.NotAfter.Add(-min(30*24*time.Hour, c.NotAfter.Sub(c.NotBefore)/4))
 }
 
 // Expiries returns when the certificates of a node's config expire. CAs that did not issue
@@ -48,7 +56,7 @@ func Expiries(c *tls.Config) []Expiry {
 }
 
 func expiryOf(which string, c *x509.Certificate) Expiry {
-	return Expiry{Certificate: which, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Expires: c.NotAfter}
+	return Expiry{Certificate: which, Subject: c.Subject.String(), Issuer: c.Issuer.String(), Expires: c.NotAfter, Warning: WarningTime(c)}
 }
 
 // chainOf returns a pair's certificate and its intermediates.

@@ -259,10 +259,7 @@ const newSuffix = ".new"
 // process that reads or restarts at any moment finds a matching pair.
 func (p *Pair) Write(dir, owner string) error {
 	certFile, keyFile := filepath.Join(dir, owner+".crt"), filepath.Join(dir, owner+".key")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	if err := WriteFile(keyFile+newSuffix, p.Key); err != nil {
+	if err := files.ReplaceLike(keyFile+newSuffix, keyFile, p.Key, 0o600); err != nil {
 		return err
 	}
 	if err := WriteFile(certFile, p.Certificate); err != nil {
@@ -271,5 +268,6 @@ func (p *Pair) Write(dir, owner string) error {
 	return os.Rename(keyFile+newSuffix, keyFile)
 }
 
-// WriteFile replaces a file atomically. Only the user can read it.
+// WriteFile replaces a file atomically. It keeps its owner and mode; only the owner of the
+// directory can read a new one.
 func WriteFile(file string, text []byte) error { return files.Replace(file, text, 0o600) }

@@ -4,10 +4,11 @@ import "testing"
 
 // No port is assigned to two nodes, even if it is free both times.
 func TestNodePortsAreUnique(t *testing.T) {
-	p := &Processes{given: map[string]bool{}}
+	p := &Processes{}
+	defer p.Close()
 	seen := map[string]bool{}
 	for range 2000 {
-		address, err := p.freePort()
+		address, err := p.freePort(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

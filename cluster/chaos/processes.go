@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/portblock"
 )
 
 // ProcessConfig configures a cluster of processes.
@@ -43,7 +43,9 @@ type Processes struct {
 	mu    sync.Mutex
 	nodes []*process
 	count int
-	given map[string]bool // addresses
+	// The ports from nextPort up to endPort are reserved and unused.
+	nextPort, endPort int
+	releases          []func()
 }
 
 // process is one node.
@@ -65,9 +67,9 @@ func StartProcesses(ctx context.Context, cfg ProcessConfig) (*Processes, error) 
 	setDefault(&cfg.Nodes, 5)
 	setDefault(&cfg.Partitions, 16)
 	setDefault(&cfg.Replicas, 3)
-	p := &Processes{cfg: cfg, given: map[string]bool{}}
+	p := &Processes{cfg: cfg}
 	for range cfg.Nodes {
-		if err := p.add(); err != nil {
+		if err := p.add(ctx); err != nil {
 			return p, err
 		}
 	}
@@ -80,7 +82,7 @@ func StartProcesses(ctx context.Context, cfg ProcessConfig) (*Processes, error) 
 }
 
 // add creates a node that is down.
-func (p *Processes) add() error {
+func (p *Processes) add(ctx context.Context) error {
 	n := &process{}
 	if spaces := p.cfg.Namespaces; spaces != nil {
 		host, err := spaces.take()
@@ -92,7 +94,7 @@ func (p *Processes) add() error {
 	} else {
 		for _, address := range []*string{&n.api, &n.peer, &n.gossip} {
 			var err error
-			if *address, err = p.freePort(); err != nil {
+			if *address, err = p.freePort(ctx); err != nil {
 				return err
 			}
 		}
@@ -106,30 +108,19 @@ func (p *Processes) add() error {
 	return os.MkdirAll(n.dir, 0o700)
 }
 
-// The ports are below those that systems assign to outgoing connections, which could take
-// the port of a node that is down.
-const (
-	portFirst = 10_000
-	portEnd   = 32_000
-)
-
-// freePort returns an unused loopback address that no other node has.
-func (p *Processes) freePort() (string, error) {
+// freePort returns a loopback address that stays reserved until Close, also while its node is down.
+func (p *Processes) freePort(ctx context.Context) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var err error
-	for range 1000 {
-		address := net.JoinHostPort("127.0.0.1", strconv.Itoa(portFirst+rand.IntN(portEnd-portFirst)))
-		if p.given[address] {
-			continue
+	if p.nextPort == p.endPort {
+		first, release, err := portblock.Claim(ctx)
+		if err != nil {
+			return "", err
 		}
-		var l net.Listener
-		if l, err = net.Listen("tcp", address); err == nil {
-			p.given[address] = true
-			return address, l.Close()
-		}
+		p.nextPort, p.endPort, p.releases = first, first+portblock.Count, append(p.releases, release)
 	}
-	return "", fmt.Errorf("find a free port from %d to %d: %w", portFirst, portEnd, err)
+	p.nextPort++
+	return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.nextPort-1)), nil
 }
 
 func (p *Processes) node(name string) (*process, error) {
@@ -406,7 +397,7 @@ func (p *Processes) SetBack(node string) error {
 
 // Grow implements Control.
 func (p *Processes) Grow(ctx context.Context) (string, error) {
-	if err := p.add(); err != nil {
+	if err := p.add(ctx); err != nil {
 		return "", err
 	}
 	p.mu.Lock()
@@ -460,5 +451,11 @@ func (p *Processes) Close() error {
 	for _, name := range p.Nodes() {
 		errs = append(errs, p.Kill(name))
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, release := range p.releases {
+		release()
+	}
+	p.releases = nil
 	return errors.Join(errs...)
 }

@@ -1,7 +1,9 @@
 package chaos
 
 import (
+	"context"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,10 +23,20 @@ func TestSubscriptionSurvivesKills(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Run(t.Context(), Config{
+	// The faults end once nodes were killed and restarted this many times.
+	const killsWanted = 2
+	ctx, enough := context.WithCancel(t.Context())
+	defer enough()
+	var kills atomic.Int32
+	r, err := Run(ctx, Config{
 		Target: p, Behaviors: []*actors.Behavior{room.Behavior()}, Workloads: []string{subscriptionsWorkload}, Faults: []string{"kill"},
-		Seed: 3, Duration: 8 * time.Second, Clients: 4, Thinking: 20 * time.Millisecond, Patience: 3 * time.Minute,
-		Report: func(e Event) { t.Log(e) },
+		Seed: 3, Duration: time.Hour, Clients: 4, Thinking: 20 * time.Millisecond, Patience: 3 * time.Minute,
+		Report: func(e Event) {
+			t.Log(e)
+			if e.Kind == "kill" && kills.Add(1) == killsWanted {
+				enough()
+			}
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -18,26 +18,32 @@ import (
 )
 
 var (
-	upgradeFrom    = flag.String("upgrade.from", "", "commit of the release that TestUpgrade upgrades from")
-	upgradeProgram = flag.String("upgrade.program", "", "built program of that release; default: TestUpgrade builds it")
+	upgradeFrom    = flag.String("upgrade.from", "", "commits of the releases that TestUpgrade upgrades from, separated by spaces")
+	upgradeProgram = flag.String("upgrade.program", "", "built program of a release, instead of -upgrade.from")
 )
 
 // A cluster of real processes is upgraded from a release to this source and back, node by
-// node and under load. Neither version may lose what the other acknowledged. After the
-// upgrade is finalized, the release refuses to start on the data.
+// node and under load. Neither version may lose what the other acknowledged. If the upgrade
+// raises the feature level, the release refuses to start on the data once it is finalized.
 func TestUpgrade(t *testing.T) {
 	if *upgradeFrom == "" && *upgradeProgram == "" {
-		t.Skip("it builds a release from the history of the repository: make upgrade")
+		t.Skip("it builds releases from the history of the repository: make upgrade")
 	}
-	dir := t.TempDir()
-	older, newer := *upgradeProgram, filepath.Join(dir, "newer")
-	if older == "" {
-		older = buildRelease(t, dir, *upgradeFrom)
+	newer := filepath.Join(t.TempDir(), "newer")
+	execute(t, filepath.Join("..", ".."), "go", "build", "-trimpath", "-o", newer, "./cmd/ringmaster")
+	if *upgradeProgram != "" {
+		upgradeCluster(t, *upgradeProgram, newer)
+		return
 	}
-	execute(t, filepath.Join("..", ".."), "go", "build", "-o", newer, "./cmd/ringmaster")
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	for commit := range strings.FieldsSeq(*upgradeFrom) {
+		t.Run(commit, func(t *testing.T) { upgradeCluster(t, buildRelease(t, t.TempDir(), commit), newer) })
+	}
+}
+
+func upgradeCluster(t *testing.T, older, newer string) {
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
-	p, err := StartProcesses(ctx, ProcessConfig{Program: older, Dir: dir, Nodes: 3, Partitions: 8})
+	p, err := StartProcesses(ctx, ProcessConfig{Program: older, Dir: t.TempDir(), Nodes: 3, Partitions: upgradePartitions})
 	if p != nil {
 		defer func() {
 			if err := p.Close(); err != nil {
@@ -54,18 +60,41 @@ func TestUpgrade(t *testing.T) {
 	u.open()
 	u.load()
 	u.restart(newer, "n1")
-	u.state("n1", "mixed")
+	var level, newest uint32
+	u.wait("the feature level", func() bool {
+		view := u.upgrade(http.MethodGet, "n1", "/v1/upgrade")
+		level, newest = view.Level, view.NewestLevel
+		return view.State != ""
+	})
+	u.level = level
+	mixed, upgraded := "none", "none"
+	if level < newest {
+		mixed, upgraded = "mixed", "not-finalized"
+	}
+	u.state("n1", mixed)
 	u.restart(older, "n1")
-	u.restart(newer, "n2", "n3", "n1")
-	u.state("n1", "not-finalized")
-	u.restart(older, "n3")
-	u.restart(newer, "n3")
-	u.finalize()
+	u.restart(newer, "n2")
+	if level >= sharedLogsLevel {
+		u.split(newer)
+	}
+	u.restart(newer, "n3", "n1")
+	u.state("n1", upgraded)
+	u.restart(older, p.Nodes()...)
 	u.stopLoad()
 	u.check()
-	u.refuses(older, "n2")
-	u.restart(newer, "n2")
+
+	u.load()
+	u.restart(newer, p.Nodes()...)
+	if level < newest {
+		u.finalize()
+	}
+	u.stopLoad()
 	u.check()
+	if level < newest {
+		u.refuses(older, "n2")
+		u.restart(newer, "n2")
+		u.check()
+	}
 }
 
 func execute(t *testing.T, dir, program string, args ...string) {
@@ -95,8 +124,11 @@ func buildRelease(t *testing.T, dir, commit string) string {
 }
 
 const (
-	upgradeActors = 6
-	firstDeposit  = 1000
+	upgradeActors     = 6
+	upgradePartitions = 12
+	// sharedLogsLevel is the feature level from which new clusters share logs.
+	sharedLogsLevel = 2
+	firstDeposit    = 1000
 )
 
 // upgrading is a cluster during its upgrade, with the acknowledged operations.
@@ -106,8 +138,11 @@ type upgrading struct {
 	p     *Processes
 	calls atomic.Int64
 	ends  func()
+	// level is the feature level of the release.
+	level uint32
 	// added counts the acknowledged increments of each counter; granted those of the locks.
-	added, granted [upgradeActors]int64
+	added   [upgradeActors]int64
+	granted [upgradeActors]atomic.Int64
 }
 
 // call retries a request, with the same request ID, until it is answered.
@@ -160,6 +195,7 @@ func (u *upgrading) load() {
 	ctx, stop := context.WithCancel(u.ctx)
 	var callers sync.WaitGroup
 	u.ends = func() { stop(); callers.Wait() }
+	u.t.Cleanup(u.ends)
 	for i := range upgradeActors {
 		callers.Go(func() {
 			for turn := 0; ctx.Err() == nil; turn++ {
@@ -177,16 +213,23 @@ func (u *upgrading) load() {
 					return
 				}
 				if lock.Granted {
-					u.granted[i]++
+					u.granted[i].Add(1)
 				}
 			}
 		})
 	}
 }
 
+// stopLoad waits until the timers work, and stops the callers.
 func (u *upgrading) stopLoad() {
+	u.t.Helper()
+	for i := range upgradeActors {
+		// A lock that is granted twice was released by its timer.
+		before := u.granted[i].Load()
+		u.wait(fmt.Sprintf("the timer of lock l%d", i), func() bool { return u.granted[i].Load() >= before+2 })
+	}
 	u.ends()
-	u.t.Logf("acknowledged during the upgrade: %d additions, %d locks", u.added, u.granted)
+	u.t.Logf("acknowledged during the upgrade: %d additions", u.added)
 }
 
 // wait polls until a condition holds.
@@ -224,8 +267,9 @@ func (u *upgrading) restart(program string, nodes ...string) {
 
 // upgrade asks a node of the newer program for the progress of the upgrade.
 func (u *upgrading) upgrade(method, node, path string) (view struct {
-	State string
-	Level uint32
+	State       string
+	Level       uint32
+	NewestLevel uint32 `json:"newest_level"`
 },
 ) {
 	n, err := u.p.node(node)
@@ -242,7 +286,7 @@ func (u *upgrading) state(node, want string) {
 	u.t.Helper()
 	u.wait("the upgrade to be "+want, func() bool {
 		view := u.upgrade(http.MethodGet, node, "/v1/upgrade")
-		if view.Level > 1 {
+		if view.Level > u.level {
 			u.t.Fatalf("level %d is used before the upgrade is finalized", view.Level)
 		}
 		return view.State == want
@@ -252,7 +296,38 @@ func (u *upgrading) state(node, want string) {
 func (u *upgrading) finalize() {
 	u.t.Helper()
 	u.upgrade(http.MethodPost, "n1", "/v1/upgrade/finalize")
-	u.wait("the newer level to be used", func() bool { return u.upgrade(http.MethodGet, "n1", "/v1/upgrade").Level == 2 })
+	u.wait("the newer level to be used", func() bool { return u.upgrade(http.MethodGet, "n1", "/v1/upgrade").Level > u.level })
+}
+
+// groups returns the number of logs that n1 knows, including the system partition's.
+func (u *upgrading) groups() int {
+	u.t.Helper()
+	var status struct{ Partitions []struct{ Group uint64 } }
+	u.wait("the status", func() bool {
+		return ask(u.ctx, http.MethodGet, "http://"+u.p.Addresses()[0]+"/v1/status", nil, &status) == nil
+	})
+	groups := map[uint64]bool{}
+	for _, p := range status.Partitions {
+		groups[p.Group] = true
+	}
+	return len(groups)
+}
+
+// split adds a node that runs a program, and waits until the groups have split and moved.
+func (u *upgrading) split(program string) {
+	u.t.Helper()
+	before := u.groups()
+	if before < 2 || before > upgradePartitions {
+		u.t.Fatalf("the release created %d groups for %d partitions, want shared logs", before, upgradePartitions)
+	}
+	u.p.cfg.Program = program
+	node, err := u.p.Grow(u.ctx)
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	u.wait("the groups to split", func() bool { return u.groups() > before && u.p.Ready(u.ctx, node) })
+	u.whole("the grown cluster")
+	u.t.Logf("%d groups became %d", before, u.groups())
 }
 
 // check compares the cluster's data with the acknowledged operations.
@@ -265,9 +340,6 @@ func (u *upgrading) check() {
 		u.must(fmt.Sprintf("counter/c%d/Get", i), `{}`, &count)
 		if count.Value != u.added[i] || u.added[i] == 0 {
 			u.t.Errorf("counter c%d has %d, and %d were acknowledged", i, count.Value, u.added[i])
-		}
-		if u.granted[i] < 2 {
-			u.t.Errorf("lock l%d was granted %d times: its timer never fired", i, u.granted[i])
 		}
 	}
 	u.wait("all money to arrive", func() bool {
@@ -299,7 +371,7 @@ func (u *upgrading) refuses(program, node string) {
 	c := exec.CommandContext(u.ctx, program, u.p.flags(n)...)
 	c.Env = environment()
 	text, err := c.CombinedOutput()
-	if err == nil || !strings.Contains(string(text), "it has format 2, and this program knows formats up to 1") {
+	if err == nil || !strings.Contains(string(text), fmt.Sprintf("this program knows formats up to %d", u.level)) {
 		u.t.Errorf("%s on a finalized store: %v\n%s", filepath.Base(program), err, text)
 	}
 }

@@ -32,9 +32,9 @@ import (
 // What a result means:
 //
 //  1. Success, a rejection or a failure of the handler is the call's final result.
-//  2. CODE_UNAVAILABLE: the call did not run and will not. CODE_OUTCOME_UNKNOWN: the
-//     deadline passed after an attempt without a reply; the error's Request identifies
-//     the call, and [Client.Outcome] resolves what happened.
+//  2. CODE_UNAVAILABLE: the call did not run and will not. CODE_OUTCOME_UNKNOWN: an
+//     attempt got no reply; the error's Request identifies the call, and [Client.Outcome]
+//     resolves what happened. If the error is Committed, only the reply is missing.
 //  3. Stale queries ([actors.MaxLag]) never go back in time: each answer reflects
 //     everything that this client's earlier calls returned or changed.
 //
@@ -183,15 +183,16 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 		call.MaxLagMs = uint32(min(max(inv.MaxLag.Milliseconds(), 1), math.MaxUint32))
 	}
 	if key := inv.IdempotencyKey; key != "" && !inv.Query {
-		if len(key) > idempotencyKeyMax {
+		if len(wire.BareKey(key)) > idempotencyKeyMax {
 			return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("the idempotency key has %d bytes, the limit is %d", len(key), idempotencyKeyMax)}
 		}
 		call.Request, call.IdempotencyKey = wire.KeyRequestID(call.GetKind(), call.GetKey(), key), true
+		call.KeyAlias = wire.KeyAlias(call.GetKind(), call.GetKey(), key)
 	}
 	reply, err := c.run(ctx, call)
 	if inv.Receipt != nil {
 		*inv.Receipt = actors.Receipt{}
-		if code := reply.GetCode(); code == messages.Code_CODE_OK || code == messages.Code_CODE_REJECTED {
+		if code := reply.GetCode(); code == messages.Code_CODE_OK || code == messages.Code_CODE_REJECTED || reply.GetReplyDropped() {
 			*inv.Receipt = actors.ReceiptOf(call, reply)
 		}
 	}

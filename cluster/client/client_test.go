@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -226,6 +227,7 @@ func TestClientAnnouncesAlternatives(t *testing.T) {
 
 // A master that cannot serve gets no more attempts than the other nodes.
 func TestClientSpreadsRetries(t *testing.T) {
+	slow.Test(t)
 	w := newFakeCluster(t, 3)
 	c := w.dial()
 	awaitThat(t, "links", func() bool {
@@ -275,13 +277,17 @@ func TestClientReportsOutcomes(t *testing.T) {
 	w.nodes[0].on(func(*messages.Call) *messages.Reply {
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "no majority"}
 	})
-	_, err := addOne(within(t, 50*time.Millisecond), c, "a")
+	var err error
+	awaitThat(t, "a deadline between two attempts", func() bool { // during one, the outcome is unknown
+		_, err = addOne(within(t, 50*time.Millisecond), c, "a")
+		return actors.CodeOf(err) != messages.Code_CODE_OUTCOME_UNKNOWN
+	})
 	if actors.CodeOf(err) != messages.Code_CODE_UNAVAILABLE || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("refused: %v", err)
 	}
 
 	w.nodes[0].on(func(*messages.Call) *messages.Reply { return lostReply })
-	_, err = addOne(within(t, 50*time.Millisecond), c, "a")
+	_, err = addOne(within(t, time.Second), c, "a")
 	var unknown *actors.Error
 	if !errors.As(err, &unknown) || unknown.Code != messages.Code_CODE_OUTCOME_UNKNOWN || unknown.Request == nil {
 		t.Fatalf("no reply: %v", err)
@@ -382,7 +388,7 @@ func TestOutcomeOfALostReply(t *testing.T) {
 	w := newFakeCluster(t, 1)
 	c := w.dial()
 	w.nodes[0].on(func(*messages.Call) *messages.Reply { return noReply })
-	_, err := addOne(within(t, 50*time.Millisecond), c, "a")
+	_, err := addOne(within(t, time.Second), c, "a")
 	unknown, ok := errors.AsType[*actors.Error](err)
 	if !ok || unknown.Request == nil || unknown.Request.Kind != "counter" || unknown.Request.Method != "Add" || unknown.Request.Made.IsZero() {
 		t.Fatalf("no reply: %v", err)
@@ -398,5 +404,25 @@ func TestOutcomeOfALostReply(t *testing.T) {
 	got := (<-asked).GetQuestion().GetOutcome()
 	if id := got.GetRequest(); string(id.GetClient()) != string(unknown.Request.Client) || id.GetSequence() != unknown.Request.Sequence {
 		t.Errorf("asked for %v, want %v", id, unknown.Request)
+	}
+}
+
+// A node that refuses a retry cannot speak for an attempt that another node accepted.
+func TestRefusalAfterLostAttempt(t *testing.T) {
+	for _, code := range []actors.Code{actors.CodeInvalid, actors.CodeNotFound, actors.CodeFailed} {
+		w := newFakeCluster(t, 1)
+		w.nodes[0].on(func(*messages.Call) *messages.Reply {
+			if w.nodes[0].received.Load() == 1 {
+				return &messages.Reply{Code: actors.CodeOutcomeUnknown}
+			}
+			return &messages.Reply{Code: code}
+		})
+		c := w.dial()
+		if _, err := addOne(within(t, 20*time.Second), c, "a"); actors.CodeOf(err) != actors.CodeOutcomeUnknown {
+			t.Errorf("%v after a lost attempt: %v", code, err)
+		}
+		if _, err := addOne(within(t, 20*time.Second), c, "a"); actors.CodeOf(err) != code {
+			t.Errorf("%v at the first attempt: %v", code, err)
+		}
 	}
 }

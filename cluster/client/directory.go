@@ -95,11 +95,10 @@ func (c *Client) Outcome(ctx context.Context, r actors.Request) (*messages.Outco
 	if err != nil {
 		return nil, err
 	}
-	var age time.Duration
-	if !r.Made.IsZero() {
-		age = time.Since(r.Made)
+	outcome, _, err := reader.Resolve(ctx, &r, left)
+	if err == nil {
+		err = directory.CheckMethod(outcome, r.Method)
 	}
-	outcome, _, err := reader.Outcome(ctx, actors.ActorID{Kind: r.Kind, Key: r.Key}, r.Number(), age, left)
 	if err != nil {
 		return nil, withCause(ctx, err)
 	}

@@ -30,7 +30,7 @@ func TestInProcessClient(t *testing.T) {
 		}
 	}
 	w.nodes[0].on(func(*messages.Call) *messages.Reply { return noReply })
-	if _, err := addOne(within(t, 50*time.Millisecond), c, "a"); actors.CodeOf(err) != messages.Code_CODE_OUTCOME_UNKNOWN {
+	if _, err := addOne(within(t, time.Second), c, "a"); actors.CodeOf(err) != messages.Code_CODE_OUTCOME_UNKNOWN {
 		t.Errorf("noReply: %v", err)
 	}
 	// Calls wait until the node belongs to a cluster.

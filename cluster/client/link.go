@@ -197,7 +197,7 @@ func (l *link) onReply(r *messages.Reply) {
 	op := l.inflight.take(r.GetId())
 	l.mu.Unlock()
 	if op != nil {
-		l.peer.client.settle(op, l.peer, r)
+		l.peer.client.settle(op, l.peer, wire.CheckReplay(r))
 	}
 }
 

@@ -38,6 +38,8 @@ type operation struct {
 	request atomic.Pointer[messages.RequestID]
 
 	attempts, refusals, renewals int
+	// lost means that an attempt of this client ended without a definite reply.
+	lost bool
 	// avoid is the peer of the last failed attempt.
 	avoid *peer
 	// due is when a parked call is dispatched again.
@@ -144,18 +146,16 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 		}
 		c.finish(op, r)
 	case messages.Code_CODE_FAILED, messages.Code_CODE_FORBIDDEN, messages.Code_CODE_UNAUTHENTICATED:
-		if op.unsure.Load() && !op.call.GetQuery() {
-			// This attempt changed nothing; an earlier one may still take effect.
-			op.refusal.Store(r)
-			c.expire(op, "an attempt failed, and an earlier one got no answer")
-			return
-		}
-		c.finish(op, r)
+		c.settleAttempt(op, r, op.unsure.Load())
+	case messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND:
+		// A node with another program or other limits may have accepted the lost attempt.
+		c.settleAttempt(op, r, op.lost)
 	case messages.Code_CODE_OUTCOME_UNKNOWN:
 		if r.GetReplayed() { // the call ran, but its reply was not kept
 			c.finish(op, r)
 			return
 		}
+		op.lost = true
 		op.unsure.Store(true)
 		c.retryRefused(op, from, r)
 	case messages.Code_CODE_NOT_MASTER, messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED:
@@ -172,4 +172,15 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 	default:
 		c.finish(op, r)
 	}
+}
+
+// settleAttempt ends a call with a reply that holds only for the last attempt. unsure means that
+// an earlier one may still take effect.
+func (c *Client) settleAttempt(op *operation, r *messages.Reply, unsure bool) {
+	if unsure && !op.call.GetQuery() {
+		op.refusal.Store(r)
+		c.expire(op, "an attempt failed, and an earlier one got no answer")
+		return
+	}
+	c.finish(op, r)
 }

@@ -100,5 +100,6 @@ func (op *operation) requestOf() *actors.Request {
 	return &actors.Request{
 		Kind: op.call.GetKind(), Key: op.call.GetKey(), Method: op.call.GetMethod(),
 		Client: id.GetClient(), Sequence: id.GetSequence(), LowWater: id.GetLowWater(), Made: op.created,
+		KeyAlias: op.call.GetKeyAlias(),
 	}
 }

@@ -54,6 +54,7 @@ func (c *Client) retryRefused(op *operation, from *peer, r *messages.Reply) {
 
 // retryLost retries a call whose attempt got no reply.
 func (c *Client) retryLost(op *operation, from *peer) {
+	op.lost = true
 	op.unsure.Store(true)
 	op.sent.Store(false)
 	op.avoid = from

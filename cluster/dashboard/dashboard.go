@@ -43,7 +43,8 @@ func Handler(origins func() []string, verdict func(*http.Request) *Verdict) http
 			return
 		}
 		name, caching := "index.html", "no-store"
-		if strings.HasPrefix(r.URL.Path, "/assets/") {
+		page := !strings.HasPrefix(r.URL.Path, "/assets/")
+		if !page {
 			// The names contain a hash of the content.
 			name, caching = r.URL.Path[1:], "public, max-age=31536000, immutable"
 		}
@@ -62,7 +63,7 @@ func Handler(origins func() []string, verdict func(*http.Request) *Verdict) http
 		if verdict != nil && r.URL.Path == "/" {
 			first = verdict(r)
 		}
-		if first != nil || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+		if page || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 			packed, err = unpack(packed)
 		} else {
 			h.Set("Content-Encoding", "gzip")
@@ -74,6 +75,9 @@ func Handler(origins func() []string, verdict func(*http.Request) *Verdict) http
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
+		}
+		if page {
+			packed = withRoot(packed, rootOf(r))
 		}
 		h.Set("Content-Security-Policy", policy(styles, origins))
 		h.Set("Content-Length", strconv.Itoa(len(packed)))

@@ -32,7 +32,7 @@ func TestPageAndItsFiles(t *testing.T) {
 	if page.status != http.StatusOK || !strings.Contains(page.body, `<div id="app">`) {
 		t.Fatalf("a deep link: status %d, page %.200q", page.status, page.body)
 	}
-	files := regexp.MustCompile(`(?:src|href)="(/assets/[^"]+)"`).FindAllStringSubmatch(page.body, -1)
+	files := regexp.MustCompile(`(?:src|href)="\.\./\.\.(/assets/[^"]+)"`).FindAllStringSubmatch(page.body, -1)
 	if len(files) != 2 {
 		t.Fatalf("the page refers to %q, want a script and a stylesheet", files)
 	}
@@ -75,5 +75,24 @@ func TestFirstResponseHasTheVerdictAsText(t *testing.T) {
 	}
 	if got := page.header.Get("Cache-Control"); got != "no-store" {
 		t.Errorf("Cache-Control %q: other clients may not see the verdict", got)
+	}
+}
+
+func TestPageBelowAPathPrefix(t *testing.T) {
+	for _, test := range []struct{ path, prefix, want string }{
+		{"/", "", "./"},
+		{"/nodes/n1", "", "../"},
+		{"/nodes/n1", "/tools/rm/", "/tools/rm/"},
+		{"/", "//other.example", "./"},
+		{"/", `/a"b`, "./"},
+	} {
+		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, test.path, nil), httptest.NewRecorder()
+		r.Header.Set("X-Forwarded-Prefix", test.prefix)
+		dashboard.Handler(nil, nil).ServeHTTP(w, r)
+		for _, want := range []string{`src="` + test.want + "assets/", `href="` + test.want + "assets/", `href="` + test.want + `"`} {
+			if !strings.Contains(w.Body.String(), want) {
+				t.Errorf("%+v: the page lacks %s", test, want)
+			}
+		}
 	}
 }

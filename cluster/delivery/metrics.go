@@ -10,9 +10,9 @@ import (
 )
 
 type metrics struct {
-	attempts                       *prometheus.CounterVec
-	lag                            *prometheus.HistogramVec
-	queued, failing, stopped, gaps *prometheus.Desc
+	attempts                                *prometheus.CounterVec
+	lag                                     *prometheus.HistogramVec
+	queued, failing, stopped, stalled, gaps *prometheus.Desc
 }
 
 func newMetrics() metrics {
@@ -30,6 +30,7 @@ func newMetrics() metrics {
 		queued:  gauge("queued_events", "Undelivered events in queues."),
 		failing: gauge("failing_events", "Events whose last attempt failed."),
 		stopped: gauge("stopped_partitions", "Partitions that read no new events, because they are paused or their queues are full."),
+		stalled: gauge("stalled_partitions", "Partitions that read no new events, because their queues are full."),
 		gaps:    gauge("gaps", "How often events expired before their delivery."),
 	}
 }
@@ -48,7 +49,7 @@ func (s *Service) Describe(ch chan<- *prometheus.Desc) {
 	m := &s.metrics
 	m.attempts.Describe(ch)
 	m.lag.Describe(ch)
-	for _, d := range []*prometheus.Desc{m.queued, m.failing, m.stopped, m.gaps} {
+	for _, d := range []*prometheus.Desc{m.queued, m.failing, m.stopped, m.stalled, m.gaps} {
 		ch <- d
 	}
 }
@@ -65,14 +66,17 @@ func (s *Service) Collect(ch chan<- prometheus.Metric) {
 	sums := map[series]uint64{}
 	s.run(func() {
 		s.deliverer.Cursors(func(c *messages.SubscriptionCursor) {
-			name, stopped := c.GetSubscription().GetName(), uint64(0)
-			if subscription.Full(c) || s.definition(c.GetSubscription()).Paused {
+			name, stopped, stalled := c.GetSubscription().GetName(), uint64(0), uint64(0)
+			if s.definition(c.GetSubscription()).Paused {
 				stopped = 1
+			} else if subscription.Full(c) {
+				stopped, stalled = 1, 1
 			}
 			queued, failing := subscription.Count(c)
 			sums[series{m.queued, name}] += queued
 			sums[series{m.failing, name}] += failing
 			sums[series{m.stopped, name}] += stopped
+			sums[series{m.stalled, name}] += stalled
 			sums[series{m.gaps, name}] += c.GetGaps()
 		})
 	})

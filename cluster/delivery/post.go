@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,12 +23,18 @@ const (
 	// responseBytesMax limits a response's headers, and how much of its body is read to reuse
 	// the connection.
 	responseBytesMax = 64 << 10
+	// pingTimeout is how long an HTTP/2 connection may be silent before a ping, and then before it
+	// is closed. Otherwise, all posts would keep using a dead connection.
+	pingTimeout = 5 * time.Second
+	// retryAfterMax limits the delay that an endpoint can ask for.
+	retryAfterMax = 24 * time.Hour
 )
 
 func newTransport() *http.Transport {
 	return &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: postTimeout}).DialContext, TLSHandshakeTimeout: postTimeout,
 		ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: responseBytesMax,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
 	}
 }
 
@@ -61,8 +68,30 @@ func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscri
 	case 3:
 		return fmt.Errorf("HTTP %d: redirects are not followed; use the final URL", status)
 	default:
-		return errors.New(strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))))
+		wait := retryAfter(response.Header, time.Now())
+		return &subscription.EndpointError{
+			Message: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))), RetryAfter: wait,
+			Overloaded:  status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout,
+			RateLimited: status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable && wait > 0,
+			Gone:        status == http.StatusGone,
+		}
 	}
+}
+
+// retryAfter reads the header Retry-After, which has seconds or a date; 0: it is missing or invalid.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	text := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second
+	}
+	at, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	if date, err := http.ParseTime(h.Get("Date")); err == nil {
+		now = date // the endpoint's clock may differ
+	}
+	return min(max(at.Sub(now), 0), retryAfterMax)
 }
 
 func cloudEvent(e *messages.OutboundEvent) *webhook.Event {

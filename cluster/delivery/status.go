@@ -22,7 +22,8 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 	if hasQuery {
 		address += "?..."
 	}
-	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: m.GetClusterId() != s.engine.Route().GetClusterId()}
+	paused := m.GetClusterId() != s.engine.Route().GetClusterId()
+	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: paused, Gone: paused && m.GetGone()}
 }
 
 func (s *Service) catalog(ctx context.Context) (*messages.SubscriptionCatalog, error) {

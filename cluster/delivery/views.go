@@ -29,6 +29,8 @@ type Definition struct {
 	// URL has "..." in place of its query, which may contain a token.
 	URL    string `json:"url"`
 	Paused bool   `json:"paused"`
+	// Gone means that it is paused because its endpoint answered 410 Gone.
+	Gone bool `json:"gone,omitempty"`
 	// Secret is set only in the response to the request that generated it.
 	Secret string `json:"secret,omitempty"`
 }

@@ -83,7 +83,9 @@ func (s *Server) atKey(h func(*http.Request, []byte) (any, error)) http.Handler 
 			return
 		}
 		if hasKey(s.Dir) {
+			s.mu.Lock()
 			view, err := h(r, body)
+			s.mu.Unlock()
 			api.Respond(w, view, err)
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math/big"
 	"net"
 	"net/http"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -53,7 +55,12 @@ type Server struct {
 	Open bool
 	// AccessFile has the roles, which all nodes need; empty: there are none.
 	AccessFile string
-	Logger     *slog.Logger
+	// Policy has the rules of that file that are in force; nil: there are none.
+	Policy *access.Policy
+	Logger *slog.Logger
+
+	// mu makes the changes of tokens atomic, so that a use cannot undo a revocation.
+	mu sync.Mutex
 }
 
 // NodeInfo is what new nodes need to know about the cluster.
@@ -162,6 +169,8 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	if err != nil {
 		return nil, failure(http.StatusBadRequest, "invalid", "%v", err)
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	response := &joinResponse{}
 	err = s.tokens().use(m.ID, m.Secret, use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(earlier string) (string, error) {
 		var err error
@@ -201,10 +210,19 @@ func (s *Server) admit(authority *certs.Authority, r *http.Request, m *joinReque
 	if err != nil {
 		return nil, failure(http.StatusBadRequest, "invalid", "%v", err)
 	}
+	if block, _ := pem.Decode(certificate); block != nil {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && s.revoked(cert) {
+			return nil, failure(http.StatusForbidden, api.CodeForbidden,
+				"the name %s or one of its hosts is revoked in the access file; choose another --name, or remove the entry that 'ringmaster access list' shows", name)
+		}
+	}
 	response := &joinResponse{
 		Name: name, Certificate: string(certificate), CA: string(authority.Roots()), GossipKeys: string(gossip.FormatKeys(info.GossipKeys)), Join: info.Gossip,
 	}
-	if s.AccessFile != "" {
+	if s.Policy != nil {
+		text, _ := s.Policy.Shared()
+		response.Access = string(text)
+	} else if s.AccessFile != "" {
 		text, err := os.ReadFile(s.AccessFile)
 		if err != nil {
 			return nil, err
@@ -212,6 +230,10 @@ func (s *Server) admit(authority *certs.Authority, r *http.Request, m *joinReque
 		response.Access = string(text)
 	}
 	return response, nil
+}
+
+func (s *Server) revoked(cert *x509.Certificate) bool {
+	return s.Policy != nil && s.Policy.Revoked(cert)
 }
 
 // nameFree returns an error if a running member has the name: one node's certificate must not
@@ -225,7 +247,8 @@ func nameFree(members []MemberInfo, name, earlier string) error {
 	return nil
 }
 
-// freeName returns the first of n1, n2, ... that no member and no admitted node has.
+// freeName returns the first of n1, n2, ... that no member and no admitted node has, and that
+// is not revoked.
 func (s *Server) freeName(members []MemberInfo) string {
 	taken := map[string]bool{}
 	for _, m := range members {
@@ -238,7 +261,7 @@ func (s *Server) freeName(members []MemberInfo) string {
 		}
 	}
 	for i := 1; ; i++ {
-		if name := "n" + strconv.Itoa(i); !taken[name] {
+		if name := "n" + strconv.Itoa(i); !taken[name] && !s.revoked(&x509.Certificate{DNSNames: []string{name}, SerialNumber: big.NewInt(-1)}) {
 			return name
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/files"
@@ -22,12 +21,8 @@ import (
 const keepExpired = 30 * 24 * time.Hour
 
 // store keeps tokens in a directory beside the CA's key, one file each, without secrets. Nodes
-// that share the directory see each other's tokens.
-type store struct {
-	dir string
-	// mu makes the change of a file atomic within this process.
-	mu sync.Mutex
-}
+// that share the directory see each other's tokens. Its callers hold Server.mu.
+type store struct{ dir string }
 
 // record is the stored form of a token.
 type record struct {
@@ -85,8 +80,6 @@ func (s *store) write(r *record) error {
 
 // list returns all tokens, the newest first, and deletes old ones.
 func (s *store) list(now time.Time) ([]*record, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	entries, err := os.ReadDir(s.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -133,8 +126,6 @@ func (r *record) check(secret, keyHash string, now time.Time) error {
 // use admits a node: sign returns its certificate, which counts as a use. The same node may
 // repeat the request.
 func (s *store) use(id, secret string, u use, sign func(earlier string) (name string, err error)) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	r, err := s.read(id)
 	if err == nil {
 		err = r.check(secret, u.KeyHash, u.Time)
@@ -165,8 +156,6 @@ func (e *rejection) Unwrap() error { return e.error }
 
 // revoke ends a token.
 func (s *store) revoke(id string, now time.Time) (*record, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	r, err := s.read(id)
 	if err != nil || !r.Revoked.IsZero() {
 		return r, err

@@ -67,7 +67,7 @@ type Recording struct {
 func (l *Lab) Run(seed uint64) (*Recording, error) {
 	s := &stage{recording: &Recording{}, behavior: kitchen()}
 	result := sim.Run(sim.Config{
-		Seed: seed, Nodes: l.nodes, Partitions: l.partitions, Replicas: l.replicas,
+		Seed: seed, Nodes: l.nodes, Partitions: l.partitions, Replicas: l.replicas, SeparateLogs: true,
 		Behaviors: []*actors.Behavior{s.behavior}, OpsMax: 1 << 30,
 	}, func(w *sim.World) {
 		s.w = w

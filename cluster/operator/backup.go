@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,6 +56,9 @@ func (c BackupConfig) withDefaults() BackupConfig {
 // Backup makes a backup of a running cluster. It pauses the masters of all partitions for a
 // moment, so that the backup has the state of one point in time. It returns when the
 // backup is complete and on disk.
+//
+// If a recovery has left partitions without any replica, the backup has the others, and
+// BackupManifest.Lost lists what it lacks.
 func (o *Operator) Backup(ctx context.Context, cfg BackupConfig) (*messages.BackupManifest, error) {
 	cfg = cfg.withDefaults()
 	w, err := backup.Create(cfg.Path)
@@ -78,11 +82,14 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 			// Another attempt would pause the masters again and fail again.
 			return nil, fmt.Errorf("cannot write the backup: %w", err)
 		}
+		if e, ok := errors.AsType[*NodeError](err); ok && (e.Problem.Code == api.CodeForbidden || e.Problem.Code == api.CodeUnauthenticated) {
+			return nil, err
+		}
 		if attempt >= cfg.Attempts || ctx.Err() != nil {
 			return nil, fmt.Errorf("the backup failed after %d attempts: %w", attempt, err)
 		}
 		o.Say("attempt %d failed: %v; retrying", attempt, err)
-		if err := pause(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
+		if err := sleep.For(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
 			return nil, err
 		}
 	}
@@ -93,6 +100,8 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 type snapshot struct {
 	id       string
 	topology *topology
+	// kinds are those of the cluster's program.
+	kinds []api.KindView
 	// masters has the partitions by the address of their master.
 	masters  map[string][]uint64
 	at       time.Time
@@ -110,10 +119,14 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{id: randomID(), topology: t, masters: masters, attempts: attempt}
+	kinds, err := get[api.KindsView](ctx, o, t.address, "/v1/kinds")
+	if err != nil {
+		return nil, err
+	}
+	s := &snapshot{id: randomID(), kinds: kinds.Kinds, topology: t, masters: masters, attempts: attempt}
 	err = o.take(ctx, cfg, s)
 	if err == nil {
-		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data", len(t.status.Partitions), len(masters), float64(s.paused.Microseconds())/1000)
+		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data", len(t.status.Partitions)-len(t.status.LostPartitions), len(masters), float64(s.paused.Microseconds())/1000)
 		var m *messages.BackupManifest
 		if m, err = o.read(ctx, cfg, s, w); err == nil {
 			return m, nil

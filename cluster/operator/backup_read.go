@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,10 +31,11 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	m := &messages.BackupManifest{
 		Id: s.id, ClusterId: s.topology.status.ClusterID, Time: s.at.UnixNano(), Program: o.Program,
 		Files: make([]*messages.BackupFile, len(s.topology.status.Partitions)), Held: int64(s.paused), Attempts: uint32(s.attempts),
+		Lost: s.topology.status.LostPartitions,
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	kinds := map[string]uint64{}
+	kinds, receivers := map[string]uint64{}, map[uint64][]uint64{}
 	var mu sync.Mutex
 	var wait sync.WaitGroup
 	for address, partitions := range s.masters {
@@ -49,6 +51,9 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 				for _, k := range r.applied.GetKinds() {
 					kinds[k.GetKind()] = max(kinds[k.GetKind()], k.GetVersion())
 				}
+				for _, sender := range r.senders {
+					receivers[sender] = append(receivers[sender], p)
+				}
 				if r.table != nil {
 					m.Table = r.table
 				}
@@ -63,10 +68,38 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		m.Kinds = append(m.Kinds, &messages.KindVersion{Kind: kind, Version: kinds[kind]})
 	}
+	for _, k := range s.kinds {
+		m.Served = append(m.Served, &messages.KindVersion{Kind: k.Kind, Version: k.Version})
+	}
 	if int(m.GetTable().GetPartitionCount())+1 != len(m.GetFiles()) {
 		return nil, errors.New("the system partition has no ring table")
 	}
-	return m, nil
+	return m, writeLost(w, m, receivers)
+}
+
+// writeLost writes empty files for the lost partitions. receivers has, for each partition,
+// those that remember its sends.
+func writeLost(w *backup.Writer, m *messages.BackupManifest, receivers map[uint64][]uint64) error {
+	if !slices.Equal(m.GetLost(), ring.Lost(m.GetTable())) {
+		return errors.New("the lost partitions have changed")
+	}
+	for _, p := range m.GetLost() {
+		out, err := w.Partition(p)
+		if err != nil {
+			return err
+		}
+		sum := rows.Checksum(nil)
+		err = out.Add(&messages.BackupChunk{
+			Partition: p, Checksum: sum, Last: true, TotalChecksum: rows.RunningChecksum(0, sum),
+			Applied: rows.Emptied(time.Unix(0, m.GetTime()), slices.Sorted(slices.Values(receivers[p]))),
+		})
+		file, closeErr := out.Close()
+		if err := errors.Join(err, closeErr); err != nil {
+			return err
+		}
+		m.Files[p] = file
+	}
+	return nil
 }
 
 // partitionReader copies the snapshot of one partition.
@@ -82,6 +115,7 @@ type partitionReader struct {
 	file    *messages.BackupFile
 	applied *messages.AppliedRow
 	table   *messages.Table
+	senders []uint64
 }
 
 func (r *partitionReader) read(ctx context.Context) error {
@@ -116,6 +150,11 @@ func (r *partitionReader) copy(ctx context.Context, in *bufio.Reader, out *backu
 		}
 		if err := r.limit.wait(ctx, len(raw)); err != nil {
 			return err
+		}
+		for _, row := range c.GetRows() {
+			if sender, ok := rows.SenderOf(row.GetKey()); ok {
+				r.senders = append(r.senders, sender)
+			}
 		}
 		if r.partition == ring.SystemPartition {
 			if err := r.findTable(c); err != nil {
@@ -172,5 +211,5 @@ func (l *rateLimiter) wait(ctx context.Context, bytes int) error {
 	if d < time.Millisecond {
 		return ctx.Err()
 	}
-	return pause(ctx, d)
+	return sleep.For(ctx, d)
 }

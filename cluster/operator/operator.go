@@ -173,15 +173,3 @@ func get[T any](ctx context.Context, o *Operator, address, path string) (*T, err
 	}
 	return value, nil
 }
-
-// pause waits. It returns an error if the context ends first.
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}

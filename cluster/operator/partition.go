@@ -17,6 +17,8 @@ type Partition struct {
 	Group uint64 `json:"group,omitempty"`
 	// State is one of the constants below.
 	State string `json:"state"`
+	// Blocked is why its master does not serve calls; empty: it does.
+	Blocked string `json:"blocked,omitempty"`
 	// Lag is how many log entries the slowest slave lacks.
 	Lag      uint64    `json:"lag"`
 	Commit   uint64    `json:"commit"`
@@ -54,6 +56,7 @@ const (
 	StateBehind     = "behind"
 	StateMoving     = "moving"
 	StateMissing    = "copy missing"
+	StateBlocked    = "blocked"
 	StateNoMaster   = "no master"
 	StateNoMajority = "no majority"
 )
@@ -97,7 +100,7 @@ func (p *Partition) add(r Replica, view *api.Status, up bool) {
 	r.Role, r.Commit, r.Failure = own.Role, own.Commit, own.Failure
 	r.Up = own.Role != api.RoleStopped && own.Role != api.RoleNone
 	if own.Role == api.RoleMaster && own.Term >= p.Term {
-		p.Master, p.Term = r.Node, own.Term
+		p.Master, p.Term, p.Blocked = r.Node, own.Term, cmp.Or(own.Blocked, own.Outdated)
 		p.CallsPerSec, p.Copying, p.Step = own.CallsPerSec, own.Copying, stepOf(own)
 		if len(own.Voters) > 0 {
 			p.Voters = own.Voters
@@ -148,6 +151,8 @@ func (p *Partition) judge() {
 		p.State, p.Master = StateNoMajority, ""
 	case p.Master == "":
 		p.State = StateNoMaster
+	case p.Blocked != "":
+		p.State = StateBlocked
 	case live < len(p.Voters):
 		p.State = StateMissing
 	case len(p.Target) > 0:

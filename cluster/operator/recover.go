@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +41,6 @@ func (o *Operator) Recover(ctx context.Context, confirm string) (*RecoverPlan, e
 		r := &p.Partitions[i]
 		best := r.Best()
 		if best == nil {
-			o.Say("partition %d has no replica left and stays without a master", r.Partition)
 			continue
 		}
 		if err := o.recoverReplica(ctx, p, r); err != nil {
@@ -98,7 +98,7 @@ func (o *Operator) updateTable(ctx context.Context, p *RecoverPlan, m *messages.
 		if err == nil || rejected(err) {
 			return err
 		}
-		if pause(ctx, 300*time.Millisecond) != nil {
+		if sleep.For(ctx, 300*time.Millisecond) != nil {
 			return fmt.Errorf("the replicas are recovered, but the ring table was not updated: %w; make a new plan and continue", err)
 		}
 	}

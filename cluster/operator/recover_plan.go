@@ -34,6 +34,10 @@ type RecoverPlan struct {
 	Obstacles []string
 	// Confirm is the text that Recover needs to apply the plan. Every plan has another one.
 	Confirm string
+	// Empty are the partitions without any replica, once nothing else is left to recover.
+	// ConfirmReset is the text that Reset needs to recreate them.
+	Empty        []uint64
+	ConfirmReset string
 
 	// addresses has the addresses of the nodes that answered, by node ID.
 	addresses map[string]string
@@ -50,7 +54,7 @@ type PartitionRecovery struct {
 	// Voters are the names of the nodes with a vote; lost nodes have a "!" appended.
 	Voters []string
 	// Copies are the replicas that are left, the most complete first. If there are none,
-	// only a backup helps.
+	// only a backup has the data.
 	Copies []*messages.CopyReport
 	// Names are the names of the nodes of Copies.
 	Names []string
@@ -98,6 +102,7 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 	slices.Sort(p.Obstacles)
 	p.chooseNumbers(answered)
 	p.Confirm = p.confirmation()
+	p.findEmpty()
 	return p, nil
 }
 
@@ -127,6 +132,7 @@ func (o *Operator) replicas(ctx context.Context) (map[string]*messages.CopyRepor
 					errs = append(errs, err)
 					return
 				}
+				r.Copies = slices.DeleteFunc(r.GetCopies(), (*messages.CopyReport).GetDuplicate)
 				if !nodes[r.GetNodeId()] {
 					nodes[r.GetNodeId()], found[address] = true, r
 				}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -26,6 +27,12 @@ type RestoreConfig struct {
 	Patience time.Duration
 	// Check only compares the backup with the cluster and changes nothing.
 	Check bool
+	// Partial accepts a backup that lacks lost partitions. They start empty.
+	Partial bool
+	// WithoutKinds are kinds of the backup that the cluster's program need not serve. Their
+	// actors are restored too. Kinds that the backup's own cluster did not serve need not be listed,
+	// unless an older program made the backup.
+	WithoutKinds []string
 }
 
 // Defaults of RestoreConfig.
@@ -85,6 +92,9 @@ func (r *restore) check(ctx context.Context) error {
 	}
 	if n := len(report.Problems); n > 0 {
 		return fmt.Errorf("the backup is damaged or incomplete, %d problems; the first: %s; see all with 'ringmaster backup verify'", n, report.Problems[0])
+	}
+	if len(m.GetLost()) > 0 && !r.cfg.Partial {
+		return fmt.Errorf("the backup is partial: it lacks %s; restore an older backup, or pass --partial to start without that data", ring.Ranges(m.GetLost()))
 	}
 	t, err := r.o.topology(ctx, 0)
 	if err != nil {
@@ -156,15 +166,33 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 				if err := r.checkSubscriptions(ctx, address); err != nil {
 					return err
 				}
+			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):
+				if version < k.GetVersion() {
+					r.o.Say("the nodes do not serve version %d of kind %s; such actors are restored, but calls to them fail", k.GetVersion(), k.GetKind())
+				}
 			case !known:
-				return fmt.Errorf("the backup has actors of kind %q, which the node at %s does not support; start the nodes with a program that does", k.GetKind(), address)
-			case version < k.GetVersion():
+				return fmt.Errorf("the backup has actors of kind %q, which the node at %s does not support; start the nodes with a program that does, or pass --without-kind %[1]s", k.GetKind(), address)
+			default:
 				return fmt.Errorf("the backup has actors of version %d of kind %q, and the node at %s supports version %d; start the nodes with a newer program", k.GetVersion(), k.GetKind(), address, version)
 			}
 		}
 		return nil
 	}
 	return errors.Join(errs...)
+}
+
+// neededVersion returns the version of a kind that a program needs to restore a backup; 0: none.
+// A program restores its own backups, also after a rollback or the removal of the kind.
+func neededVersion(m *messages.BackupManifest, written *messages.KindVersion) uint64 {
+	if len(m.GetServed()) == 0 {
+		return max(written.GetVersion(), 1)
+	}
+	for _, k := range m.GetServed() {
+		if k.GetKind() == written.GetKind() {
+			return min(k.GetVersion(), max(written.GetVersion(), 1))
+		}
+	}
+	return 0
 }
 
 // run restores all partitions.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,7 +49,7 @@ func (r *restore) updateTable(ctx context.Context, m *messages.RestoreRequest, c
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			return fmt.Errorf("cannot record the restore in the ring table: %w", err)
 		}
-		if err := pause(ctx, 200*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -66,7 +67,7 @@ func (r *restore) awaitService(ctx context.Context, count int) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("the backup is restored, but partition %d does not serve yet: %w", p, cmp.Or(err, errors.New(cmp.Or(state.GetShut(), "it has no master"))))
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 		if err := r.updateTopology(ctx); err != nil && ctx.Err() != nil {
@@ -124,7 +125,7 @@ func (r *restore) send(ctx context.Context, p uint64, step *messages.RestoreStep
 		if time.Now().After(deadline) {
 			return nil, fmt.Errorf("no progress for %v: %w", r.cfg.Patience, err)
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return nil, err
 		}
 		if err := r.updateTopology(ctx); err != nil && ctx.Err() != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // ClusterStatus is a cluster as its nodes see it together.
@@ -56,6 +57,8 @@ type ClusterStatus struct {
 	Waits         string `json:"waits,omitempty"`
 	// Problems are requests of operators that the members make impossible.
 	Problems []string `json:"problems"`
+	// Alerts are the conditions that need an operator, from all nodes.
+	Alerts []api.Alert `json:"alerts,omitempty"`
 	// Hot are the partitions that get far more calls than the others.
 	Hot    []HotPartition     `json:"hot"`
 	Former []api.FormerStatus `json:"former"`
@@ -81,23 +84,17 @@ type ClusterStatus struct {
 // Headline sums up the members and partitions: "3 of 3 nodes, all 64 partitions have a master
 // and 3 replicas".
 func (c *ClusterStatus) Headline() string {
-	count := func(n int, one string) string {
-		if n == 1 {
-			return "1 " + one
-		}
-		return fmt.Sprintf("%d %ss", n, one)
-	}
-	masters := fmt.Sprintf("%d of %s have a master", c.WithMaster, count(c.PartitionCount, "partition"))
+	masters := fmt.Sprintf("%d of %s have a master", c.WithMaster, english.Count(c.PartitionCount, "partition"))
 	if c.WithMaster == c.PartitionCount && c.PartitionCount > 1 {
 		masters = fmt.Sprintf("all %d partitions have a master", c.PartitionCount)
 	}
-	replicas := count(min(c.ReplicationFactor, c.Nodes), "replica")
+	replicas := english.Count(min(c.ReplicationFactor, c.Nodes), "replica")
 	if c.FullyReplicated == c.PartitionCount && c.WithMaster == c.PartitionCount {
 		masters += " and " + replicas
 	} else {
 		masters += fmt.Sprintf(", %d have %s", c.FullyReplicated, replicas)
 	}
-	return fmt.Sprintf("%d of %s, %s", c.NodesUp, count(c.Nodes, "node"), masters)
+	return fmt.Sprintf("%d of %s, %s", c.NodesUp, english.Count(c.Nodes, "node"), masters)
 }
 
 // Judge returns the verdict on the cluster that one node can give from its own status.
@@ -139,7 +136,9 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 	if v := byName[c.RingOwner]; v != nil {
 		c.Rebalance, c.ReplaceAfterMillis = v.Rebalance, v.ReplaceAfterMillis
 	}
+	c.Alerts = c.alerts(views)
 	c.judge(first)
+	c.judgeAlerts()
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		c.addMasters(byName[name])
 	}
@@ -184,9 +183,6 @@ func (c *ClusterStatus) addMasters(v *api.Status) {
 		c.SendsWaiting += p.SendsWaiting
 		c.WorksOpen += p.WorksOpen
 		c.Troubled = append(c.Troubled, p.Troubled...)
-		if p.Outdated != "" {
-			c.Reasons = append(c.Reasons, p.Outdated)
-		}
 	}
 }
 

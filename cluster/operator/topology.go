@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,6 +16,8 @@ import (
 // topology is what one node knows about the nodes and the masters of a cluster.
 type topology struct {
 	status *api.Status
+	// address is that of the node.
+	address string
 	// addresses and names are those of the nodes, by node ID.
 	addresses map[string]string
 	names     map[string]string
@@ -42,7 +46,7 @@ func (o *Operator) topologyOf(ctx context.Context, address string) (*topology, e
 	if status.ClusterID == "" || status.PartitionCount == 0 {
 		return nil, fmt.Errorf("%s: the node has not joined a cluster yet: %s", address, status.Waiting)
 	}
-	t := &topology{status: status, addresses: map[string]string{}, names: map[string]string{}}
+	t := &topology{status: status, address: address, addresses: map[string]string{}, names: map[string]string{}}
 	for _, m := range status.Members {
 		t.addresses[m.NodeID], t.names[m.NodeID] = m.APIAddress, m.Name
 	}
@@ -59,11 +63,15 @@ func (t *topology) master(partition uint64) (address, name string) {
 	return t.addresses[id], t.names[id]
 }
 
-// byMaster groups the partitions, in order, by the addresses of their masters.
+// byMaster groups the partitions, in order, by the addresses of their masters. It leaves out
+// lost ones.
 func (t *topology) byMaster() (map[string][]uint64, error) {
 	groups := map[string][]uint64{}
 	var without []uint64
 	for _, p := range t.status.Partitions {
+		if slices.Contains(t.status.LostPartitions, p.ID) {
+			continue
+		}
 		if address, _ := t.master(p.ID); address != "" {
 			groups[address] = append(groups[address], p.ID)
 		} else {
@@ -71,7 +79,7 @@ func (t *topology) byMaster() (map[string][]uint64, error) {
 		}
 	}
 	if len(without) > 0 {
-		return nil, fmt.Errorf("partitions %v have no known master; see 'ringmaster status'", without)
+		return nil, fmt.Errorf("no master is known for %s; see 'ringmaster status'", ring.Ranges(without))
 	}
 	return groups, nil
 }

@@ -190,6 +190,9 @@ func (c *ClusterStatus) applyHealth() {
 				r.Up = false
 			}
 		}
+		if h.Master == p.Master && h.Master != "" && !slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == api.RoleMaster }) {
+			p.Blocked = h.Blocked // its master did not answer itself
+		}
 		p.judge()
 	}
 }

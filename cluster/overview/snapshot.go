@@ -58,6 +58,7 @@ type Health struct {
 	FullyCopied  int             `json:"fully_copied"`
 	MovesRunning int             `json:"moves_running"`
 	OpenStates   []api.OpenState `json:"open_states"`
+	Alerts       []api.Alert     `json:"alerts,omitempty"`
 }
 
 // Member is a member of the cluster.
@@ -177,7 +178,7 @@ func clusterOf(status *api.Status, c *operator.ClusterStatus, chaos bool) *Clust
 func healthOf(c *operator.ClusterStatus) *Health {
 	h := &Health{
 		Verdict: c.Verdict, Headline: c.Headline(), NodesUp: c.NodesUp, Nodes: c.Nodes, WithMaster: c.WithMaster,
-		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates,
+		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates, Alerts: c.Alerts,
 	}
 	h.Reasons, h.Fixes = append([]string{}, h.Reasons...), append([]string{}, h.Fixes...)
 	return h

@@ -49,9 +49,8 @@ func (c *Client) Renew(ctx context.Context) (changed bool, err error) {
 	}
 	current := c.Current()
 	leaf := current.Certificates[0].Leaf
-	due := leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) / 3 * 2)
 	known, err := certs.SameCertificates(filepath.Join(c.Dir, certs.CAFile), []byte(view.CA))
-	if err != nil || known && leaf.Issuer.String() == view.Issuer && time.Now().Before(due) {
+	if err != nil || known && leaf.Issuer.String() == view.Issuer && !due(leaf) {
 		return false, err
 	}
 	request, key, err := certs.Request(c.Name)

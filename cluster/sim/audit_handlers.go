@@ -19,4 +19,7 @@ func (w *World) executed(x *actors.Execution) {
 	if rules.ChangedByQuery(x) {
 		w.committed.Mistake("queries change nothing", x.Actor, m.Name, w.now, "%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
 	}
+	if !m.Query {
+		w.spendTurnTime(x.Actor.Kind)
+	}
 }

@@ -34,7 +34,11 @@ type configuration struct {
 func (w *World) watchVerdicts() {
 	w.after(time.Second, func() {
 		h := w.hosts[int(w.now/int64(time.Second))%len(w.hosts)]
-		w.askStatus(h.index, func(s *node.Status) { w.compareVerdict(h, s.Health) })
+		w.askStatus(h.index, func(s *node.Status) {
+			h.acceptCopy(s)
+			w.noteFailing(s.Health)
+			w.compareVerdict(h, s.Health)
+		})
 		w.watchVerdicts()
 	})
 }
@@ -129,7 +133,7 @@ func (w *World) compareVerdict(h *host, v *messages.ClusterHealth) {
 // onDisk reports whether a replica is on the disk of any other node.
 func (w *World) onDisk(partition, id uint64, but *host) bool {
 	return slices.ContainsFunc(w.hosts, func(h *host) bool {
-		return h != but && !h.gone && !h.restored && h.disk.engine != nil && w.ring.held[tombID{h.store, partition}] == id
+		return h != but && !h.gone && (!h.restored || h.resumed) && h.disk.engine != nil && w.ring.held[tombID{h.store, partition}] == id
 	})
 }
 

@@ -46,9 +46,11 @@ func (c *Client) Once(node int, id actors.ActorID, method string, request proto.
 }
 
 // KeyIn returns a key whose actor belongs to a partition.
-func (w *World) KeyIn(kind string, partition uint64) string {
+func (w *World) KeyIn(kind string, partition uint64) string { return w.keyIn("in", kind, partition) }
+
+func (w *World) keyIn(prefix, kind string, partition uint64) string {
 	for i := 0; ; i++ {
-		if key := fmt.Sprintf("in%d.%d", partition, i); ring.Partition(kind, key, uint32(w.cfg.Partitions)) == partition {
+		if key := fmt.Sprintf("%s%d.%d", prefix, partition, i); ring.Partition(kind, key, uint32(w.cfg.Partitions)) == partition {
 			return key
 		}
 	}

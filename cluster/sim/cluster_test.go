@@ -32,7 +32,7 @@ func swarm(seed uint64) Config {
 	if seed%3 == 1 {
 		cfg.Partitions = 2
 	}
-	cfg.SharedLogs = seed%2 == 0
+	cfg.SeparateLogs = seed%2 == 1
 	if seed%8 == 5 {
 		cfg.Engine = newPebble
 	}

@@ -28,7 +28,10 @@ type Config struct {
 	// Partitions of the ring, without the system partition; default 8, so that every node
 	// masters some.
 	Partitions int
-	// SharedLogs puts the partitions into a few groups, which split when nodes join.
+	// SeparateLogs gives each partition its own log. By default, as on real nodes, the partitions
+	// share a few logs, which split when nodes join.
+	SeparateLogs bool
+	// SharedLogs insists on shared logs: it overrides SeparateLogs, and what [Vary] draws.
 	SharedLogs bool
 	// Replicas of each partition; default 3, or fewer when there are fewer nodes.
 	Replicas int
@@ -134,6 +137,7 @@ func (c Config) withDefaults() Config {
 		c.Partitions = int(c.Backup.Manifest().GetTable().GetPartitionCount())
 	}
 	set(&c.Partitions, 8)
+	c.SharedLogs = c.SharedLogs || !c.SeparateLogs
 	set(&c.Replicas, min(3, c.Nodes))
 	set(&c.Duration, 2*time.Minute)
 	set(&c.Clients, 6)

@@ -32,13 +32,17 @@ const (
 	// indexes, as in the tests of this package.
 	NeedsIndexes      Need = "indexes"
 	NeedsIndexChanges Need = "index changes"
+	// NeedsSlowTurns: a long queue at one actor; see World.SlowHandlers.
+	NeedsSlowTurns Need = "slow turns"
+	// NeedsRollbacks: nodes that restart with an older behavior version, as in the tests of this package.
+	NeedsRollbacks Need = "rollbacks"
 	// NeedsLags: queries that accept stale reads.
 	NeedsLags Need = "older reads"
 	// NeedsOutcomes: clients that ask for the outcome of their requests.
 	NeedsOutcomes Need = "outcomes"
 	// NeedsMoves: nodes that join and leave; see Config.Moves.
 	NeedsMoves Need = "moves"
-	// NeedsSplits: shared logs and nodes that join; see Config.SharedLogs.
+	// NeedsSplits: shared logs and nodes that join; see Config.Moves.
 	NeedsSplits Need = "splits"
 	// NeedsSteps: a configuration change that is interrupted at one particular step. Seeds
 	// rarely do that; the step-by-step tests of actors/replica detect these defects.
@@ -84,6 +88,7 @@ var defects = []Defect{
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
 	{"outbox-replayed", "a send takes effect once", NeedsSends},
 	{"promote-early", "a new replica votes after it has caught up", NeedsSteps},
+	{"queue-timed-as-one", "the time limit of a turn does not count its queue", NeedsSlowTurns},
 	{"refused-though-sent", "a request that is refused did not run", NeedsCommands},
 	{"rejoin-unchecked", "a node with an older copy of its disk does not take part", NeedsMoves},
 	{"remove-unasked", "a replica is removed after its partition confirms it", NeedsSteps},
@@ -92,6 +97,7 @@ var defects = []Defect{
 	{"restore-without-outbox", "a restore includes undelivered sends", NeedsBackups},
 	{"restore-without-sessions", "a restore includes stored replies", NeedsBackups},
 	{"retry-renumbered", "a retry carries the request ID of the first attempt", NeedsCommands},
+	{"rollback-stops-group", "a rollback refuses only the actors that a newer version wrote", NeedsRollbacks},
 	{"schedule-zone-lost", "a schedule keeps its time zone", NeedsSchedules},
 	{"send-before-persist", "votes and acknowledgments are sent after they are durable", NeedsCommands},
 	{"send-ungated", "a send is delivered after its turn is committed", NeedsSends},
@@ -109,6 +115,7 @@ var defects = []Defect{
 	{"split-undrained", "a log has no effects on partitions that were split off", NeedsSplits},
 	{"stale-read", "a query sees every command that was acknowledged before it", NeedsCommands},
 	{"timer-early", "a timer fires when it is due", NeedsTimers},
+	{"timer-hint-dropped", "a timer that its own turn sets for the same time fires again", NeedsTimers},
 	{"timer-twice", "a timer fires once", NeedsTimers},
 	{"turns-reordered", "the results of an actor's turns are applied in order", NeedsCommands},
 	{"turns-repeated", "the results of a turn are applied once", NeedsCommands},

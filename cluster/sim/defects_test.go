@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // proving returns a run of a seed that reveals a defect.
@@ -37,33 +39,16 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 // plantSeeds is the maximum number of seeds for detecting a defect.
 const plantSeeds = 200
 
-// caughtBy is the first seed that detected each defect when this was last measured. It runs
-// first, so that the test takes seconds. Changes of the engine or of the faults make other
-// seeds detect it.
-var caughtBy = map[string]uint64{
-	"ack-before-fsync": 1, "applied-before-rows": 1, "buckets-left": 1, "commit-not-raised": 1, "compensation-lost": 1, "conf-not-in-batch": 2,
-	"delivery-gap-hidden": 2, "delivery-overtakes": 1, "delivery-unsent-dropped": 1,
-	"dead-at-once": 1, "dirty-read": 4, "dup-ungated": 1, "early-exec": 1, "events-by-flush": 5, "fence-forgotten": 1, "fsync-retried": 5,
-	"gap-untold": 3, "keep-speculation": 1, "no-dedup": 1, "outbox-dropped": 1, "outbox-replayed": 1, "refused-though-sent": 2, "rejoin-unchecked": 1, "reply-lost": 1,
-	"index-built-from-rows": 1, "index-entry-left": 1, "index-unmaintained": 1,
-	"retry-renumbered": 2, "send-before-persist": 4, "send-ungated": 1, "sends-overtake": 1, "settle-early": 2, "slave-unconfirmed": 2,
-	"snapshot-mixed": 3, "snapshot-without-sessions": 1, "stale-read": 1, "timer-early": 1, "timer-twice": 1, "turns-reordered": 1, "turns-repeated": 1, "ungated-reply": 1,
-	"verdict-by-table": 3, "vote-after-wipe": 2, "vote-unsynced": 186,
-}
-
-// The checks must detect each defect of the engine. 'make plants' tries all of them; other
-// runs those in everyRun.
+// The checks must detect each defect of the engine. 'make plants' tries all of them; 'make slow'
+// those in everyRun.
 func TestPlantedDefects(t *testing.T) {
+	slow.Test(t)
 	if testing.Short() {
 		t.Skip("runs up to 200 seeds for each defect")
 	}
 	for _, d := range sample() {
 		t.Run(d.Name, func(t *testing.T) {
-			list := testFlags.List(1, plantSeeds)
-			if first := caughtBy[d.Name]; first > 0 && testFlags.Seed == 0 {
-				list = slices.Insert(list, 0, first)
-			}
-			for _, seed := range list {
+			for _, seed := range testFlags.List(1, plantSeeds) {
 				cfg, body := proving(d, seed)
 				cfg.Plant, cfg.failFast = []string{d.Name}, true
 				r := Run(cfg, body)
@@ -123,8 +108,8 @@ func sample() []Defect {
 }
 
 // everyRun names defects that each violate one main guarantee: that an acknowledged write
-// is on a majority's disks, and that a request takes effect once.
-var everyRun = []string{"no-dedup", "ungated-reply"}
+// is on a majority's disks, that a request takes effect once, and that work makes progress.
+var everyRun = []string{"no-dedup", "queue-timed-as-one", "rollback-stops-group", "timer-hint-dropped", "ungated-reply"}
 
 // The list matches the switches in the code.
 func TestDefectsAreListed(t *testing.T) {

@@ -59,6 +59,8 @@ type disk struct {
 	broken, failed bool
 	// full makes every batch fail, too, and also keeps the node from starting.
 	full bool
+	// reserveOnly makes the node report a nearly full disk; its writes still succeed.
+	reserveOnly bool
 	// damage is an unreadable block; nil: none.
 	damage *damage
 	// number counts the synced batches over all lives; found is its value at the start of

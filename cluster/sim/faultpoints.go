@@ -41,8 +41,10 @@ func (p *points) Here(point string) {
 	if h.boot != p.boot {
 		return
 	}
-	h.w.points[point]++
-	if isMovePoint(point) {
+	if h.w.points[point]++; h.w.points[point] == 1 && isMovePoint(point) {
+		h.w.movePoints[point] = true
+	}
+	if h.w.movePoints[point] {
 		h.w.step("point "+point, h, 0, false)
 	}
 	t := h.pointFault
@@ -142,7 +144,11 @@ const (
 	probeOldCopy     = "an old copy of a disk was detected"
 	probeFormer      = "a former member came back"
 	probeWorkerTurn  = "a turn ran outside the loop"
+	probeSlowTurn    = "a handler took virtual time"
+	probeDiscarded   = "failing work was discarded"
 	probeWorkersFull = "a turn was rejected because too many handlers were waiting"
+	// probeCopyAccepted: the copy lacked nothing that other nodes knew of.
+	probeCopyAccepted = "a node continued with a copy of its disk"
 	// probeCanLose and probeRemovable: a node said so, and it was compared with the disks.
 	probeCanLose   = "any 1 node could be lost"
 	probeRemovable = "the data of a former member could be deleted"

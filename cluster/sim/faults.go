@@ -183,6 +183,7 @@ func (f *injection) stop() {
 	w := f.w
 	w.log("first phase ends: faults are removed, nodes are started")
 	w.net.heal()
+	clear(w.turnTimes)
 	for _, h := range w.hosts {
 		h.slowness, h.disk.slowness, h.disk.damage, h.drift, h.pointFault, h.failing = 1, 1, nil, 0, nil, nil
 		h.resume()
@@ -263,6 +264,7 @@ func classes() []class {
 		{name: FaultStallPoint, often: 4 * time.Second, seldom: 30 * time.Second, inject: injectStall, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
 		{name: FaultErrorPoint, often: 3 * time.Second, seldom: 20 * time.Second, inject: injectStepError, lasts: 200 * time.Millisecond, lastsMax: 5 * time.Second},
 		{name: "damaged-block", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectDamage, lasts: time.Second, lastsMax: 10 * time.Second},
+		{name: "slow-handlers", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectSlowHandlers, lasts: time.Second, lastsMax: 10 * time.Second},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -20,24 +21,27 @@ const (
 	answerTime = 10 * time.Second
 	// catchUpTime lets slaves catch up and rows reach the disks.
 	catchUpTime = 8 * time.Second
+	// catchUpRounds limits how often that time is extended for snapshots.
+	catchUpRounds = 8
 )
 
 // conclude ends all faults and checks that the cluster makes progress, answers for every
 // actor, and ends with equal replicas.
 func (w *World) conclude() {
 	w.faults.stop()
-	w.Sleep(graceTime)
+	w.operate(graceTime)
 	before := make([]int, len(w.clients))
 	for i, c := range w.clients {
 		before[i] = c.acked
 	}
-	w.Sleep(progressTime)
-	for i, c := range w.clients {
+	w.operate(progressTime)
+	for i, c := range w.clients[:len(before)] {
 		if c.busySince >= 0 && c.acked == before[i] {
 			w.violate("progress after healing", "client %d got nothing done for %v; it waits since %v: %v; last it heard %v", i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
 	}
 	w.awaitPlacement()
+	w.checkService() // while clients work: a last write to every group would hide differences between replicas
 	w.draining = true
 	w.finishClients()
 	w.settleClocks()
@@ -56,9 +60,21 @@ func (w *World) conclude() {
 	if w.explorer != nil {
 		w.awaitPending(catchUpTime) // timers may have started tasks until now
 	}
-	w.Sleep(catchUpTime)
+	w.awaitCatchUp()
 	w.compareReplicas()
 	w.compareConfigurations()
+}
+
+// awaitCatchUp waits until no snapshot has been installed for catchUpTime. A node receives few at a
+// time, so a replica may wait for those of other groups.
+func (w *World) awaitCatchUp() {
+	const installed = "replica: " + replica.EventSnapshot
+	for range catchUpRounds {
+		before := w.probes[installed]
+		if w.Sleep(catchUpTime); w.probes[installed] == before {
+			return
+		}
+	}
 }
 
 // finishClients waits until every client has ended its operation.
@@ -72,7 +88,7 @@ func (w *World) finishClients() {
 		if !busy {
 			return
 		}
-		w.Sleep(100 * time.Millisecond)
+		w.operate(100 * time.Millisecond)
 	}
 	w.violate("every operation ends", "clients still wait %v after the end of work", w.cfg.Deadline+5*time.Second)
 }
@@ -102,7 +118,7 @@ func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method)
 		began, failed := w.now, failures()
 		_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Query: true})
 		if took := time.Duration(w.now - began); took > answerTime {
-			w.violate("a healed cluster answers", "%s of %s took %v: %v", m.Name, actor, took, err)
+			w.violate(guaranteeAnswers, "%s of %s took %v: %v", m.Name, actor, took, err)
 			return
 		}
 		if err == nil || actors.RejectionOf(err) != nil {
@@ -112,7 +128,7 @@ func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method)
 			return // the handler ran, and fails for the empty request
 		}
 		if actors.CodeOf(err) != messages.Code_CODE_FAILED || try == 10 {
-			w.violate("a healed cluster answers", "%s of %s: %v", m.Name, actor, err)
+			w.violate(guaranteeAnswers, "%s of %s: %v", m.Name, actor, err)
 			return
 		}
 		w.Sleep(5 * time.Second) // an actor that panicked often rests for a while

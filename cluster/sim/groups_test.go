@@ -13,19 +13,21 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // growing returns a run in which two groups become six or more, under the faults of cfg.
 func growing(cfg Config) Config {
-	cfg.SharedLogs, cfg.Partitions, cfg.Moves, cfg.Nodes, cfg.Expect = true, 12, true, 3, 2
+	cfg.SeparateLogs, cfg.Partitions, cfg.Moves, cfg.Nodes, cfg.Expect = false, 12, true, 3, 2
 	return cfg
 }
 
 // Sends, timers, tasks, events, buckets and indexes survive splits under random faults.
 func TestGrowingGroups(t *testing.T) {
+	slow.Test(t)
 	all := trials()
-	for _, seed := range seeds(t, len(all)) {
+	for _, seed := range seeds(t, 2*len(all)) {
 		tr := all[int(seed)%len(all)]
 		t.Run(fmt.Sprintf("%s/seed=%d", tr.name, seed), func(t *testing.T) {
 			t.Log(Test(t, growing(tr.config(seed)), tr.body))
@@ -36,7 +38,7 @@ func TestGrowingGroups(t *testing.T) {
 // stageSplit adds a fourth node to three busy ones, after prepare.
 func stageSplit(seed uint64, prepare func(w *World)) (Config, func(w *World)) {
 	cfg := Config{
-		Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior(), ledger()}, SharedLogs: true, Partitions: 6,
+		Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior(), ledger()}, Partitions: 6,
 		Limits: replica.Limits{LogBytes: 400, LogBytesMax: 400, BusyFlushTicks: 20},
 	}
 	return cfg, func(w *World) {
@@ -131,8 +133,9 @@ func TestSplitPausesBriefly(t *testing.T) {
 // A node crashes at each step of a split. The seed selects which occurrence, and so whether it
 // is a master or a slave.
 func TestCrashAtEachSplitStep(t *testing.T) {
+	slow.Test(t)
 	steps := []string{"owner: split_started", "split: drain", "split: propose", "split: apply", "split: write", "owner: split_settled"}
-	for _, seed := range seeds(t, 4) {
+	for _, seed := range seeds(t, 6) {
 		for _, step := range steps {
 			t.Run(fmt.Sprintf("%s/seed=%d", step, seed), func(t *testing.T) {
 				crash := &CrashPoint{Step: step, Role: RoleSelf, Silent: seed%2 == 0}

@@ -43,6 +43,31 @@ func TestRestartWithoutDisks(t *testing.T) {
 	}
 }
 
+// A node that runs while it is cut off writes nothing that others hear of, so they accept the
+// copy from before. From then on the disk counts again, and the checks apply to it.
+func TestAcceptedCopyOfDisk(t *testing.T) {
+	Test(t, Config{Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
+		if !w.AwaitReady(1, 10*time.Second) {
+			w.Fail("a new cluster is not ready within 10 s")
+		}
+		w.Isolate(1)
+		w.Crash(1)
+		old := w.CopyDisk(1)
+		w.Start(1)
+		w.Crash(1)
+		w.RestoreDisk(1, old)
+		w.Heal()
+		w.Start(1)
+		w.sleepUntil(probeCopyAccepted)
+		for before := w.probes[probeCanLose]; w.probes[probeCanLose] == before && w.Now() < stageTime; {
+			w.Sleep(time.Second)
+		}
+		if w.Now() >= stageTime {
+			w.Fail("the copy was not accepted, or no node says that one can be lost")
+		}
+	})
+}
+
 // A copy of a disk without later writes is complete. After restoring it, the cluster
 // rightly reports that it can lose one node.
 func TestCopyOfIdleDisk(t *testing.T) {

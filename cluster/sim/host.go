@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -32,6 +33,10 @@ type life struct {
 	loop   *loop.Loop
 	points fault.Points
 	store  rows.Store
+	// behaviors are those of the program.
+	behaviors []*actors.Behavior
+	// witnesses are the nodes that have answered whether the disk is current.
+	witnesses map[string]bool
 }
 
 // host is one machine. Its disk and clock persist while its program crashes and restarts.
@@ -49,8 +54,12 @@ type host struct {
 	disk   *disk
 	// gone: the machine is lost for good.
 	gone bool
-	// restored: the disk was replaced by an older copy of itself.
-	restored bool
+	// restored: the disk was replaced by an older copy of itself, and the cluster has not accepted
+	// it yet; see acceptCopy.
+	restored   bool
+	restoredAt int64
+	// resumed: the replicas on that copy have started, so their masters know what they have.
+	resumed bool
 	// corrupted are the replicas, by partition, that cannot start; see CorruptReplica.
 	corrupted map[uint64]uint64
 
@@ -130,7 +139,7 @@ func (h *host) start() {
 	h.lives++
 	h.boot = h.lives
 	h.due, h.held, h.draining = false, nil, false
-	h.life = &life{boot: h.boot, loop: loop.New(), points: &points{host: h, boot: h.boot}}
+	h.life = &life{boot: h.boot, behaviors: h.w.observed, loop: loop.New(), points: &points{host: h, boot: h.boot}, witnesses: map[string]bool{}}
 	h.masters = map[uint64]bool{}
 	h.silent = false
 	h.w.log("node %d starts, life %d", h.index, h.boot)
@@ -197,8 +206,11 @@ func (h *host) receive(b []byte) {
 		h.w.violate("message between nodes", "%v", err)
 		return
 	}
-	if m, is := l.body.(*messages.NodeReport); is {
+	switch m := l.body.(type) {
+	case *messages.NodeReport:
 		h.w.ring.heard(h, m)
+	case *messages.MemoryAnswer:
+		h.life.witnesses[l.sender.GetAddress()] = true
 	}
 	registry := h.life.system.ProcessRegistry
 	process, found := registry.GetLocal(l.target)

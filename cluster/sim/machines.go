@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/node"
+)
 
 // AddNode adds a machine with a new node, which joins the cluster that gossip reports. It
 // returns the machine's number.
@@ -78,8 +82,25 @@ func (w *World) RestoreDisk(node int, c *DiskCopy) {
 	h.crash("disk replaced by an older copy")
 	h.disk.retire()
 	h.disk.engine, c.engine, h.restored, w.moving = c.engine, nil, c.life == 0 || c.life != h.lives, true
-	w.diskLostAt = w.now
+	h.restoredAt, h.resumed, w.diskLostAt = w.now, false, w.now
 	w.log("node %d has its disk from %v again", node, c.at)
+}
+
+// acceptCopy makes an older copy count as an ordinary disk again. A copy may lack only writes
+// that no other node has heard of. That is certain once every other member has answered the node's
+// question about its disk, and the node still runs and has all its replicas.
+func (h *host) acceptCopy(s *node.Status) {
+	if !h.restored || s.Waiting != "" || s.Lacks != "" || h.w.now-h.restoredAt < int64(verdictAge) {
+		return
+	}
+	for _, m := range h.w.ring.table.GetMembers() {
+		if other := h.w.byID(m.GetNodeId()); other != nil && other != h && !other.gone && !h.life.witnesses[other.id] {
+			return
+		}
+	}
+	h.restored = false
+	h.w.probe(probeCopyAccepted)
+	h.w.log("node %d continues with the copy of its disk", h.index)
 }
 
 // Rename gives a node another name and address from its next start on.

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 type number = *wrapperspb.Int64Value
@@ -68,6 +69,7 @@ func TestHandlerBugsAreFound(t *testing.T) {
 // A defect that shows after any crash is shrunk to a run with one fault. The report has its
 // timeline, a picture and the flags that repeat it.
 func TestFailuresAreShrunk(t *testing.T) {
+	slow.Test(t)
 	cfg := Config{Seed: 1, Behaviors: both(), Faults: Swarm(), Duration: 40 * time.Second, Plant: []string{"no-dedup"}}
 	if r := Run(cfg, nil); r.OK() {
 		t.Fatalf("the defect was not detected: %v", r)

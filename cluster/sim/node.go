@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/bootstrap"
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/node"
@@ -36,7 +37,8 @@ func launchNode(h *host, l *life) (program, error) {
 	}
 	h.self, h.clusterID = self, who.Identity().GetClusterId()
 	return node.Start(node.Config{
-		System: newSystem(h, l), Loop: l.loop, Self: self, Store: l.store, Identities: who, Behaviors: h.w.observed,
+		System: newSystem(h, l), Loop: l.loop, Self: self, Store: l.store, Identities: who, Behaviors: l.behaviors,
+		KindsOf: h.w.kindsOf, VersionOf: h.w.versionOf,
 		Clock: h.clock, Steady: h.steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.index, l.boot)),
 		After: func(d time.Duration, f func()) { l.after(h, d, f) },
 		Work:  func(f func()) { l.work(h, f) }, Workers: &workers{h: h, l: l},
@@ -44,9 +46,36 @@ func launchNode(h *host, l *life) (program, error) {
 		Synced:     func() uint64 { return h.disk.number }, SyncedAtStart: h.disk.found,
 		TickInterval: cfg.Tick, Expect: uint32(h.expect), Partitions: uint32(cfg.Partitions), Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits, Manual: cfg.Manual, Faults: l.points, Logger: h.logger(), Observer: h.observer(l),
+		DiskFull:  func() bool { return h.disk.reserveOnly },
+		Checked:   func() { h.resumed = h.resumed || h.boot == l.boot },
 		Clustered: func(id string) { h.clusterID = id },
 		Fatal:     func(err error) { h.fatal(l, err) },
 	})
+}
+
+// behaviorsOf returns the behaviors with which a node last started. Real nodes learn them when a
+// link connects.
+func (w *World) behaviorsOf(node string) []*actors.Behavior {
+	if h := w.byID(node); h != nil && h.life != nil {
+		return h.life.behaviors
+	}
+	return nil
+}
+
+func (w *World) kindsOf(node string) (kinds []string) {
+	for _, b := range w.behaviorsOf(node) {
+		kinds = append(kinds, b.Kind())
+	}
+	return kinds
+}
+
+func (w *World) versionOf(node, kind string) uint64 {
+	for _, b := range w.behaviorsOf(node) {
+		if b.Kind() == kind {
+			return b.Version()
+		}
+	}
+	return 0
 }
 
 // after calls f after a delay, if the node still runs.
@@ -187,7 +216,7 @@ func (h *host) replicaEvent(e replica.Event) {
 	case replica.EventSplit:
 		h.w.step("split: "+e.Detail, h, e.Partition, true)
 	case replica.EventOverstay:
-		// Handlers take no virtual time.
+		// Each simulated turn stays below its limit, however long its queue is.
 		h.w.violate("no handler times out", "node %d, partition %d: %s", h.index, e.Partition, e.Actor)
 	case replica.EventSnapshot:
 		h.w.logOf(e.Partition, "node %d: snapshot of partition %d at %d", h.index, e.Partition, e.Index)

@@ -18,6 +18,7 @@ func Probes() []Probe { return slices.Clone(probes) }
 func Points() []string { return slices.Clone(faultPoints) }
 
 var probes = []Probe{
+	{"a busy actor returned its turns", false},
 	{"a call was relayed to a master that its node cannot reach", false},
 	{"a clock leapt ahead under a copy that counts ages", false},
 	{"a copy did not learn in time how old its state is", false},
@@ -26,6 +27,7 @@ var probes = []Probe{
 	{"a frame of an earlier process was dropped", false},
 	{"a log was cut that a slave still needed", true},
 	{"a majority was asked again", true},
+	{"a master left a full disk", false},
 	{"a mastership ended with effects that were not proposed", false},
 	{"a mastership ended with pending proposals", true},
 	{"a mastership ended with queries to confirm", false},
@@ -92,11 +94,15 @@ var probes = []Probe{
 	{"a task ran", false},
 	{"a timer was changed just before it fired", false},
 	{"a timer was fired by a later master than the one that set it", false},
+	{"a timer was set again while it fired", false},
 	{"a timer's turn ended after its mastership", false},
+	{"a turn was answered while its batch ran", false},
 	{"a watcher missed deleted events", false},
 	{"a work ended after its mastership", false},
+	{"a write was refused for a full disk", false},
 	{"an actor came back with effects that were not in the rows", true},
 	{"an actor had too many pending sends", false},
+	{"an actor of a newer behavior version was refused", false},
 	{"an actor was let go to make room", true},
 	{"an answer was long in coming, and its request sent again", false},
 	{"an earlier attempt failed after a later one was sent", false},

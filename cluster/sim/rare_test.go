@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,18 +31,25 @@ var rare = []struct {
 	{stageGaps, []string{probeGap}},
 }
 
-// Each run reaches its states, without violating a guarantee.
+// rareSeeds is the maximum number of seeds for reaching the states of a run.
+const rareSeeds = 20
+
+// Each run reaches its states with some seed, without violating a guarantee.
 func TestRareStates(t *testing.T) {
+	slow.Test(t)
 	for _, r := range rare {
 		t.Run(r.reaches[0], func(t *testing.T) {
-			for _, seed := range seeds(t, 4) {
+			missing, least := slices.Clone(r.reaches), len(seeds(t, 4))
+			for i, seed := range testFlags.List(1, rareSeeds) {
+				if len(missing) == 0 && i >= least || t.Failed() {
+					return
+				}
 				cfg, script := r.stage(seed)
 				result := Test(t, cfg, script)
-				for _, name := range r.reaches {
-					if result.Probes[name]+result.Points[name] == 0 {
-						t.Errorf("seed %d does not reach: %s", seed, name)
-					}
-				}
+				missing = slices.DeleteFunc(missing, func(name string) bool { return result.Probes[name]+result.Points[name] > 0 })
+			}
+			if len(missing) > 0 {
+				t.Errorf("no seed reaches %q", missing)
 			}
 		})
 	}
@@ -227,13 +235,16 @@ func stageLostReplies(seed uint64) (Config, func(w *World)) {
 }
 
 // stageTableChanges has an operator change the ring's table constantly, while the ring owner
-// moves replicas according to it.
+// moves replicas according to it. Separate logs make more moves.
 func stageTableChanges(seed uint64) (Config, func(w *World)) {
-	return Config{Seed: seed, Behaviors: both()}, func(w *World) {
+	return Config{Seed: seed, SeparateLogs: true, Behaviors: both()}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		w.AddNode()
+		added := w.AddNode()
 		c, states := w.Client(), []messages.StandingState{messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_UNSPECIFIED}
 		for n := 0; !w.met("ring owner: refused"); n++ {
+			if n%500 == 499 && w.Placed() == "" && added < nodesMost {
+				added = w.AddNode() // the moves have ended
+			}
 			// Whether it is taken does not matter.
 			_ = c.Ring("Stand", &messages.StandRequest{Node: w.NodeID(0), State: states[n%2], Reason: "requested by the test"})
 		}

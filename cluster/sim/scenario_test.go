@@ -14,20 +14,22 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// steady is a client that constantly adds to a counter of its own.
+// steady is a client that constantly adds to a counter of its own, and less often after the script.
 func steady(c *Client) {
 	key := fmt.Sprintf("steady%d", c.Index())
 	for c.Running() {
 		// The history has it, whatever comes of it.
 		_, _ = counter.Add.Call(c.Context(), c, key, &counterpb.AddRequest{Delta: 1})
-		c.Sleep(10 * time.Millisecond)
+		if c.Sleep(10 * time.Millisecond); c.w.faults.over {
+			c.Sleep(200 * time.Millisecond)
+		}
 	}
 }
 
 // scenario runs a script under steady load on a healthy network.
 func scenario(t *testing.T, seed uint64, script func(w *World)) *Result {
 	t.Helper()
-	cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
+	cfg := Config{Seed: seed, SeparateLogs: seed%2 == 0, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
 	r := Test(t, cfg, func(w *World) {
 		w.Sleep(5 * time.Second)
 		for range 4 {

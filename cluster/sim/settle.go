@@ -37,18 +37,19 @@ func (w *World) freezeClocks() {
 	}
 }
 
-// Settle waits until no send, task or one-time timer is pending. It is part of the end of
-// every run. A body may call it while no faults are injected.
+// Settle waits until no send, task or one-time timer is pending, and every periodic timer that
+// is due has fired. It discards work that the cluster reports as failing, as an operator would. It is
+// part of the end of every run. A body may call it while no faults are injected.
 func (w *World) Settle() {
-	until := w.now + int64(pendingTime)
+	until, since := w.now+int64(pendingTime), w.latestClock()
 	if due := w.committed.NextDue() - w.hosts[0].clock(); due > 0 {
 		until += min(due, int64(timersAhead))
 	}
 	for w.now < until {
-		if w.committed.Pending() == "" && (w.committed.NextDue() <= w.latestClock() || w.committed.NextDue() > w.latestClock()+int64(timersAhead)) {
+		if w.committed.Pending(since) == "" && (w.committed.NextDue() <= w.latestClock() || w.committed.NextDue() > w.latestClock()+int64(timersAhead)) {
 			return
 		}
-		w.Sleep(100 * time.Millisecond)
+		w.operate(100 * time.Millisecond)
 	}
 	w.requireIdle(catchUpTime) // a timer may set itself again forever
 }
@@ -56,8 +57,9 @@ func (w *World) Settle() {
 // awaitPending waits until no send, task or due timer is pending, or until the limit. It
 // returns what is still pending.
 func (w *World) awaitPending(limit time.Duration) string {
-	for until := w.now + int64(limit); ; w.Sleep(100 * time.Millisecond) {
-		if pending := w.committed.Pending(); pending == "" || w.now >= until {
+	since := w.latestClock()
+	for until := w.now + int64(limit); ; w.operate(100 * time.Millisecond) {
+		if pending := w.committed.Pending(since); pending == "" || w.now >= until {
 			return pending
 		}
 	}

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -63,11 +63,9 @@ func splits() []split {
 // Five nodes are split in every way under load, with three and with five replicas of each
 // partition.
 func TestSplits(t *testing.T) {
-	for i, s := range splits() {
-		for j, replicas := range []int{3, 5} {
-			if os.Getenv("LONG") == "" && j != i%2 {
-				continue
-			}
+	slow.Test(t)
+	for _, s := range splits() {
+		for _, replicas := range []int{3, 5} {
 			t.Run(fmt.Sprintf("%s with %d replicas", s.name, replicas), func(t *testing.T) {
 				for _, seed := range seeds(t, 2) {
 					s.run(t, seed, replicas)
@@ -79,7 +77,7 @@ func TestSplits(t *testing.T) {
 
 func (s split) run(t *testing.T, seed uint64, replicas int) {
 	t.Helper()
-	cfg := Config{Seed: seed, Nodes: 5, Replicas: replicas, Partitions: 6, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
+	cfg := Config{Seed: seed, SeparateLogs: seed%2 == 0, Nodes: 5, Replicas: replicas, Partitions: 6, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
 	Test(t, cfg, func(w *World) {
 		w.Sleep(5 * time.Second)
 		for range 4 {

@@ -14,6 +14,9 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"dirty-read":                stageDirtyRead,
 	"events-by-flush":           stageEvents,
 	"keep-speculation":          stageRefused,
+	"queue-timed-as-one":        stageQueues,
+	"rollback-stops-group":      stageRollback,
+	"timer-hint-dropped":        stageAgendas,
 	"rejoin-unchecked":          stageOldCopy,
 	"send-before-persist":       stagePower,
 	"send-ungated":              stageSends,
@@ -22,7 +25,7 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"split-skipped":             stageMissedSplit(true),
 	"split-undrained":           stageSlowSplit,
 	"stale-read":                stageStaleRead,
-	"vote-unsynced":             stagePower,
+	"vote-unsynced":             stageElections,
 }
 
 // addOne adds one to a counter. The history records the outcome.
@@ -143,6 +146,26 @@ func stagePower(seed uint64) (Config, func(w *World)) {
 				w.Start(i)
 			}
 			w.Sleep(time.Duration(r.Int64N(int64(2 * time.Second))))
+		}
+	}
+}
+
+// stageElections cuts the power of all nodes just after a vote has left one of them, so that the next
+// election may have the same term.
+func stageElections(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Behaviors: both()}, func(w *World) {
+		w.Sleep(5 * time.Second)
+		for range 30 {
+			for i := range w.Nodes() {
+				w.Crash(i)
+			}
+			for i := range w.Nodes() {
+				w.Start(i)
+			}
+			for votes, began := len(w.ring.votes), w.Now(); len(w.ring.votes) == votes && w.Now()-began < 3*time.Second; {
+				w.Sleep(200 * time.Microsecond)
+			}
+			w.Sleep(between(w.rng.faults, 0, time.Millisecond))
 		}
 	}
 }

@@ -133,8 +133,10 @@ func TestSameSeedSameTrace(t *testing.T) {
 
 func TestShrinkLeavesOutWhatIsNotNeeded(t *testing.T) {
 	broken := &toy{broken: "forgets", states: map[actors.ActorID]*consistency.ActorState{}, old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{}}
+	var current *World
 	launch := func(h *host, l *life) (program, error) {
-		if h.lives == 1 && h.index == 0 { // a new run
+		if h.w != current { // a new run
+			current, broken.count = h.w, 0
 			clear(broken.states)
 			clear(broken.old)
 			clear(broken.answers)

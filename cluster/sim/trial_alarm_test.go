@@ -22,8 +22,8 @@ type alarmTx = *actors.Tx[*trialpb.Alarm]
 // alarm is a behavior that sets, replaces and cancels timers, and records which of them may
 // ring. The audit of the log checks when they ring: a state that depends on the clock could
 // not be checked.
-func alarm() *actors.Behavior {
-	return actors.Define("alarm",
+func alarm(options ...actors.Option) *actors.Behavior {
+	return actors.Define("alarm", append(options,
 		actors.On(alarmSet, func(tx alarmTx, m *trialpb.SetRequest) (*trialpb.SetReply, error) {
 			return &trialpb.SetReply{Generation: setAlarm(tx, m)}, nil
 		}),
@@ -31,7 +31,7 @@ func alarm() *actors.Behavior {
 		actors.Read(alarmAudit, func(v actors.View[*trialpb.Alarm], _ *trialpb.Nothing) (*trialpb.Alarm, error) {
 			return v.State, nil
 		}),
-	)
+	)...)
 }
 
 func setAlarm(tx alarmTx, m *trialpb.SetRequest) uint64 {

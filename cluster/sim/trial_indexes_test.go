@@ -32,7 +32,7 @@ func indexTrial() trial {
 	return trial{
 		name: "indexes", behaviors: func() []*actors.Behavior { return profiles(3) },
 		clients: []func(c *Client){redeploying, editing, editing, editing, editing, editing},
-		finally: map[string]func(w *World) func(c *Client) error{"unused indexes are dropped": unusedDropped},
+		finally: finals{"unused indexes are dropped": unusedDropped},
 		states:  []string{probeFound, probeBuilding},
 	}
 }

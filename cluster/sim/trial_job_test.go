@@ -26,8 +26,8 @@ var (
 type jobTx = *actors.Tx[*trialpb.Job]
 
 // job is a behavior that starts tasks and handles each result once.
-func job() *actors.Behavior {
-	return actors.Define("job",
+func job(options ...actors.Option) *actors.Behavior {
+	return actors.Define("job", append(options,
 		actors.On(jobAsk, func(tx jobTx, m *trialpb.AskRequest) (*trialpb.Nothing, error) {
 			for range m.GetCount() {
 				tx.State.Asked++
@@ -58,7 +58,7 @@ func job() *actors.Behavior {
 			}
 			return &trialpb.WorkResult{Number: m.GetNumber(), Twice: 2 * m.GetNumber()}, nil
 		}),
-	)
+	)...)
 }
 
 func takeResult(tx jobTx, m *trialpb.WorkResult) {

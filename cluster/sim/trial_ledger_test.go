@@ -29,14 +29,14 @@ type ledgerTx = *actors.Tx[*trialpb.Ledger]
 
 // ledger is a behavior that sends: to others, to itself, in chains. Each message comes back
 // as a reply or as a rejection.
-func ledger() *actors.Behavior {
-	return actors.Define("ledger",
+func ledger(options ...actors.Option) *actors.Behavior {
+	return actors.Define("ledger", append(options,
 		actors.On(ledgerPush, push), actors.On(ledgerTake, take), actors.On(ledgerReturn, takeBack),
 		actors.On(ledgerTaken, onTaken), actors.On(ledgerTold, onTold),
 		actors.Read(ledgerAudit, func(v actors.View[*trialpb.Ledger], _ *trialpb.Nothing) (*trialpb.Ledger, error) {
 			return v.State, nil
 		}),
-	)
+	)...)
 }
 
 func push(tx ledgerTx, m *trialpb.PushRequest) (*trialpb.PushReply, error) {

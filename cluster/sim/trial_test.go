@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // trial is a test suite: behaviors that check themselves, their clients, and additional
@@ -19,7 +20,9 @@ type trial struct {
 	name      string
 	behaviors func() []*actors.Behavior
 	clients   []func(c *Client)
-	finally   map[string]func(w *World) func(c *Client) error
+	finally   finals
+	// then, if set, ends the first phase.
+	then func(w *World)
 	// always names the checks of finally that hold at every moment.
 	always []string
 	// watch: the suite watches events.
@@ -28,8 +31,10 @@ type trial struct {
 	states, points []string
 }
 
+// finals are checks by name.
+type finals = map[string]func(w *World) func(c *Client) error
+
 func trials() []trial {
-	type finals = map[string]func(w *World) func(c *Client) error
 	return []trial{
 		{
 			name: "sends", behaviors: func() []*actors.Behavior { return []*actors.Behavior{ledger()} },
@@ -53,6 +58,9 @@ func trials() []trial {
 			states: []string{probeWorked, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
 		},
 		schedulesTrial(),
+		agendasTrial(),
+		queuesTrial(),
+		rollbacksTrial(),
 	}
 }
 
@@ -88,6 +96,9 @@ func (tr trial) body(w *World) {
 		}
 	}
 	w.Sleep(w.cfg.Duration)
+	if tr.then != nil {
+		tr.then(w)
+	}
 }
 
 // word returns one of a few words, so that clients use the same ones.
@@ -105,9 +116,10 @@ func (w *World) watchSpeakers() []*Watcher {
 
 // Runs every suite with its seeds.
 func TestTrials(t *testing.T) {
-	for i, tr := range trials() { // even seeds share logs
+	slow.Test(t)
+	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
-			probes, crashed, list, replayed := map[string]int{}, "", testFlags.List(uint64(1+i%2), len(seeds(t, 4))), 0
+			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 					r := Test(t, tr.config(seed), tr.body)

@@ -21,9 +21,10 @@ func Vary(cfg Config) Config {
 	needs := func(n Need) bool {
 		return slices.ContainsFunc(defects, func(d Defect) bool { return d.Needs == n && slices.Contains(cfg.Plant, d.Name) })
 	}
-	if r.IntN(2) == 0 || needs(NeedsSplits) {
+	if r.IntN(2) == 0 && !cfg.SeparateLogs || needs(NeedsSplits) {
 		cfg.SharedLogs, partitions = true, 2*nodes
 	}
+	cfg.SeparateLogs = !cfg.SharedLogs
 	set(&cfg.Nodes, nodes)
 	set(&cfg.Partitions, partitions)
 	needed := needs(NeedsMoves) || needs(NeedsSteps) || needs(NeedsSplits)

@@ -65,6 +65,10 @@ type World struct {
 	committed *committed.Log
 	// observed are the behaviors that the nodes run; see executed.
 	observed []*actors.Behavior
+	// turnTimes is how long the commands of slow kinds take. While a slow job runs, spend lets
+	// time pass for it.
+	turnTimes map[string]time.Duration
+	spend     func(d time.Duration)
 	// explorer generates the requests of Explore, and has seen so many committed turns.
 	explorer *explore.Explorer
 	explored int
@@ -89,6 +93,9 @@ type World struct {
 	epoch int64
 	// advanced is the sum of the jumps of all clocks, which epoch includes.
 	advanced time.Duration
+	// operator discards failing work when failingReported is set.
+	operator        *Client
+	failingReported bool
 	// draining: clients should finish.
 	draining bool
 	// callID numbers the calls of all clients.
@@ -99,6 +106,8 @@ type World struct {
 	// crashPoints wait for steps of moves; steps counts these.
 	crashPoints []*CrashPoint
 	steps       map[string]int
+	// movePoints are the fault points that are such steps.
+	movePoints map[string]bool
 	// moving: nodes joined, left, or lost their disks.
 	moving bool
 	// diskLostAt is when a disk was last lost or replaced by an older copy; 0: never.
@@ -112,9 +121,9 @@ type World struct {
 
 func newWorld(cfg Config, launch launcher) *World {
 	w := &World{
-		cfg: cfg, rng: newStreams(cfg.Seed, cfg.Shuffle), trace: xxhash.New(), keyed: map[keyedRequest]bool{},
+		cfg: cfg, rng: newStreams(cfg.Seed, cfg.Shuffle), trace: xxhash.New(), keyed: map[keyedRequest]bool{}, turnTimes: map[string]time.Duration{},
 		points: map[string]int{}, fallible: map[string]int{}, failed: map[string]int{}, probes: map[string]int{}, claims: map[[2]uint64]string{}, keys: map[string]*actorPool{},
-		newestMaster: map[uint64]int64{}, launch: launch, steps: map[string]int{}, epoch: startOfTime, there: map[string][]string{},
+		newestMaster: map[uint64]int64{}, launch: launch, steps: map[string]int{}, movePoints: map[string]bool{}, epoch: startOfTime, there: map[string][]string{},
 	}
 	if cfg.Backup != nil {
 		w.epoch = cfg.Backup.Manifest().GetTime()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -19,7 +20,7 @@ import (
 // and new files are created in memory. Pebble's store is then no longer real, but it can
 // be read and closed without blocking or panicking.
 //
-// While Pebble opens the store, errors are passed on, because it can handle them then.
+// This holds while the store opens, too: Pebble would retry the flush of its log forever.
 type breaker struct {
 	vfs.FS
 	failure *failure
@@ -32,33 +33,26 @@ func newBreaker(inner FS, f *failure) *breaker {
 }
 
 // cut reports whether the disk is disconnected.
-func (b *breaker) cut() bool { return b.failure.armed.Load() && b.failure.err() != nil }
+func (b *breaker) cut() bool { return b.failure.err() != nil }
 
-// change makes a change on the disk. It returns the error only while the store is being
-// opened, and otherwise disconnects the disk.
-func (b *breaker) change(what, name string, run func() error) error {
+// change makes a change on the disk. An error disconnects the disk.
+func (b *breaker) change(what, name string, run func() error) {
 	if b.cut() {
-		return nil
+		return
 	}
-	err := run()
-	if err == nil || !b.failure.armed.Load() {
-		return err
+	if err := run(); err != nil {
+		_ = b.failure.fail(what+" "+name, err)
 	}
-	_ = b.failure.fail(what+" "+name, err)
-	return nil
 }
 
 // make makes a change that returns a file, which is in memory if the disk is
 // disconnected.
 func (b *breaker) make(name string, run func() (vfs.File, error)) (vfs.File, error) {
 	var f vfs.File
-	err := b.change("create", name, func() (err error) {
+	b.change("create", name, func() (err error) {
 		f, err = run()
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
 	if f != nil {
 		return &breakerFile{File: f, breaker: b, name: name}, nil
 	}
@@ -89,12 +83,14 @@ func (b *breaker) Link(oldname, newname string) error {
 
 // Rename implements vfs.FS.
 func (b *breaker) Rename(oldname, newname string) error {
-	return b.change("rename", oldname, func() error { return b.FS.Rename(oldname, newname) })
+	b.change("rename", oldname, func() error { return b.FS.Rename(oldname, newname) })
+	return nil
 }
 
 // MkdirAll implements vfs.FS.
 func (b *breaker) MkdirAll(dir string, mode os.FileMode) error {
-	return b.change("create", dir, func() error { return b.FS.MkdirAll(dir, mode) })
+	b.change("create", dir, func() error { return b.FS.MkdirAll(dir, mode) })
+	return nil
 }
 
 // Remove implements vfs.FS. A failure does not matter, because the removed file is no
@@ -162,13 +158,14 @@ type breakerFile struct {
 // that it does not read the file, and starts another one in memory.
 func (f *breakerFile) change(what string, run func() error) error {
 	if !strings.HasSuffix(f.name, ".sst") {
-		return f.breaker.change(what, f.name, run)
+		f.breaker.change(what, f.name, run)
+		return nil
 	}
 	if f.breaker.cut() {
 		return f.breaker.failure.err()
 	}
 	err := run()
-	if err != nil && f.breaker.failure.armed.Load() {
+	if err != nil && !errors.Is(err, pebble.ErrCancelledCompaction) {
 		_ = f.breaker.failure.fail(what+" "+f.name, err)
 	}
 	return err

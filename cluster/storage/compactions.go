@@ -10,6 +10,9 @@ import (
 // lookEvery is how often the limit is checked while a compaction waits.
 const lookEvery = 100 * time.Millisecond
 
+// spacePause is how long no compaction starts after one did not fit on the disk.
+const spacePause = 10 * time.Second
+
 // compactions runs as many compactions at a time as Pebble allows. It is Pebble's own
 // scheduler without a check ten times a second whether more are allowed, which caused a
 // fifth of an idle node's wake-ups. Here the check runs only while a compaction waits.
@@ -18,12 +21,16 @@ type compactions struct {
 	db    waitingDB
 	look  *time.Timer
 	ended atomic.Bool
+	// floor is the free space that compactions must leave; see sparingFS.
+	floor atomic.Uint64
 }
 
 // waitingDB records whether a compaction was waiting at the last check.
 type waitingDB struct {
 	pebble.DBForCompaction
 	waits atomic.Bool
+	// pausedUntil is when compactions may start again; nil: they were never paused.
+	pausedUntil atomic.Pointer[time.Time]
 }
 
 func newCompactions() *compactions {
@@ -78,6 +85,21 @@ func (c *compactions) grant() {
 	if !free || c.db.waits.Load() {
 		c.look.Reset(lookEvery)
 	}
+}
+
+// pause delays further compactions.
+func (c *compactions) pause() {
+	until := time.Now().Add(spacePause)
+	c.db.pausedUntil.Store(&until)
+	c.look.Reset(spacePause)
+}
+
+// GetAllowedWithoutPermission implements pebble.DBForCompaction.
+func (db *waitingDB) GetAllowedWithoutPermission() int {
+	if until := db.pausedUntil.Load(); until != nil && time.Now().Before(*until) {
+		return 0
+	}
+	return db.DBForCompaction.GetAllowedWithoutPermission()
 }
 
 // GetWaitingCompaction implements pebble.DBForCompaction.

@@ -108,7 +108,7 @@ func recognize(fsys FS, dir string) error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch {
-		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log"):
+		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log") || name == marksFile:
 			return &Error{Kind: Corrupt, Dir: dir, What: "the store is corrupt: it has " + name + " but no manifest", Next: nextReplace}
 		case !fromBeginning(name):
 			return &Error{Kind: NotOurs, Dir: dir, What: "the directory is not empty and has no store: it has " + name, Next: nextEmpty}
@@ -120,7 +120,7 @@ func recognize(fsys FS, dir string) error {
 // fromBeginning reports whether a file may exist before a store does: the lock, files of
 // an interrupted first start, and files that file systems create in their root.
 func fromBeginning(name string) bool {
-	if name == "LOCK" || name == "lost+found" {
+	if name == "LOCK" || name == ballastFile || name == "lost+found" {
 		return true
 	}
 	for _, prefix := range []string{"MANIFEST-", "OPTIONS-", "marker.", "temporary."} {

@@ -14,6 +14,9 @@
 //     again from the prefix on disk.
 //  4. The store's format follows the cluster's feature level, so that older programs can
 //     read it until an upgrade is finalized.
+//  5. A store whose manifest or write-ahead log has lost synced data does not open, and
+//     its files stay unchanged. After a power loss, damage in the log's last three syncs
+//     may pass for an unfinished write.
 //
 // A Store implements the replicas' store (rows.Store) with one queue of writes and one
 // goroutine that commits them in groups. All writes that were queued while the disk was

@@ -24,6 +24,9 @@ type Engine struct {
 	db      *pebble.DB
 	lock    *pebble.Lock
 	failure failure
+	marks   syncMarks
+	// compactions schedules those of db.
+	compactions *compactions
 	// watch ends the detection of slow disk operations; nil: there is none.
 	watch  io.Closer
 	counts counters
@@ -80,14 +83,26 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
+	if e.marks.manifest, err = verify(e.failure.fs, e.cfg.Dir); err != nil {
+		return explain(e.failure.fs, e.cfg.Dir, "verify the store", err)
+	}
+	e.dropBallast() // the recovery may need its space
 	e.opts = e.options()
 	if e.db, err = pebble.Open(e.cfg.Dir, e.opts); err != nil {
-		return explain(e.failure.fs, e.cfg.Dir, "open the store", err)
+		return e.failure.fail("open the store", err)
 	}
-	e.failure.armed.Store(true)
+	if err := e.failure.err(); err != nil {
+		return err
+	}
 	e.batch = e.newBatch()
 	if err := e.boot(); err != nil {
 		return err
+	}
+	if err := e.failure.err(); err != nil {
+		return err
+	}
+	if err := e.marks.open(e.failure.fs, e.cfg.Dir); err != nil {
+		return explain(e.failure.fs, e.cfg.Dir, "write "+marksFile, err)
 	}
 	e.failure.serving.Store(true)
 	return e.failure.err()
@@ -96,8 +111,10 @@ func (e *Engine) start() (err error) {
 func (e *Engine) options() *pebble.Options {
 	// Pebble deducts its memtables from the cache: the current one, and one kept for reuse.
 	reserved := 2 * e.cfg.MemTableBytes
+	e.compactions = newCompactions()
+	fs := markedFS{tunedFS{sparingFS{e.failure.fs, e.cfg.Dir, e.compactions}}, &e.marks}
 	opts := &pebble.Options{
-		FS:                          newBreaker(tunedFS{e.failure.fs}, &e.failure),
+		FS:                          newBreaker(fs, &e.failure),
 		Lock:                        e.lock,
 		Logger:                      pebbleLog{&e.failure},
 		EventListener:               e.failure.listener(),
@@ -113,7 +130,7 @@ func (e *Engine) options() *pebble.Options {
 		L0StopWritesThreshold: 24,
 		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
 	}
-	opts.Experimental.CompactionScheduler = newCompactions()
+	opts.Experimental.CompactionScheduler = e.compactions
 	// The other levels inherit these options.
 	opts.Levels[0] = pebble.LevelOptions{
 		// The filter answers most lookups of actors that do not exist.
@@ -154,7 +171,7 @@ func (e *Engine) Close() (err error) {
 	if e.failure.stuck.Load() {
 		return err
 	}
-	return errors.Join(err, e.lock.Close(), e.unwatch())
+	return errors.Join(err, e.marks.close(e.failure.err() == nil), e.lock.Close(), e.unwatch())
 }
 
 func (e *Engine) unwatch() error {

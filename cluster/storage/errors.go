@@ -66,7 +66,7 @@ const (
 	nextRestart = "the node must stop: check the kernel log for disk errors, then restart it; " +
 		"acknowledged writes are safe while a majority of replicas is alive"
 	nextReplace = "do not use this data: move the directory away and start with an empty one; " +
-		"the node then joins as a new one and receives its data from the others"
+		"the node then joins as a new one and receives its data from the others; without other nodes, restore a backup"
 	nextAccess = "make the directory readable and writable for the node's user, or choose another one"
 	nextEmpty  = "choose an empty directory, or the data directory of a Ringmaster node"
 )
@@ -82,7 +82,7 @@ func explain(fsys FS, dir, what string, err error) *Error {
 		e.Kind = DiskFull
 		e.What = fmt.Sprintf("the disk is full (%s): %s", freeSpace(fsys, dir), what)
 		e.Next = "free space on that file system, then restart the node; no acknowledged write is lost"
-	case pebble.IsCorruptionError(err), torn(err):
+	case pebble.IsCorruptionError(err), torn(err), errors.Is(err, pebble.ErrDBNotPristine): // the last: its format marker is missing
 		e.Kind = Corrupt
 		e.What = "the store is corrupt: " + what
 		e.Next = nextReplace

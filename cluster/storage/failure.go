@@ -14,9 +14,8 @@ import (
 //
 // The breaker does not see Pebble's own fatal errors: in an impossible state Pebble ends
 // the process (Logger.Fatalf) or panics. Both are redirected here, so that the node can
-// report the failure and stop on its own. The goroutine that met the failure never
-// continues: a call of ours unwinds to that call, and a goroutine of Pebble ends. Its
-// locks stay locked, so Close does not close such a store.
+// report the failure and stop on its own. Pebble's state is unknown after that, and its
+// locks may stay locked, so such a store is neither read nor closed.
 type failure struct {
 	fs     FS
 	dir    string
@@ -24,9 +23,6 @@ type failure struct {
 	report func(error)
 
 	first atomic.Pointer[Error]
-	// armed is set after Pebble has opened, when failures are hidden from it; see
-	// breaker.
-	armed atomic.Bool
 	// serving is set after Open has returned, when a failure is reported to OnFatal.
 	serving atomic.Bool
 	// stuck is set if Pebble stopped in the middle of an operation and cannot be closed.
@@ -58,12 +54,25 @@ func (f *failure) fail(what string, err error) error {
 
 // caught converts a recovered panic to the failure.
 func (f *failure) caught(recovered any) error {
-	f.stuck.Store(true)
 	err, ok := recovered.(error)
 	if !ok {
 		err = fmt.Errorf("%v", recovered)
 	}
+	return f.halt(err)
+}
+
+// halt records a failure inside Pebble.
+func (f *failure) halt(err error) error {
+	f.stuck.Store(true)
 	return f.fail("the storage engine stopped", err)
+}
+
+// halted returns the failure if Pebble's answers can no longer be trusted, else nil.
+func (f *failure) halted() error {
+	if f.stuck.Load() {
+		return f.err()
+	}
+	return nil
 }
 
 // guard is deferred around every call to Pebble.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"runtime"
-	"strings"
 )
 
 // pebbleLog is Pebble's logger.
@@ -23,15 +21,11 @@ func (l pebbleLog) Errorf(format string, args ...any) {
 	l.failure.log.Warn("pebble", "dir", l.failure.dir, "text", fmt.Sprintf(format, args...))
 }
 
-// Fatalf implements pebble.Logger. It does not return.
+// Fatalf implements pebble.Logger. It ends the store instead of the process, and returns.
+// Whatever Pebble does next has no effect: the breaker keeps it from the disk, and a stuck
+// store answers no reads or writes.
 func (l pebbleLog) Fatalf(format string, args ...any) {
-	err := error(&fatalError{text: fmt.Sprintf(format, args...), cause: firstError(args)})
-	err = l.failure.fail("the storage engine stopped", err)
-	if calledByUs() {
-		panic(err) // recovered by guard, which all our calls defer
-	}
-	l.failure.stuck.Store(true)
-	runtime.Goexit()
+	_ = l.failure.halt(&fatalError{text: fmt.Sprintf(format, args...), cause: firstError(args)})
 }
 
 // fatalError is a fatal error of Pebble, with its cause.
@@ -51,19 +45,4 @@ func firstError(args []any) error {
 		}
 	}
 	return nil
-}
-
-// calledByUs reports whether a method of Engine is on the call stack.
-func calledByUs() bool {
-	pcs := make([]uintptr, 64)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	for {
-		frame, more := frames.Next()
-		if strings.Contains(frame.Function, "cluster/storage.(*Engine).") {
-			return true
-		}
-		if !more {
-			return false
-		}
-	}
 }

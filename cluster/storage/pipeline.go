@@ -67,6 +67,7 @@ func (s *Store) wait() {
 		}
 		<-s.slots
 		for i, w := range g.writes {
+			s.space.written(w)
 			s.answer(w, g.err)
 			g.writes[i] = nil
 		}

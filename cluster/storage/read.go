@@ -48,6 +48,12 @@ func (e *Engine) get(from pebble.Reader, key []byte) (value []byte, found bool, 
 	}
 	defer e.failure.guard(&err)
 	v, closer, err := from.Get(key)
+	if halted := e.failure.halted(); halted != nil {
+		if err == nil {
+			_ = closer.Close() // the failure is what matters
+		}
+		return nil, false, halted
+	}
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
 	}
@@ -91,6 +97,9 @@ func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit fu
 		if err != nil {
 			return e.failure.fail("read rows", err)
 		}
+		if err := e.failure.halted(); err != nil {
+			return err
+		}
 		visiting = true
 		err = visit(it.Key(), value)
 		visiting = false
@@ -98,7 +107,7 @@ func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit fu
 			return err
 		}
 	}
-	return nil // the iterator's error is returned by its Close
+	return e.failure.halted() // the iterator's error is returned by its Close
 }
 
 // view implements rows.Snapshot. It is used by one goroutine at a time.

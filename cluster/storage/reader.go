@@ -51,6 +51,9 @@ func (r *Reader) open(fsys FS) (err error) {
 	if e.lock, err = pebble.LockDirectory(dir, fsys); err != nil {
 		return explainLock(fsys, dir, err)
 	}
+	if _, err := verify(fsys, dir); err != nil {
+		return explain(fsys, dir, "verify the store", err)
+	}
 	opts := e.options()
 	opts.ReadOnly = true
 	if e.db, err = pebble.Open(dir, opts); err != nil {

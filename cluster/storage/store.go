@@ -13,6 +13,7 @@ import (
 type Store struct {
 	engine *Engine
 	queue  queue
+	space  spaceWatch
 
 	// slots limits how many groups wait for the disk. free has groups for reuse. applied
 	// passes groups from the writer to the waiter, in order.
@@ -61,6 +62,7 @@ func Open(cfg Config) (*Store, error) {
 	for range n + 1 {
 		s.free <- &group{batch: engine.newBatch()}
 	}
+	s.space.start(engine)
 	s.workers.Add(2)
 	go s.write()
 	go s.wait()
@@ -199,6 +201,7 @@ func (s *Store) shutDown() error {
 	s.queue.wake.Broadcast()
 	s.queue.mu.Unlock()
 	s.workers.Wait()
+	s.space.stop()
 	return s.engine.Close()
 }
 

@@ -7,6 +7,7 @@
 package tracing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,14 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/sdk/resource"
@@ -44,11 +48,17 @@ type Config struct {
 	// NodeID, Name and Version describe the node.
 	NodeID, Name, Version string
 	Logger                *slog.Logger
+
+	// Only WithEnvironment sets these. exact: the path of Endpoint is complete. ignoreCaller:
+	// Sample also applies to requests whose caller has decided.
+	exact, grpc, ignoreCaller bool
 }
 
 const (
 	// tracesPath is the path for traces below the URL of a receiver.
 	tracesPath = "/v1/traces"
+	// grpcPort and httpPort are the usual ports of a collector.
+	grpcPort, httpPort = "4317", "4318"
 	// exportTimeout limits the delivery of one batch of spans, including retries.
 	exportTimeout = 10 * time.Second
 	// closeTimeout limits the delivery of the last spans when a node stops.
@@ -62,37 +72,60 @@ type Tracer struct {
 	tracer   trace.Tracer
 	sample   float64
 	keys     bool
+	// ignoreCaller leaves every decision to the provider's sampler.
+	ignoreCaller bool
 }
 
 // ParseEndpoint returns the URL to which traces are sent. Scheme and path are optional.
-func ParseEndpoint(endpoint string) (string, error) {
+func ParseEndpoint(endpoint string) (string, error) { return Config{Endpoint: endpoint}.target() }
+
+// target returns the URL to which traces are sent.
+func (c Config) target() (string, error) {
+	u, err := parseURL(c.Endpoint)
+	switch {
+	case err != nil:
+		return "", err
+	case c.grpc:
+		u.Path = ""
+	case !c.exact:
+		u.Path = strings.TrimSuffix(strings.TrimSuffix(u.Path, "/"), tracesPath) + tracesPath
+	}
+	return u.String(), nil
+}
+
+func parseURL(endpoint string) (*url.URL, error) {
 	text := strings.TrimSpace(endpoint)
 	if !strings.Contains(text, "://") {
 		text = "http://" + text
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return "", fmt.Errorf("%q is not the URL of a collector, such as http://127.0.0.1:4318", endpoint)
+		return nil, fmt.Errorf("%q is not the URL of a collector, such as http://127.0.0.1:4318", endpoint)
 	}
-	if u.Port() == "4317" {
-		return "", fmt.Errorf("%q has the port for OTLP over gRPC; use the one for HTTP, usually 4318", endpoint)
-	}
-	if u.Path = strings.TrimSuffix(u.Path, "/"); !strings.HasSuffix(u.Path, tracesPath) {
-		u.Path += tracesPath
-	}
-	return u.String(), nil
+	return u, nil
 }
 
 // Start creates a Tracer. It does not wait for the collector. The standard variables OTEL_*
 // apply to what Config leaves open, such as headers and certificates.
 func Start(ctx context.Context, cfg Config) (*Tracer, error) {
-	endpoint, err := ParseEndpoint(cfg.Endpoint)
+	endpoint, err := cfg.target()
 	if err != nil {
 		return nil, err
 	}
-	out, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint), otlptracehttp.WithRetry(otlptracehttp.RetryConfig{
-		Enabled: true, InitialInterval: time.Second, MaxInterval: 2 * time.Second, MaxElapsedTime: exportTimeout / 2,
-	}))
+	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
+	if u, err := url.Parse(endpoint); err == nil && (u.User != nil || u.RawQuery != "") {
+		// The exporters drop both, and logs must not show them.
+		u.User, u.RawQuery = nil, ""
+		endpoint = u.String()
+		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS", "endpoint", endpoint)
+	}
+	retry := otlptracehttp.RetryConfig{Enabled: true, InitialInterval: time.Second, MaxInterval: 2 * time.Second, MaxElapsedTime: exportTimeout / 2}
+	var out sdktrace.SpanExporter
+	if cfg.grpc {
+		out, err = otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(endpoint), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig(retry)))
+	} else {
+		out, err = otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint), otlptracehttp.WithRetry(retry))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("exporter of traces: %w", err)
 	}
@@ -103,11 +136,19 @@ func Start(ctx context.Context, cfg Config) (*Tracer, error) {
 	if err != nil && !errors.Is(err, resource.ErrPartialResource) {
 		return nil, fmt.Errorf("description of the node for traces: %w", err)
 	}
-	t := &Tracer{exporter: &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: endpoint}, sample: cfg.Sample, keys: cfg.Keys}
+	t := &Tracer{exporter: &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: endpoint}, sample: cfg.Sample, keys: cfg.Keys, ignoreCaller: cfg.ignoreCaller}
+	choice := sdktrace.TraceIDRatioBased(cfg.Sample)
+	if !cfg.ignoreCaller {
+		choice = sampler{sdktrace.ParentBased(choice)}
+	}
+	var batching []sdktrace.BatchSpanProcessorOption
+	if os.Getenv("OTEL_BSP_EXPORT_TIMEOUT") == "" {
+		batching = append(batching, sdktrace.WithExportTimeout(exportTimeout))
+	}
 	t.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithResource(node),
-		sdktrace.WithSampler(sampler{sdktrace.ParentBased(sdktrace.TraceIDRatioBased(cfg.Sample))}),
-		sdktrace.WithBatcher(t.exporter, sdktrace.WithExportTimeout(exportTimeout)),
+		sdktrace.WithSampler(choice),
+		sdktrace.WithBatcher(t.exporter, batching...),
 	)
 	t.tracer = t.provider.Tracer("github.com/ringmaster/ringmaster")
 	return t, nil
@@ -129,10 +170,19 @@ func (t *Tracer) Client() client.Interceptor {
 
 // Extract returns the caller's span from the headers of a request; nil: there is none.
 func (t *Tracer) Extract(h http.Header) *messages.TraceContext {
-	if len(h["Traceparent"]) == 0 {
+	parents := h["Traceparent"]
+	if len(parents) == 0 || slices.ContainsFunc(parents, func(p string) bool { return p != parents[0] }) {
 		return nil
 	}
-	return clienttrace.Context(propagation.TraceContext{}.Extract(context.Background(), propagation.HeaderCarrier(h)))
+	// The list may be split over several headers, of which the propagator would read the first.
+	var members []string
+	for member := range strings.SplitSeq(strings.Join(h["Tracestate"], ","), ",") {
+		if member = strings.Trim(member, " \t"); member != "" {
+			members = append(members, member)
+		}
+	}
+	headers := propagation.MapCarrier{"traceparent": parents[0], "tracestate": strings.Join(members, ",")}
+	return clienttrace.Context(propagation.TraceContext{}.Extract(context.Background(), headers))
 }
 
 // Inject writes a span to the headers of a response.
@@ -175,11 +225,11 @@ func (s sampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingRe
 func (t *Tracer) StartSpan(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan {
 	ctx := context.Background()
 	if parent := spanContext(caller); parent.IsValid() {
-		if !parent.IsSampled() {
+		if !parent.IsSampled() && !t.ignoreCaller {
 			return nil
 		}
 		ctx = trace.ContextWithRemoteSpanContext(ctx, parent)
-	} else {
+	} else if !t.ignoreCaller {
 		if rand.Float64() >= t.sample {
 			return nil
 		}
@@ -187,6 +237,9 @@ func (t *Tracer) StartSpan(caller *messages.TraceContext, kind actors.SpanKind, 
 	}
 	s := &span{tracer: t, hops: caller.GetHops(), prefix: "ringmaster."}
 	_, s.span = t.tracer.Start(ctx, name, trace.WithSpanKind(kinds[kind]))
+	if !s.span.IsRecording() {
+		return nil
+	}
 	for i := 0; i+1 < len(attributes); i += 2 {
 		if key, ok := attributes[i].(string); ok && (key != "key" || t.keys) {
 			s.Set(key, attributes[i+1])
@@ -218,6 +271,9 @@ func (e *exporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 		return nil
 	}
 	if err != nil {
+		if u, _ := url.Parse(e.endpoint); u != nil && u.Port() == grpcPort && u.Path != "" {
+			err = fmt.Errorf("%w; port %s usually takes gRPC: set OTEL_EXPORTER_OTLP_PROTOCOL=grpc, or use port %s", err, grpcPort, httpPort)
+		}
 		e.logger.Warn("cannot export traces; dropping them until the collector answers", "endpoint", e.endpoint, "error", err)
 	} else {
 		e.logger.Info("exporting traces again", "endpoint", e.endpoint)

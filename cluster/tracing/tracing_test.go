@@ -18,7 +18,7 @@ func TestParseEndpoint(t *testing.T) {
 		"https://127.0.0.1/otlp":             "https://127.0.0.1/otlp/v1/traces",
 		"http://127.0.0.1:4318/v1/traces":    "http://127.0.0.1:4318/v1/traces",
 		"collector:4318":                     "http://collector:4318/v1/traces",
-		"http://127.0.0.1:4317":              "OTLP over gRPC",
+		"http://127.0.0.1:4317":              "http://127.0.0.1:4317/v1/traces",
 		"grpc://127.0.0.1:4318":              "not the URL",
 		"http://":                            "not the URL",
 		"http://127.0.0.1:port/with a space": "not the URL",

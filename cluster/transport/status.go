@@ -79,7 +79,20 @@ func (t *Transport) Peers() []PeerStatus {
 }
 
 // KindsOf returns the kinds of actors that a connected node serves.
-func (t *Transport) KindsOf(nodeID string) []string {
+func (t *Transport) KindsOf(nodeID string) []string { return kindsIn(t.helloOf(nodeID)) }
+
+// VersionOf returns the version of a behavior on a connected node; 0 if it lacks the kind.
+func (t *Transport) VersionOf(nodeID, kind string) uint64 {
+	for _, b := range t.helloOf(nodeID).GetBehaviors() {
+		if b.GetKind() == kind {
+			return b.GetVersion()
+		}
+	}
+	return 0
+}
+
+// helloOf returns the hello of a node; nil while it is not connected.
+func (t *Transport) helloOf(nodeID string) *messages.LinkHello {
 	t.mu.Lock()
 	p := t.peers[nodeID]
 	t.mu.Unlock()
@@ -92,7 +105,7 @@ func (t *Transport) KindsOf(nodeID string) []string {
 			up := l.link
 			l.mu.Unlock()
 			if up != nil {
-				return kindsIn(up.hello)
+				return up.hello
 			}
 		}
 	}

@@ -29,6 +29,7 @@ func responseHeaders() object {
 		"Actor-Index":     "The position in the partition's log.",
 		"Actor-Version":   "How many turns have changed the actor.",
 		"Actor-Replayed":  "`true` if the answer is from an earlier attempt.",
+		"Actor-Committed": "`true` if the command took effect, and only its reply is missing.",
 		"Actor-Lag":       "The maximum age of the state that a stale read shows.",
 		"Actor-Code":      "Ringmaster's code, such as `rejected` or `outcome_unknown`, which states whether the call ran.",
 		"Actor-Rejection": "The behavior's code for a rejection, percent-encoded.",
@@ -44,7 +45,7 @@ func errorResponses() object {
 		"Problem": object{"description": "An error. Its code states whether the call ran.", "content": jsonContent(ref("schemas", problemSchema))},
 		"ServiceError": object{
 			"description": "An error in the format of the Connect protocol.",
-			"headers":     headerRefs("Actor-Code", "Actor-Rejection", "Actor-Replayed", "Explain"),
+			"headers":     headerRefs("Actor-Code", "Actor-Rejection", "Actor-Replayed", "Actor-Committed", "Explain"),
 			"content":     jsonContent(ref("schemas", serviceErrorSchema)),
 		},
 	}
@@ -59,7 +60,7 @@ func commonSchemas() schemas {
 	return schemas{
 		problemSchema: record(object{
 			"code": text, "message": text, "explain": text, "rejection": rejection, "did_you_mean": text, "known": arrayOf(text),
-			"partition": integer, "master": text, "missing": arrayOf(text), "retry_after_ms": integer,
+			"partition": integer, "master": text, "missing": arrayOf(text), "retry_after_ms": integer, "committed": typed("boolean"),
 		}, "code", "message", "explain"),
 		serviceErrorSchema: record(object{"code": text, "message": text, "details": arrayOf(typed("object"))}, "code"),
 		outcomeSchema: record(object{

@@ -5,22 +5,17 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
-
-	"github.com/ringmaster/ringmaster/actors"
 )
 
-// rawMessage is a request as it arrived, or a reply in binary form.
+// rawMessage is a request as it arrived, or an encoded reply.
 type rawMessage struct {
 	data []byte
 	json bool
 }
 
 // codec is a connect.Codec for raw messages. It leaves decoding to the endpoint, whose errors
-// carry Ringmaster's codes, and passes binary replies through.
-type codec struct {
-	name   string
-	method *actors.Method
-}
+// carry Ringmaster's codes, and passes replies through.
+type codec struct{ name string }
 
 func (c codec) Name() string { return c.name }
 
@@ -38,10 +33,6 @@ func (c codec) Unmarshal(data []byte, into any) error {
 func (c codec) Marshal(message any) ([]byte, error) {
 	switch m := message.(type) {
 	case *rawMessage:
-		if c.json() {
-			text, err := c.method.EncodeJSON(m.data)
-			return append(text, '\n'), err
-		}
 		// The engine keeps the reply for retries, and connect reuses the result as a buffer.
 		return bytes.Clone(m.data), nil
 	case proto.Message: // the status of a gRPC error

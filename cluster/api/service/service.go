@@ -38,6 +38,8 @@ type Endpoint struct {
 	KeyHeader string
 	// Call runs a call and returns the encoded reply.
 	Call func(context.Context, *Request) ([]byte, error)
+	// ReplyJSON converts a reply to JSON. Nil: Method.EncodeJSON does.
+	ReplyJSON func([]byte) ([]byte, error)
 	// Error converts an error of Call, or the *actors.Error of an invalid request.
 	Error func(error) *connect.Error
 	// JSONText checks the encoding of a JSON body and returns its text.
@@ -48,8 +50,8 @@ type Endpoint struct {
 func (e *Endpoint) Handler(options ...connect.HandlerOption) http.Handler {
 	h := connect.NewUnaryHandler(e.Path, e.serve,
 		connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(compressMinBytes),
-		connect.WithCodec(codec{"proto", e.Method}), connect.WithCodec(codec{"json", e.Method}),
-		connect.WithCodec(codec{"json; charset=utf-8", e.Method}))
+		connect.WithCodec(codec{"proto"}), connect.WithCodec(codec{"json"}),
+		connect.WithCodec(codec{"json; charset=utf-8"}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		h.ServeHTTP(w, r)
@@ -76,12 +78,30 @@ func (e *Endpoint) serve(ctx context.Context, in *connect.Request[rawMessage]) (
 	}
 	out := connect.NewResponse(&rawMessage{})
 	out.Msg.data, err = e.Call(ctx, &Request{Key: key, Payload: payload, Header: in.Header(), ResponseHeader: out.Header()})
+	if err == nil && isJSON(in.Header()) {
+		// Not in the codec, whose errors would look like those of a failed handler.
+		out.Msg.data, err = e.replyJSON(out.Msg.data)
+	}
 	if err != nil {
 		failure := e.Error(err)
 		maps.Copy(failure.Meta(), out.Header())
 		return nil, failure
 	}
 	return out, nil
+}
+
+// isJSON reports whether a request uses one of the JSON codecs.
+func isJSON(h http.Header) bool {
+	mediaType, _, _ := strings.Cut(h.Get("Content-Type"), ";")
+	return strings.HasSuffix(strings.ToLower(strings.TrimSpace(mediaType)), "json")
+}
+
+func (e *Endpoint) replyJSON(reply []byte) ([]byte, error) {
+	if e.ReplyJSON != nil {
+		return e.ReplyJSON(reply)
+	}
+	text, err := e.Method.EncodeJSON(reply)
+	return append(text, '\n'), err
 }
 
 // decode returns the payload of a request and, if it has a key field, its message.

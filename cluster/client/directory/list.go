@@ -47,14 +47,32 @@ func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Fresh
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
+	// Keys are hashed, so a partition seldom has much more than its share of a page. One that may
+	// is read further, up to a whole page.
 	parts := make([]partitionList, count)
 	err := eachPartition(count, func(i uint64) error {
-		return r.listPartition(ctx, i+1, ask, limit, fresh, timeout, &parts[i])
+		parts[i].after = ask.GetAfter()
+		return r.listPartition(ctx, i+1, ask, min(limit, 2*limit/len(parts)+4), fresh, timeout, &parts[i])
 	}, cancel)
 	if err != nil {
 		return nil, err
 	}
 	list := merge(parts, limit)
+	var open []uint64
+	for i := range count {
+		if p := &parts[i]; p.more && (len(list.Actors) < limit || p.after < list.Actors[limit-1].GetKey()) {
+			open = append(open, i)
+		}
+	}
+	if len(open) > 0 {
+		err = eachPartition(uint64(len(open)), func(i uint64) error {
+			return r.listPartition(ctx, open[i]+1, ask, limit, fresh, timeout, &parts[open[i]])
+		}, cancel)
+		if err != nil {
+			return nil, err
+		}
+		list = merge(parts, limit)
+	}
 	list.stamp(began)
 	return list, nil
 }
@@ -90,15 +108,16 @@ type partitionList struct {
 	count  uint64
 	more   bool
 	lag    uint32
+	// after is the key to continue from.
+	after string
 }
 
-// listPartition reads from one partition until the page is full or the partition has no
-// more actors.
+// listPartition continues a part until it has limit actors or the partition has no more.
 func (r *Reader) listPartition(ctx context.Context, partition uint64, ask *messages.ListActors, limit int, fresh Freshness, timeout time.Duration, into *partitionList) error {
-	next := &messages.ListActors{
-		Kind: ask.GetKind(), Prefix: ask.GetPrefix(), After: ask.GetAfter(), Count: ask.GetCount(), Limit: uint32(limit),
-	}
-	for {
+	for len(into.actors) < limit {
+		next := &messages.ListActors{
+			Kind: ask.GetKind(), Prefix: ask.GetPrefix(), After: into.after, Count: ask.GetCount(), Limit: uint32(limit - len(into.actors)),
+		}
 		list := new(messages.ActorList)
 		question := &messages.Question{Question: &messages.Question_List{List: next}}
 		reply, err := r.ask(ctx, partition, question, fresh, timeout, list)
@@ -108,8 +127,7 @@ func (r *Reader) listPartition(ctx context.Context, partition uint64, ask *messa
 		into.actors = append(into.actors, list.GetActors()...)
 		into.count += list.GetCount()
 		into.lag = max(into.lag, reply.GetLagMs())
-		into.more = list.GetMore()
-		if !into.more || len(into.actors) >= limit {
+		if into.more = list.GetMore(); !into.more {
 			return nil
 		}
 		if list.GetNextAfter() <= next.GetAfter() {
@@ -118,12 +136,13 @@ func (r *Reader) listPartition(ctx context.Context, partition uint64, ask *messa
 				Message: fmt.Sprintf("partition %d has more actors after %.80q but gave no key to continue from; this is a bug in ringmaster", partition, next.GetAfter()),
 			}
 		}
-		next.After = list.GetNextAfter()
+		into.after = list.GetNextAfter()
 	}
+	return nil
 }
 
-// merge combines the lists of all partitions into one page. Each list is complete or
-// has at least a whole page, so no actor before the cut is missing.
+// merge combines the lists of all partitions into one page. It lacks no actor if each list
+// is complete or reaches the page's last key.
 func merge(parts []partitionList, limit int) *Listing {
 	all := &Listing{}
 	more := false

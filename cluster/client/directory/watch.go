@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -66,7 +66,7 @@ func (r *Reader) Watch(ctx context.Context, w WatchRequest, emit func(*WatchItem
 	}
 	f, err := r.open(ctx, w)
 	for pause := pauseMin; w.Patient && err != nil && temporary(err); pause = min(2*pause, pauseMax) {
-		if !sleep(ctx, pause) {
+		if sleep.For(ctx, jitter(pause)) != nil {
 			return ctx.Err()
 		}
 		f, err = r.open(ctx, w)
@@ -78,14 +78,10 @@ func (r *Reader) Watch(ctx context.Context, w WatchRequest, emit func(*WatchItem
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	batches := make(chan batch)
-	var polling sync.WaitGroup
-	defer polling.Wait()
+	x := f.fetch(ctx)
+	defer x.close()
 	defer cancel()
-	for slot, from := range f.offsets {
-		polling.Go(func() { f.poll(ctx, slot, from, batches) })
-	}
-	return f.merge(ctx, batches, emit)
+	return f.merge(ctx, x, emit)
 }
 
 // feed merges the events of some partitions.
@@ -146,74 +142,21 @@ func (f *feed) seekNow(ctx context.Context) error {
 }
 
 func (f *feed) ask(ctx context.Context, slot int, watch *messages.WatchEvents, timeout time.Duration) (*messages.EventList, error) {
-	watch.Kind, watch.Key = f.request.Kind, f.request.Key
 	list := new(messages.EventList)
-	question := &messages.Question{Question: &messages.Question_Watch{Watch: watch}}
-	_, err := f.reader.ask(ctx, f.partition(slot), question, Freshness{}, timeout, list)
-	return list, err
+	return list, decode(f.reader.Ask(ctx, f.call(slot, watch, timeout)), f.partition(slot), list)
+}
+
+func (f *feed) call(slot int, watch *messages.WatchEvents, timeout time.Duration) *messages.Call {
+	watch.Kind, watch.Key = f.request.Kind, f.request.Key
+	return callOf(f.partition(slot), &messages.Question{Question: &messages.Question_Watch{Watch: watch}}, Freshness{}, timeout)
 }
 
 func (f *feed) partition(slot int) uint64 { return f.first + uint64(slot) }
 
 func (f *feed) position() actors.Position { return encodePosition(f.only, f.offsets) }
 
-// batch is the result of polling one partition.
-type batch struct {
-	slot int
-	list *messages.EventList
-	note string
-	err  error
-}
-
-// poll polls one partition until the context ends or the partition returns a permanent
-// error. The next poll begins when the previous batch was taken.
-func (f *feed) poll(ctx context.Context, slot int, from offset, batches chan<- batch) {
-	deliver := func(b batch) bool {
-		b.slot = slot
-		select {
-		case batches <- b:
-			return true
-		case <-ctx.Done():
-			return false
-		}
-	}
-	for pause := pauseMin; ; {
-		watch := &messages.WatchEvents{After: from.message(), WaitMs: uint32(f.request.Wait.Milliseconds())}
-		list, err := f.ask(ctx, slot, watch, f.request.Wait+pollGrace)
-		switch {
-		case ctx.Err() != nil:
-			return
-		case err == nil:
-			pause = pauseMin
-			from = offsetOf(list.GetNext())
-			if !deliver(batch{list: list}) {
-				return
-			}
-			continue
-		case !temporary(err):
-			deliver(batch{err: err})
-			return
-		case pause == pauseMin && !deliver(batch{note: err.Error()}):
-			return
-		}
-		if !sleep(ctx, pause) {
-			return
-		}
-		pause = min(2*pause, pauseMax)
-	}
-}
-
-// sleep pauses for about d and reports false if the context ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d/2 + rand.N(d))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+// jitter returns about d.
+func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d) }
 
 // temporary reports whether a retry may succeed.
 func temporary(err error) bool {
@@ -225,8 +168,8 @@ func temporary(err error) bool {
 	}
 }
 
-// merge emits the batches of all partitions as they arrive.
-func (f *feed) merge(ctx context.Context, batches <-chan batch, emit func(*WatchItem) error) error {
+// merge emits the answers of all partitions as they arrive.
+func (f *feed) merge(ctx context.Context, x *fetcher, emit func(*WatchItem) error) error {
 	var beat <-chan time.Time
 	if f.request.Beat > 0 {
 		ticker := time.NewTicker(f.request.Beat)
@@ -240,8 +183,8 @@ func (f *feed) merge(ctx context.Context, batches <-chan batch, emit func(*Watch
 			return ctx.Err()
 		case <-beat:
 			err = emit(&WatchItem{Position: f.position()})
-		case b := <-batches:
-			err = f.emit(b, emit)
+		case a := <-x.answers:
+			err = f.handle(ctx, x, a, emit)
 		}
 		if err != nil {
 			return err
@@ -249,27 +192,42 @@ func (f *feed) merge(ctx context.Context, batches <-chan batch, emit func(*Watch
 	}
 }
 
-func (f *feed) emit(b batch, emit func(*WatchItem) error) error {
-	partition := f.partition(b.slot)
+// handle plans the next request to a partition, and emits its answer meanwhile.
+func (f *feed) handle(ctx context.Context, x *fetcher, a answer, emit func(*WatchItem) error) error {
+	defer x.finish(ctx, a.step)
+	partition, list := f.partition(a.slot), new(messages.EventList)
+	err := decode(a.reply, partition, list)
 	switch {
-	case b.err != nil:
-		return b.err
-	case b.note != "":
-		return emit(&WatchItem{Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, b.note), Position: f.position()})
-	case b.list.GetGap():
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err == nil:
+		x.advance(ctx, a.step, list)
+		return f.emit(a.slot, list, emit)
+	case !temporary(err):
+		return err
+	}
+	if x.retry(ctx, a.step); a.pause > 0 {
+		return nil // the first failure was reported
+	}
+	return emit(&WatchItem{Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, err), Position: f.position()})
+}
+
+func (f *feed) emit(slot int, list *messages.EventList, emit func(*WatchItem) error) error {
+	partition := f.partition(slot)
+	if list.GetGap() {
 		// A gap keeps the position before it: a watch that resumes there reports it again.
 		if err := emit(&WatchItem{Partition: partition, Gap: true, Position: f.position()}); err != nil {
 			return err
 		}
 	}
-	events := b.list.GetEvents()
+	events := list.GetEvents()
 	for i, e := range events {
-		f.offsets[b.slot] = offsetOf(e.GetPosition())
+		f.offsets[slot] = offsetOf(e.GetPosition())
 		item := &WatchItem{Partition: partition, Event: e.GetEvent(), Position: f.position(), More: i < len(events)-1}
 		if err := emit(item); err != nil {
 			return err
 		}
 	}
-	f.offsets[b.slot] = offsetOf(b.list.GetNext())
+	f.offsets[slot] = offsetOf(list.GetNext())
 	return nil
 }

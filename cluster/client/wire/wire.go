@@ -16,6 +16,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -47,11 +50,23 @@ func KeyRequestID(kind, key, idempotencyKey string) *messages.RequestID {
 // caller would take the empty payload for the reply. Replayed stays set, since
 // repeating the call gives the same answer.
 func CheckReplay(r *messages.Reply) *messages.Reply {
-	if r.GetCode() != messages.Code_CODE_OK || !r.GetReplayed() || len(r.GetPayload()) > 0 || r.GetMessage() == "" {
+	if !replyDropped(r) {
 		return r
 	}
-	return &messages.Reply{
-		Id: r.GetId(), Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: r.GetMessage() + "; read the actor to see", Replayed: true,
-		Partition: r.GetPartition(), Term: r.GetTerm(), Index: r.GetIndex(), MasterNode: r.GetMasterNode(),
+	r = proto.CloneOf(r)
+	r.ReplyDropped = true
+	if r.GetCode() == messages.Code_CODE_OK {
+		r.Code, r.Message = messages.Code_CODE_OUTCOME_UNKNOWN, r.GetMessage()+"; read the actor for the result"
 	}
+	return r
+}
+
+// droppedText is in the message of a dropped reply from the releases that lack
+// Reply.reply_dropped.
+const droppedText = "reply was too large"
+
+func replyDropped(r *messages.Reply) bool {
+	code := r.GetCode()
+	return r.GetReplayed() && (code == messages.Code_CODE_OK || code == messages.Code_CODE_OUTCOME_UNKNOWN) &&
+		(r.GetReplyDropped() || strings.Contains(r.GetMessage(), droppedText))
 }

@@ -111,8 +111,19 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
       member.fault = { stop: "stopped", pause: "paused", isolate: "isolated", slow: "slow" }[fourth] ?? "";
       return answer(res, 200, { message: `${third}: ${member.fault || "healed"}` });
     }
+    if (first === "failing") return failing(res, url, second);
     if (first === "actors") return actors(res, req, url, { kind: second, key: third, method: fourth, body });
     return problem(res, 404, "not_found", `there is nothing at ${url.pathname}`);
+  };
+
+  let work = keys.map((key, i) => ({ id: `${i + 1}-0a1b2c3d4e5f`, type: ["timer", "send", "task"][i % 3], actor: `counter/${key}`, method: "Add", name: key, request: { delta: "1" }, attempts: 8, since: iso(), reason: `no account ${key}` }));
+  const failing = (res, url, action) => {
+    const q = url.searchParams;
+    const chosen = work.filter((w) => (!q.has("id") || q.getAll("id").includes(w.id)) && (!q.has("key") || w.actor === `counter/${q.get("key")}`));
+    if (action === "discard") work = work.filter((w) => !chosen.includes(w));
+    const counts = { retry: { failed: chosen.length }, discard: { discarded: chosen.length } }[action];
+    const left = chosen.filter((w) => work.includes(w));
+    return answer(res, 200, { total: left.length, work: left, ...counts });
   };
 
   const actors = (res, req, url, { kind, key, method, body }) => {

@@ -5,6 +5,9 @@ import type { Access, Problem } from "./types";
 
 const tokenKey = "ringmaster-token";
 
+/** prefix is the path below which a proxy serves the node, such as "/rm"; usually empty. The script is in its folder assets. */
+export const prefix = new URL("..", import.meta.url).pathname.slice(0, -1);
+
 /** base is the origin of the node in use; empty for the one that served the page. */
 export const base = signal("");
 /** signIn is why the node requests a token; undefined if it does not. */
@@ -58,7 +61,7 @@ export async function open(path: string, o: Options = {}): Promise<Response> {
   const from = o.from ?? base.value;
   let response: Response;
   try {
-    response = await fetch(from + path, {
+    response = await fetch((from || prefix) + path, {
       method: o.method ?? "GET",
       headers,
       body: o.body,

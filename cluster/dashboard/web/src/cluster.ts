@@ -1,6 +1,6 @@
 // The state of the cluster, kept current by one event stream.
 import { batch, computed, signal } from "@preact/signals";
-import { ApiError, access, base, get, readOnly, signIn } from "./api";
+import { ApiError, access, base, get, prefix, readOnly, signIn } from "./api";
 import { time } from "./format";
 import { events } from "./sse";
 import type { About, Delta, Failover, FailingActor, Health, Lab, Load, Member, Method, Partition, Snapshot } from "./types";
@@ -189,11 +189,14 @@ async function elsewhere(why: string, failures: number) {
   others.sort((a, b) => Number(b.state === "alive") - Number(a.state === "alive"));
   const lost = link.value.state === "lost" ? link.value.node : node.value;
   // A connection can break without a failed node, so the first retry goes to the same one.
-  const next = failures > 1 && others.length > 0 ? others[(failures - 2) % others.length] : undefined;
+  // The page's own origin has a turn too, and below a prefix every turn: it may be a proxy, whose
+  // pages the members reject.
+  const turn = failures > 1 && !prefix ? (failures - 2) % (others.length + 1) : undefined;
+  const next = turn === undefined ? undefined : others[turn];
   link.value = { state: "lost", node: lost, why, trying: next?.name ?? lost };
-  if (next) {
+  if (turn !== undefined) {
     // The page's own node is reached without a cross-origin request.
-    base.value = originOf(next) === location.origin ? "" : originOf(next);
+    base.value = !next || originOf(next) === location.origin ? "" : originOf(next);
   }
   await pause(failures < 3 ? 100 : Math.min(250 * failures, 3000));
 }

@@ -10,6 +10,7 @@ import { path, segments } from "./router";
 import { ActorPage } from "./pages/actor";
 import { Actors } from "./pages/actors";
 import { Chaos } from "./pages/chaos";
+import { FailingWork } from "./pages/failing";
 import { History } from "./pages/history";
 import { NodePage, Nodes } from "./pages/nodes";
 import { Overview, verdictLevel } from "./pages/overview";
@@ -22,6 +23,7 @@ const pages: [string, string][] = [
   ["ring", "Ring"],
   ["nodes", "Nodes"],
   ["actors", "Actors"],
+  ["failing", "Failing work"],
   ["history", "History"],
   ["chaos", "Chaos"],
 ];
@@ -37,6 +39,8 @@ function Page() {
       return first ? <NodePage name={first} /> : <Nodes />;
     case "actors":
       return first && second !== undefined ? <ActorPage key={`${first}/${second}`} kind={first} name={second} /> : <Actors />;
+    case "failing":
+      return <FailingWork />;
     case "history":
       return <History />;
     case "chaos":
@@ -70,7 +74,7 @@ function Header() {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(([name]) => (lab.value ? !["actors", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
+          .filter(([name]) => (lab.value ? !["actors", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
           .map(([name, title]) => (
             <a key={name} href={name ? path(name) : "/"} aria-current={page === name ? "page" : undefined}>
               {title}

@@ -92,6 +92,18 @@ export const Command = ({ text }: { text: string }) => (
   </div>
 );
 
+/** Fix shows a recommendation. A command at its end can be copied; a quoted one is part of the sentence. */
+export function Fix({ text }: { text: string }) {
+  const at = text.search(/(?<!['"])\bringmaster [a-z]/);
+  if (at < 0) return <p>{text}</p>;
+  return (
+    <>
+      {at > 0 && <p>{text.slice(0, at).trim()}</p>}
+      <Command text={text.slice(at)} />
+    </>
+  );
+}
+
 /** here adds the address of this page's cluster to a command that the API returned. */
 export const here = (command: string) => (command.startsWith("ringmaster ") ? cli(command.slice("ringmaster ".length)) : command);
 

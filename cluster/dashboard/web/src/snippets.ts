@@ -1,5 +1,5 @@
 // A call as code that users can paste.
-import { actorPath, base, token } from "./api";
+import { actorPath, base, prefix, token } from "./api";
 import { shell } from "./format";
 import type { Field, Schema, SchemaMethod } from "./types";
 
@@ -11,7 +11,7 @@ export interface CallParts {
   schema: Schema;
 }
 
-const origin = () => base.value || location.origin;
+const origin = () => base.value || location.origin + prefix;
 
 export function curl({ kind, key, method, value }: CallParts): string {
   const auth = token.value ? ` \\\n  -H "Authorization: Bearer $RINGMASTER_TOKEN"` : "";

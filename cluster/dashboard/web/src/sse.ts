@@ -9,7 +9,8 @@ export interface ServerEvent {
 
 /** events yields the events of a stream until it ends. alive is called for all received bytes. */
 export async function* events(path: string, o: Options, alive: () => void = () => {}): AsyncGenerator<ServerEvent> {
-  const response = await open(path, { ...o, headers: { Accept: "text/event-stream", ...o.headers } });
+  // With JSON accepted, a node answers problems with their status.
+  const response = await open(path, { ...o, headers: { Accept: "text/event-stream, application/json", ...o.headers } });
   if (!response.body) return;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";

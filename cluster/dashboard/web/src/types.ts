@@ -12,6 +12,15 @@ export interface Health {
   with_master: number;
   fully_copied: number;
   moves_running: number;
+  alerts?: Alert[];
+}
+
+export interface Alert {
+  name: string;
+  message: string;
+  fix?: string;
+  /** fails_calls marks the alerts that are among the reasons and fixes of the verdict, too. */
+  fails_calls?: boolean;
 }
 
 export interface Member {
@@ -93,6 +102,37 @@ export interface FailingActor {
   stack?: string;
   ago_ms: number;
   rests_ms: number;
+}
+
+/** Work is a timer, send or task that keeps failing. */
+export interface Work {
+  id: string;
+  type: string;
+  actor: string;
+  method: string;
+  name?: string;
+  request?: unknown;
+  attempts: number;
+  since: string;
+  reason: string;
+  needs_program?: boolean;
+  behind?: number;
+}
+
+export interface WorkList {
+  total: number;
+  work: Work[];
+  /** unanswered are the partitions that the response leaves out, and problem is why. */
+  unanswered?: number[];
+  problem?: string;
+}
+
+export interface WorkResult extends WorkList {
+  succeeded?: number;
+  discarded?: number;
+  failed?: number;
+  pending?: number;
+  not_found?: string[];
 }
 
 export interface Failover {

@@ -10,6 +10,7 @@ const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
+  "failing work": "/failing",
 };
 
 let mock;
@@ -149,4 +150,31 @@ test("1,024 partitions on 50 nodes, ten updates a second", { skip }, async () =>
   assert.deepEqual(errors, []);
   await page.close();
   large.end();
+});
+
+test("failing work is discarded only after a confirmation", { skip }, async () => {
+  const { page, errors } = await open(browser, `${mock.origins[0]}/failing?kind=counter&key=alice`);
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Discard all" }).click();
+  await dialog.getByText("will never run").waitFor();
+  await dialog.getByText("ringmaster failing discard --all counter/alice --yes").waitFor();
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: "Retry all" }).click();
+  await dialog.getByRole("button", { name: "Retry" }).click();
+  await page.getByText("1 failed again.").waitFor();
+  await page.getByRole("button", { name: "Discard the timer Add of counter/alice" }).click();
+  await dialog.getByRole("button", { name: "Discard" }).click();
+  await page.getByText("1 discarded.").waitFor();
+  await page.getByText("No failing work matches").waitFor();
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
+test("failing work is not reported as absent while partitions do not answer", { skip }, async () => {
+  const { page } = await open(browser, `${mock.origins[0]}/`);
+  await page.route("**/v1/failing", (route) => route.fulfill({ json: { total: 0, work: [], unanswered: [3, 4], problem: "no master" } }));
+  await page.getByRole("link", { name: "Failing work" }).click();
+  await page.getByText("2 partitions did not answer: no master").waitFor();
+  assert.equal(await page.getByText("No timer, send or task is failing").count(), 0);
+  await page.close();
 });

@@ -69,6 +69,8 @@ type Log struct {
 	tasks    map[taskID]*taskRecord
 	versions map[actors.ActorID]uint64
 	asked    map[requestKey]*Turn
+	// writers are the versions of the behaviors that wrote the actors' states.
+	writers map[actors.ActorID]uint64
 	// turns are the turns of each actor, in log order.
 	turns map[actors.ActorID][]*Turn
 	sends int
@@ -185,7 +187,7 @@ type requestKey struct {
 func New(cfg Config) *Log {
 	return &Log{
 		Config: cfg, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
-		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{},
+		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[*actors.Method]int{},
 	}
@@ -273,6 +275,7 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 		l.World.Violate("turns have a known cause", "%s: %v", r.Place(), cause)
 	}
 	l.version(r)
+	l.behaviorVersion(r)
 	for _, s := range t.GetSends() {
 		l.sent(r, s)
 	}
@@ -329,9 +332,26 @@ func (l *Log) version(r *Turn) {
 	}
 }
 
-// Pending describes a send, timer or task that is still pending; "" if there is none.
-func (l *Log) Pending() string {
-	for _, look := range []func() string{l.openSends, l.openTimers, l.openTasks} {
+// behaviorVersion checks that no handler runs on a state that a newer version of its behavior wrote.
+func (l *Log) behaviorVersion(r *Turn) {
+	t := r.Message
+	if l.method(r.Actor.Kind, r.Method) != nil && !t.GetFenced() && t.GetBehaviorVersion() < l.writers[r.Actor] {
+		l.World.Violate("older code never runs on a newer state", "%s has version %d of the behavior, its state %d", r.Place(), t.GetBehaviorVersion(), l.writers[r.Actor])
+	}
+	if t.GetState().GetDeleted() {
+		delete(l.writers, r.Actor)
+	} else if t.GetState() != nil {
+		l.writers[r.Actor] = t.GetBehaviorVersion()
+	}
+}
+
+// WrittenBy is the version of the behavior that wrote an actor's state; 0: no turn did.
+func (l *Log) WrittenBy(id actors.ActorID) uint64 { return l.writers[id] }
+
+// Pending describes a send, timer or task that is still pending; "" if there is none. Periodic
+// timers never end, so they count only while they are due at since or earlier.
+func (l *Log) Pending(since int64) string {
+	for _, look := range []func() string{l.openSends, func() string { return l.openTimers(since) }, l.openTasks} {
 		if open := look(); open != "" {
 			return open
 		}

@@ -21,7 +21,7 @@ func stepOf(t *messages.Timer) func(due int64) int64 {
 	if t.GetCron() == "" {
 		return func(due int64) int64 { return due + t.GetEvery() }
 	}
-	schedule, err := cron.Parse(t.GetCron(), t.GetZone())
+	schedule, err := cron.ParseStored(t.GetCron(), t.GetZone())
 	if err != nil {
 		panic(fmt.Sprintf("a committed timer is invalid: %v", err)) // this process accepted it
 	}

@@ -113,13 +113,13 @@ func (s *timerSet) behind(now int64) bool {
 	return t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && repeats(t) && stepOf(t)(s.due()) <= now
 }
 
-// openTimers describes a timer that is due and did not fire: one that fires once, or one
-// that makes up for missed times.
-func (l *Log) openTimers() string {
+// openTimers describes a timer that is due and did not fire: one that fires once, one that makes
+// up for missed times, or any that was due at since.
+func (l *Log) openTimers(since int64) string {
 	for _, id := range sortedActors(l.timers) {
 		for _, name := range slices.Sorted(maps.Keys(l.timers[id])) {
 			set := l.timers[id][name]
-			if t := set.change.GetTimer(); !repeats(t) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) {
+			if t := set.change.GetTimer(); !repeats(t) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) || set.due() <= since {
 				return fmt.Sprintf("the timer %q of %s, due at %d, did not fire", name, id, set.due())
 			}
 		}

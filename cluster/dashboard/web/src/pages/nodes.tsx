@@ -1,7 +1,7 @@
 import { get, may, post, query } from "../api";
 import { about, health, lab, latest, members, node, partitions } from "../cluster";
 import { bytes, millis, number, plural } from "../format";
-import { Ago, Command, Empty, Panel, Status, attempt, confirm, here, type Level } from "../parts";
+import { Ago, Empty, Fix, Panel, Status, attempt, confirm, here, type Level } from "../parts";
 import { path } from "../router";
 import { Table } from "../table";
 import type { Member } from "../types";
@@ -180,7 +180,7 @@ export function NodePage({ name }: { name: string }) {
       </div>
       {m.state !== "alive" && m.state !== "left" && (health.value?.fixes.length ?? 0) > 0 && (
         <Panel title="What to do">
-          {health.value?.fixes.map((f) => <Command key={f} text={f} />)}
+          {health.value?.fixes.map((f) => <Fix key={f} text={f} />)}
         </Panel>
       )}
     </>

@@ -1,10 +1,11 @@
 import { Chart } from "../chart";
 import { failing, failover, health, lab, latest, load, members, methods, partitions, rates } from "../cluster";
-import { interval, millis, number, plural } from "../format";
-import { Command, Empty, Panel, Status, type Level } from "../parts";
+import { interval, millis, number, plural, visible } from "../format";
+import { Empty, Fix, Panel, Status, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
 import { path } from "../router";
-import type { Load } from "../types";
+import type { Alert, Load } from "../types";
+import { concernsWork } from "./failing";
 import { EventList } from "./history";
 import { FailingActors, Methods } from "./methods";
 import { NodeState } from "./nodes";
@@ -26,7 +27,9 @@ function Verdict() {
         {h.reasons.length > 0 && (
           <ul>
             {h.reasons.map((r) => (
-              <li key={r}>{r}</li>
+              <li key={r}>
+                {r} <WorkLink alert={h.alerts?.find((a) => a.message === r)} />
+              </li>
             ))}
           </ul>
         )}
@@ -69,15 +72,31 @@ function Verdict() {
   );
 }
 
-/** Fix shows a recommendation. Its command, if any, can be copied. */
-function Fix({ text }: { text: string }) {
-  const at = text.search(/\bringmaster [a-z]/);
-  if (at < 0) return <p>{text}</p>;
+/** WorkLink leads from an alert to the page that helps with it. */
+const WorkLink = ({ alert }: { alert?: Alert }) => (alert && concernsWork(alert) && !lab.value ? <a href="/failing">Show failing work</a> : null);
+
+/** Alerts shows the alerts that the verdict does not mention. */
+function Alerts() {
+  const h = health.value;
+  const list = h?.alerts?.filter((a) => !h.reasons.includes(a.message)) ?? [];
+  if (list.length === 0) return null;
   return (
-    <>
-      {at > 0 && <p>{text.slice(0, at).trim()}</p>}
-      <Command text={text.slice(at)} />
-    </>
+    <Panel title="Alerts">
+      <ul class="failing alerts">
+        {list.map((a) => (
+          <li key={a.message}>
+            <p>
+              <Status level={a.fails_calls ? "bad" : "warn"}>{visible(a.message)}</Status> <WorkLink alert={a} />
+            </p>
+            {a.fix && (
+              <div class="reason">
+                <Fix text={a.fix} />
+              </div>
+            )}
+          </li>
+        ))}
+      </ul>
+    </Panel>
   );
 }
 
@@ -113,7 +132,7 @@ function SmallRing() {
     <Panel title="Ring" class="small-ring" aside={<a href="/ring">Open</a>}>
       <Ring partitions={partitions.value} rates={rates.value} view="node">
         <b>{bad > 0 ? `${number(bad)} of ${number(list.length)}` : number(list.length)}</b>
-        {bad > 0 ? <span class="down">without a master</span> : <span>partitions</span>}
+        {bad > 0 ? <span class="down">not serving</span> : <span>partitions</span>}
       </Ring>
       <Shares />
     </Panel>
@@ -130,6 +149,7 @@ export function Overview() {
         Overview
       </h1>
       <Verdict />
+      <Alerts />
       {/* A lab records no latency, methods and events. */}
       <div class={`overview ${lab.value ? "recorded" : ""}`}>
         <Panel title="Calls per second" aside={l && `${number(l.waiting)} waiting`}>

@@ -1,0 +1,50 @@
+package api
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// eventSourceWriter answers a browser's EventSource, which gives up for good at any status but 200.
+// It turns a temporary problem into a stream that has it as its only event, so that the browser
+// reconnects.
+type eventSourceWriter struct {
+	http.ResponseWriter
+	// retries is set once the response has become such a stream.
+	retries bool
+}
+
+// fromEventSource reports whether a request opens a stream, and accepts nothing else.
+func fromEventSource(r *http.Request) bool {
+	return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/"+watchName) && r.Header.Get("Accept") == "text/event-stream"
+}
+
+// Unwrap is for http.ResponseController.
+func (w *eventSourceWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter. The body that follows a problem is one line of JSON.
+func (w *eventSourceWriter) WriteHeader(status int) {
+	if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable {
+		w.ResponseWriter.WriteHeader(status)
+		return
+	}
+	w.retries = true
+	h := w.Header()
+	seconds, _ := strconv.Atoi(h.Get("Retry-After"))
+	h.Del("Content-Length")
+	h.Set("Content-Type", sseContentType)
+	w.ResponseWriter.WriteHeader(http.StatusOK)
+	// The jitter keeps the browsers from returning at the same moment.
+	fmt.Fprintf(w, "retry: %d\nevent: %s\ndata: ", 1000*max(seconds, 1)+rand.IntN(500), EventProblem)
+}
+
+// finish ends the event of a problem.
+func (w *eventSourceWriter) finish() {
+	if w.retries {
+		_, _ = io.WriteString(w, "\n") // fails only if the client is gone
+	}
+}

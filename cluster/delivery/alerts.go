@@ -1,0 +1,51 @@
+package delivery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// alertAttempts is how often an event fails before it causes an alert, which takes about a minute.
+const alertAttempts = 7
+
+// Alerts returns the subscriptions that need an operator, in the partitions that this node masters.
+// The messages have no counts, so that those of all nodes are shown as one.
+func (s *Service) Alerts() []api.Alert {
+	var alerts []api.Alert
+	s.run(func() {
+		s.deliverer.Cursors(func(c *messages.SubscriptionCursor) {
+			if a, ok := alertOf(s.definition(c.GetSubscription()), c); ok && !slices.Contains(alerts, a) {
+				alerts = append(alerts, a)
+			}
+		})
+	})
+	slices.SortFunc(alerts, func(a, b api.Alert) int { return cmp.Compare(a.Message, b.Message) })
+	return alerts
+}
+
+func alertOf(d Definition, c *messages.SubscriptionCursor) (a api.Alert, ok bool) {
+	show := fmt.Sprintf("see the errors with 'ringmaster subscription show %s'; fix the endpoint, or skip the failing events", d.Name)
+	resume := "ringmaster subscription resume " + d.Name
+	switch {
+	case d.Gone:
+		a = api.Alert{
+			Name: "subscription_gone", Message: "is paused because its endpoint answered 410 Gone; its unread events can expire",
+			Fix: fmt.Sprintf("fix the endpoint or set another --url with 'ringmaster subscription update %s', then run '%s'; or delete the subscription", d.Name, resume),
+		}
+	case d.Paused:
+		a = api.Alert{Name: "subscription_paused", Message: "is paused; its unread events can expire", Fix: "run '" + resume + "', or delete the subscription"}
+	case subscription.Full(c):
+		a = api.Alert{Name: "subscription_stalled", Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show}
+	case slices.ContainsFunc(c.GetQueues(), func(q *messages.EventQueue) bool { return q.GetAttempts() >= alertAttempts }):
+		a = api.Alert{Name: "subscription_failing", Message: "has events that keep failing and block their actors' later events", Fix: show}
+	default:
+		return a, false
+	}
+	a.Message = "subscription " + d.Name + " " + a.Message
+	return a, true
+}

@@ -1,0 +1,114 @@
+package operator
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/english"
+)
+
+// alerts merges the alerts of all nodes with those of the partitions. Those that fail calls come
+// first.
+func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
+	alerts := c.blockedAlerts()
+	if c.health != nil && c.health.Backlog != nil {
+		alerts = append(alerts, backlogAlerts(c.health.Backlog)...)
+	}
+	for _, id := range slices.Sorted(maps.Keys(views)) {
+		alerts = append(alerts, views[id].Alerts...)
+	}
+	rank := map[bool]int{true: 0, false: 1}
+	slices.SortStableFunc(alerts, func(a, b api.Alert) int {
+		return cmp.Or(cmp.Compare(rank[a.FailsCalls], rank[b.FailsCalls]), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Message, b.Message))
+	})
+	return slices.CompactFunc(alerts, func(a, b api.Alert) bool { return a.Message == b.Message })
+}
+
+// judgeAlerts lowers the verdict for the alerts that fail calls.
+func (c *ClusterStatus) judgeAlerts() {
+	serves := func(p Partition) bool { return p.ID != 0 && p.Master != "" && p.Blocked == "" }
+	if c.Word != api.Forming && c.WithMaster > 0 && !slices.ContainsFunc(c.Partitions, serves) {
+		c.Word = api.Unavailable
+	}
+	for _, a := range c.Alerts {
+		if !a.FailsCalls {
+			continue
+		}
+		if c.Word == api.Healthy {
+			c.Word = api.Degraded
+		}
+		c.Reasons = append(c.Reasons, a.Message)
+		if a.Fix != "" && !slices.Contains(c.Fixes, a.Fix) {
+			c.Fixes = append(c.Fixes, a.Fix)
+		}
+	}
+}
+
+// blockedAlerts has an alert for each master and reason for which partitions do not serve. A
+// restore blocks all of them, and has one alert.
+func (c *ClusterStatus) blockedAlerts() []api.Alert {
+	type cause struct{ master, why string }
+	counts := map[cause]int{}
+	for i := range c.Partitions {
+		if p := &c.Partitions[i]; p.State == StateBlocked {
+			counts[cause{p.Master, p.Blocked}]++
+		}
+	}
+	if i := slices.IndexFunc(c.OpenStates, func(s api.OpenState) bool { return s.Kind == api.OpenRestore }); i >= 0 && len(counts) > 0 {
+		return []api.Alert{{
+			Name: "partitions_blocked", FailsCalls: true, Message: "partitions can't serve calls: a restore is not complete",
+			Fix: "wait for it; if it was interrupted, run '" + strings.Join(c.OpenStates[i].EndedBy, "' or '") + "'",
+		}}
+	}
+	var alerts []api.Alert
+	for k, n := range counts {
+		alerts = append(alerts, api.Alert{
+			Name: "partitions_blocked", FailsCalls: true, Message: fmt.Sprintf("%s on %s can't serve calls: %s", english.Count(n, "partition"), k.master, k.why),
+			Fix: "see 'ringmaster partitions' and the log of " + k.master,
+		})
+	}
+	return alerts
+}
+
+// backlogAlerts describes the work and the actors that need an operator.
+func backlogAlerts(b *api.Backlog) []api.Alert {
+	var alerts []api.Alert
+	for _, n := range b.Newer {
+		alerts = append(alerts, api.Alert{
+			Name: "newer_actors", FailsCalls: true,
+			Message: fmt.Sprintf("kind %s: version %d wrote %s, but nodes run version %d; calls to them fail, and their timers, sends and tasks wait",
+				n.Kind, n.WrittenVersion, english.Count(n.Count, "actor"), n.RunningVersion),
+			Fix: fmt.Sprintf("deploy a program with version %d or later of %s", n.WrittenVersion, n.Kind),
+		})
+	}
+	var failing []string
+	for i, n := range []uint64{b.FailingTimers, b.FailingSends, b.FailingTasks} {
+		if n > 0 {
+			failing = append(failing, english.Count(n, []string{"timer", "send", "task"}[i]))
+		}
+	}
+	if len(failing) > 0 {
+		alerts = append(alerts, api.Alert{
+			Name: "failing_work", Message: fmt.Sprintf("failing work: %s (%s)", strings.Join(failing, ", "), strings.Join(b.FailingKinds, ", ")),
+			Fix: "list, retry or discard it: ringmaster failing",
+		})
+	}
+	const fix = "look for failing work ('ringmaster failing'), slow handlers and missing masters"
+	if b.OverdueTimers > 0 {
+		alerts = append(alerts, api.Alert{
+			Name: "overdue_timers", Fix: fix,
+			Message: fmt.Sprintf("%s overdue by more than 30 s (%s)", english.Count(b.OverdueTimers, "timer"), strings.Join(b.OverdueKinds, ", ")),
+		})
+	}
+	if b.StalledSends > 0 {
+		alerts = append(alerts, api.Alert{
+			Name: "stalled_sends", Fix: fix,
+			Message: fmt.Sprintf("%s stalled for more than 30 s (to %s)", english.Count(b.StalledSends, "send"), strings.Join(b.StalledKinds, ", ")),
+		})
+	}
+	return alerts
+}

@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+)
+
+func TestTimersSetAgainForTheSameTime(t *testing.T) { testStage(t, stageAgendas) }
+
+func TestLongQueuesOfSlowTurns(t *testing.T) { testStage(t, stageQueues) }
+
+func TestRollbackOfVersions(t *testing.T) { testStage(t, stageRollback) }
+
+func testStage(t *testing.T, stage func(seed uint64) (Config, func(w *World))) {
+	t.Helper()
+	for _, seed := range seeds(t, 4) {
+		cfg, body := stage(seed)
+		cfg.SeparateLogs = seed%2 == 0
+		Test(t, cfg, body)
+	}
+}
+
+// A timer, a send and a task result whose handlers always fail stay until the cluster has reported
+// them and the operator has discarded them.
+func TestFailingWorkIsReportedAndDiscarded(t *testing.T) {
+	type request = *counterpb.AddRequest
+	start := actors.NewCommand[request, request]("flop", "Start")
+	fail := actors.NewCommand[request, request]("flop", "Fail")
+	task := actors.NewTask[request, request]("flop", "Echo")
+	flop := actors.Define("flop",
+		actors.On(start, func(tx countTx, m request) (request, error) {
+			fail.Schedule(tx, m, actors.In(time.Second))
+			fail.Send(tx, "other", m)
+			task.Go(tx, m, fail)
+			return m, nil
+		}),
+		actors.On(fail, func(countTx, request) (request, error) { return nil, errors.New("broken") }),
+		actors.Do(task, func(_ context.Context, m request) (request, error) { return m, nil }),
+	)
+	r := Test(t, Config{Behaviors: []*actors.Behavior{flop}}, func(w *World) {
+		c := w.Client()
+		if _, err := start.Call(c.Context(), c, "a", &counterpb.AddRequest{}); err != nil {
+			w.Fail("%v", err)
+		}
+	})
+	if n := r.Probes[probeDiscarded]; n != 3 {
+		t.Errorf("the operator discarded %d pieces of work, want 3", n)
+	}
+}

@@ -1,0 +1,214 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// marksFile has the sync marks. Its name sorts first, so that a tool that copies a running
+// store in the order of names never gets marks that are ahead of the logs.
+const marksFile = "000000.synced"
+
+// The file is one sector, which disks write atomically: a checksum, then the mark of the
+// manifest and those of the logs.
+const (
+	marksBytes = 512
+	markBytes  = 16
+	logMarks   = (marksBytes-4)/markBytes - 1
+)
+
+// mark says that the file with a number is durable up to a length.
+type mark struct{ number, length uint64 }
+
+// syncMarks records how much of the manifest and the write-ahead logs was synced. Pebble
+// takes damage in these files for their end; the marks let verify tell the two apart.
+//
+// A log's mark is written after each sync and before the writes are acknowledged, but gets
+// no sync of its own. So it is exact after a stop or a crash of the process, and may be
+// behind after a power loss. It is never ahead. Older programs ignore the file.
+type syncMarks struct {
+	mu sync.Mutex
+	// file is nil until the store has opened.
+	file     vfs.File
+	manifest mark
+	// logs are those created since the manifest last changed, and the one in use then.
+	// Pebble deletes a log only after such a change.
+	logs   []mark
+	buffer [marksBytes]byte
+}
+
+// readMarks returns the stored marks. There are none if their file is missing or damaged.
+func readMarks(fsys FS, dir string) (manifest mark, logs []mark, err error) {
+	f, err := fsys.Open(fsys.PathJoin(dir, marksFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return mark{}, nil, nil
+	}
+	if err != nil {
+		return mark{}, nil, err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, marksBytes))
+	if err != nil || len(data) < marksBytes || binary.LittleEndian.Uint32(data) != checksum(data[4:]) {
+		return mark{}, nil, err
+	}
+	var all []mark
+	for b := range slices.Chunk(data[4:4+(1+logMarks)*markBytes], markBytes) {
+		all = append(all, mark{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])})
+	}
+	return all[0], slices.DeleteFunc(all[1:], func(m mark) bool { return m.length == 0 }), nil
+}
+
+// open starts to store the marks.
+func (m *syncMarks) open(fsys FS, dir string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f, err := fsys.OpenReadWrite(fsys.PathJoin(dir, marksFile), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	m.file = f
+	return m.store(true)
+}
+
+// close releases the file, after a sync if durably is set.
+func (m *syncMarks) close(durably bool) (err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f := m.file
+	if m.file = nil; f == nil {
+		return nil
+	}
+	if durably {
+		err = f.SyncData()
+	}
+	return errors.Join(err, f.Close())
+}
+
+func (m *syncMarks) store(durably bool) error {
+	if m.file == nil {
+		return nil
+	}
+	clear(m.buffer[:])
+	b := m.manifest.appendTo(m.buffer[:4])
+	for _, log := range m.logs[max(0, len(m.logs)-logMarks):] {
+		b = log.appendTo(b)
+	}
+	binary.LittleEndian.PutUint32(m.buffer[:], checksum(m.buffer[4:]))
+	if _, err := m.file.WriteAt(m.buffer[:], 0); err != nil || !durably {
+		return err
+	}
+	return m.file.SyncData()
+}
+
+func (m mark) appendTo(b []byte) []byte {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, m.number), m.length)
+}
+
+func (m *syncMarks) logCreated(number uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.logs = append(m.logs, mark{number: number})
+}
+
+func (m *syncMarks) logSynced(log mark) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if i := slices.IndexFunc(m.logs, func(l mark) bool { return l.number == log.number }); i >= 0 {
+		m.logs[i] = log
+	}
+	return m.store(false)
+}
+
+func (m *syncMarks) manifestSynced(manifest mark) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.manifest, m.logs = manifest, m.logs[max(0, len(m.logs)-1):]
+	return m.store(true)
+}
+
+// logNumber returns the number in the name of a write-ahead log.
+func logNumber(name string) (number uint64, ok bool) {
+	digits, ok := strings.CutSuffix(name, ".log")
+	number, err := strconv.ParseUint(digits, 10, 64)
+	return number, ok && err == nil
+}
+
+// manifestNumber returns the number in the name of a manifest.
+func manifestNumber(name string) (number uint64, ok bool) {
+	digits, ok := strings.CutPrefix(name, "MANIFEST-")
+	number, err := strconv.ParseUint(digits, 10, 64)
+	return number, ok && err == nil
+}
+
+// markedFS updates the marks when a log or a manifest is synced.
+type markedFS struct {
+	vfs.FS
+	marks *syncMarks
+}
+
+// Create implements vfs.FS.
+func (fs markedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := fs.FS.Create(name, category)
+	if err != nil {
+		return nil, err
+	}
+	return fs.marked(name, f), nil
+}
+
+// ReuseForWrite implements vfs.FS.
+func (fs markedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := fs.FS.ReuseForWrite(oldname, newname, category)
+	if err != nil {
+		return nil, err
+	}
+	return fs.marked(newname, f), nil
+}
+
+func (fs markedFS) marked(name string, f vfs.File) vfs.File {
+	if number, ok := logNumber(fs.PathBase(name)); ok {
+		fs.marks.logCreated(number)
+		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.logSynced}
+	}
+	if number, ok := manifestNumber(fs.PathBase(name)); ok {
+		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.manifestSynced}
+	}
+	return f
+}
+
+// Unwrap implements vfs.FS.
+func (fs markedFS) Unwrap() vfs.FS { return fs.FS }
+
+// markedFile is a log or a manifest that is being written.
+type markedFile struct {
+	vfs.File
+	written mark
+	synced  func(mark) error
+}
+
+// Write implements vfs.File.
+func (f *markedFile) Write(p []byte) (int, error) {
+	n, err := f.File.Write(p)
+	f.written.length += uint64(n)
+	return n, err
+}
+
+// Sync implements vfs.File.
+func (f *markedFile) Sync() error { return f.after(f.File.Sync()) }
+
+// SyncData implements vfs.File.
+func (f *markedFile) SyncData() error { return f.after(f.File.SyncData()) }
+
+func (f *markedFile) after(syncErr error) error {
+	if syncErr != nil {
+		return syncErr
+	}
+	return f.synced(f.written)
+}
