@@ -146,18 +146,11 @@ func (a *app) createToken(t *tokenConfig, name string) error {
 	if err != nil {
 		return exitf(ExitUsage, "--expires: %w", err)
 	}
-	file, err := access.ReadFile(t.path.name())
-	if err != nil {
-		return t.path.failed(err)
-	}
-	for _, old := range file.Tokens {
-		if old.Name == name && !old.Revoked {
-			return exitf(ExitUsage, "there is a token %q already; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
-		}
-	}
 	secret, hash := access.NewToken()
 	token := access.Token{Name: name, Hash: hash, Grant: t.grant, Expires: access.Date{Time: expires}}
-	if err := access.PutToken(t.path.name(), token); err != nil {
+	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
+		return exitf(ExitUsage, "there is a token %q already; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
+	} else if err != nil {
 		return t.path.failed(err)
 	}
 	a.say("token %s: %s. It is shown only once:", name, grantText(&t.grant))

@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,7 +37,7 @@ func (a *app) actorsCommand() *cobra.Command {
 	var prefix, after string
 	var where []string
 	var limit int
-	var count bool
+	var count, partial bool
 	c := &cobra.Command{
 		Use:   "actors [KIND]",
 		Short: "List actors of a kind, or count actors per kind",
@@ -59,11 +61,14 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 				if len(where) > 0 {
 					query.Set("where", strings.Join(where, " and "))
 				}
+				if partial {
+					query.Set("partial", "true")
+				}
 				switch {
 				case len(args) == 0:
-					return countKinds(ctx, c, query, v.headers(maxLag))
+					return a.countKinds(ctx, c, query, v.headers(maxLag))
 				case count:
-					return countActors(ctx, c, args[0], query, v.headers(maxLag))
+					return a.countActors(ctx, c, args[0], query, v.headers(maxLag))
 				}
 				query.Set("after", after)
 				query.Set("limit", strconv.Itoa(limit))
@@ -71,6 +76,7 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 				if err != nil {
 					return nil, withListHint(err, args[0], query)
 				}
+				a.warnPartial(list.Lacks)
 				return &shown{value: list, text: func(p *page) { listText(p, &list) }, names: func() []string { return listNames(&list) }}, nil
 			})
 		},
@@ -81,9 +87,17 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 	c.Flags().StringArrayVar(&where, "where", nil, "only actors whose indexed fields match this `filter`")
 	c.Flags().StringVar(&after, "after", "", "continue after this key or cursor, to get the next page")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of actors to list")
+	c.Flags().BoolVar(&partial, "partial", false, "leave out partitions that lost all replicas, instead of failing")
 	c.Flags().BoolVar(&count, "count", false, "print only the number of actors")
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
 	return c
+}
+
+// warnPartial names the partitions that a result lacks, whatever the output format.
+func (a *app) warnPartial(lacks string) {
+	if lacks != "" {
+		a.say("warning: the result lacks the actors of the lost %s", lacks)
+	}
 }
 
 // withListHint adds a hint to the error of a list. Errors of filters have their own advice.
@@ -146,31 +160,54 @@ func askCount(ctx context.Context, c *apiClient, kind string, query url.Values, 
 	return ask[api.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
 }
 
-func countActors(ctx context.Context, c *apiClient, kind string, query url.Values, headers map[string]string) (*shown, error) {
+func (a *app) countActors(ctx context.Context, c *apiClient, kind string, query url.Values, headers map[string]string) (*shown, error) {
 	n, err := askCount(ctx, c, kind, query, headers)
 	if err != nil {
 		return nil, withListHint(err, kind, query)
 	}
+	a.warnPartial(n.Lacks)
 	text := strconv.FormatUint(n.Count, 10)
 	return &shown{value: n, text: func(p *page) { p.linef("%s", text) }, names: func() []string { return []string{text} }}, nil
 }
 
-func countKinds(ctx context.Context, c *apiClient, query url.Values, headers map[string]string) (*shown, error) {
+func (a *app) countKinds(ctx context.Context, c *apiClient, query url.Values, headers map[string]string) (*shown, error) {
 	kinds, err := get[api.KindsView](ctx, c, "/v1/kinds")
 	if err != nil {
 		return nil, err
+	}
+	_, views, err := c.views(ctx)
+	if err != nil {
+		return nil, err
+	}
+	leftover := map[string]bool{}
+	for _, v := range views {
+		for _, kind := range v.LeftoverKinds {
+			leftover[kind] = true
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(leftover)) {
+		kinds.Kinds = append(kinds.Kinds, api.KindView{Kind: kind})
 	}
 	counts := []api.CountView{}
 	var names []string
 	var rows [][]string
 	for _, k := range kinds.Kinds {
 		n, err := askCount(ctx, c, k.Kind, query, headers)
+		if leftover[k.Kind] && isProblem(err) {
+			continue // its last actor was just deleted, or the caller may not list it
+		}
 		if err != nil {
 			return nil, err
+		}
+		if leftover[k.Kind] {
+			a.say("no node serves the kind %s; see 'ringmaster status'", k.Kind)
 		}
 		counts = append(counts, n)
 		names = append(names, k.Kind)
 		rows = append(rows, []string{k.Kind, strconv.FormatUint(n.Count, 10)})
+	}
+	if len(counts) > 0 {
+		a.warnPartial(counts[0].Lacks)
 	}
 	return &shown{value: counts, text: func(p *page) { p.table([]string{"KIND", "ACTORS"}, rows) }, names: func() []string { return names }}, nil
 }
@@ -300,12 +337,15 @@ creates a new actor.`,
 				return err
 			}
 			defer nodes.close()
-			gone, err := ask[api.DeleteView](c.Context(), nodes, http.MethodDelete, actorPath(kind, key), map[string]string{
+			_, _, err = nodes.command(c.Context(), http.MethodDelete, actorPath(kind, key), "", map[string]string{
 				api.HeaderIdempotencyKey: idempotencyKey, api.HeaderRequestTimeout: r.timeout.String(),
 			})
-			if err != nil {
+			if codeOf(err) == ExitDeadline {
+				return exitf(ExitDeadline, "%w\n  it is safe to repeat it with --idempotency-key %s", err, quoted(idempotencyKey))
+			} else if err != nil {
 				return err
 			}
+			gone := api.DeleteView{Kind: kind, Key: key, Deleted: true}
 			return a.print(&out, gone, func(p *page) { p.linef("deleted %s", args[0]) }, func() []string { return []string{args[0]} })
 		},
 		ValidArgsFunction: a.completeActor,

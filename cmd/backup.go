@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/messages"
@@ -34,18 +35,19 @@ func (a *app) backupCreateCommand() *cobra.Command {
 	var r remote
 	var cfg operator.BackupConfig
 	var out output
-	mib := operator.DefaultBackupRate >> 20
+	rate := operator.DefaultBackupRate
 	c := &cobra.Command{
 		Use:   "create PATH",
 		Short: "Back up the running cluster",
 		Long: `Writes a directory, or an archive if PATH ends in .tar. PATH must not exist.
 Calls wait while the masters pause, for at most --hold; an attempt that takes
-longer is aborted and repeated.`,
+longer is aborted and repeated. If a recovery has left partitions without any
+replica, the backup has the others and is marked as partial.`,
 		Example: "  ringmaster backup create monday\n  ringmaster backup create /mnt/backups/monday.tar --rate 128",
 		Args:    between(1, 1, "one path"),
 		RunE: func(c *cobra.Command, args []string) error {
-			cfg.Path, cfg.Rate = args[0], mib<<20
-			if mib == 0 {
+			cfg.Path, cfg.Rate = args[0], rate
+			if rate == 0 {
 				cfg.Rate = -1
 			}
 			return a.backupCreate(c.Context(), &r, cfg, &out)
@@ -53,7 +55,7 @@ longer is aborted and repeated.`,
 	}
 	r.flags(c, time.Hour, "time limit")
 	f := c.Flags()
-	f.Var(byteSize{&mib, 1 << 20}, "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
+	f.Var(byteRate{&rate}, "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	f.DurationVar(&cfg.HoldMax, "hold", operator.DefaultBackupHold, "maximum pause of the masters")
 	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
 	out.flags(c)
@@ -99,6 +101,9 @@ func (a *app) backupCreate(ctx context.Context, r *remote, cfg operator.BackupCo
 		return err
 	}
 	v := backupViewOf(cfg.Path, m)
+	if len(v.Lost) > 0 {
+		a.say("warning: the backup is partial")
+	}
 	v.Took = time.Since(begin).Round(time.Millisecond).String()
 	return a.print(out, v, v.text, func() []string { return []string{v.Path} })
 }
@@ -119,6 +124,8 @@ type backupView struct {
 	Took       string       `json:"took,omitempty"`
 	Kinds      []backupKind `json:"kinds"`
 	Files      []backupFile `json:"files"`
+	// Lost are the partitions that a partial backup lacks.
+	Lost []uint64 `json:"lost_partitions,omitempty"`
 }
 
 type backupKind struct {
@@ -140,6 +147,7 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 	v := &backupView{
 		Path: path, ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
 		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000, Attempts: m.GetAttempts(), Kinds: []backupKind{},
+		Lost: m.GetLost(),
 	}
 	for _, k := range m.GetKinds() {
 		v.Kinds = append(v.Kinds, backupKind{k.GetKind(), k.GetVersion()})
@@ -153,7 +161,10 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 
 func (v *backupView) text(p *page) {
 	p.linef("backup %s of %s, cluster %s", v.ID, v.Time.Format(time.RFC3339), v.Cluster)
-	p.linef("%s, %s, %s, in %s", quantity(v.Partitions, "partition"), quantity(int(v.Rows), "row"), size(v.Bytes), v.Path)
+	p.linef("%s, %s, %s, in %s", quantity(v.Partitions-len(v.Lost), "partition"), quantity(int(v.Rows), "row"), size(v.Bytes), v.Path)
+	if len(v.Lost) > 0 {
+		p.linef("%s it lacks the lost %s; keep your last complete backup", p.app.paint(p.app.streams.Out, red, "partial:"), ring.Ranges(v.Lost))
+	}
 	p.linef("masters paused for %.1f ms, in attempt %d", v.HeldMillis, v.Attempts)
 	if v.Took != "" {
 		p.linef("finished in %s", v.Took)
@@ -204,7 +215,8 @@ func (a *app) backupVerifyCommand() *cobra.Command {
 		Short: "Verify a backup's checksums and consistency",
 		Long: `Verifies all checksums, reads every row and checks that the partitions are
 consistent: every received message was sent, and every sent message is
-received or still in an outbox. Exits with 8 if it finds a problem.`,
+received or still in an outbox. Exits with 8 if it finds a problem, or if the
+backup is partial.`,
 		Example: "  ringmaster backup verify monday.tar",
 		Args:    between(1, 1, "one backup"),
 		RunE:    func(_ *cobra.Command, args []string) error { return a.backupVerify(args[0], &out) },
@@ -241,6 +253,9 @@ func (a *app) backupVerify(path string, out *output) error {
 	if n := len(report.Problems); n > 0 {
 		return exitf(ExitCheck, "the backup is damaged or incomplete: %s", quantity(n, "problem"))
 	}
+	if len(report.Lost) > 0 {
+		return exitf(ExitCheck, "the backup is consistent but partial: it lacks the lost %s", ring.Ranges(report.Lost))
+	}
 	return nil
 }
 
@@ -251,7 +266,7 @@ func (v *verifyView) text(p *page) {
 	for _, problem := range v.Problems {
 		p.linef("%s %s", p.app.paint(p.app.streams.Out, red, "problem:"), problem)
 	}
-	if len(v.Problems) == 0 {
+	if len(v.Problems)+len(v.Lost) == 0 {
 		p.linef("complete and consistent")
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/internal/cputime"
+	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -131,24 +132,14 @@ func (r *benchRun) measure(ctx context.Context) *benchReport {
 		r.pending.Add(1)
 		c.next()
 	}
-	wait(ctx, r.cfg.warmup)
+	_ = sleep.For(ctx, r.cfg.warmup) // an interrupted run still reports
 	cpu, begin := cputime.Used(), r.now()
 	r.from.Store(begin)
-	wait(ctx, r.cfg.duration)
+	_ = sleep.For(ctx, r.cfg.duration) // an interrupted run still reports
 	r.stopping.Store(true)
 	took, used := time.Duration(r.now()-begin), cputime.Used()-cpu
 	r.pending.Wait()
 	return r.report(took, used)
-}
-
-// wait sleeps until the time has passed or the context ends.
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // next sends the client's next command, or stops the client.

@@ -79,7 +79,7 @@ while the master is unreachable.`,
 			if maxLag > 0 {
 				headers[api.HeaderRead] = staleRead(maxLag)
 			}
-			header, reply, err := nodes.first(c.Context(), http.MethodPost, actorPath(kind, key)+"/"+url.PathEscape(args[1]), body, headers)
+			header, reply, err := nodes.command(c.Context(), http.MethodPost, actorPath(kind, key)+"/"+url.PathEscape(args[1]), body, headers)
 			if err != nil {
 				return a.withOutcomeHint(withKindHint(err, kind), kind, args, idempotencyKey)
 			}
@@ -150,12 +150,16 @@ func (a *app) withOutcomeHint(err error, kind string, args []string, idempotency
 	if codeOf(err) != ExitDeadline {
 		return err
 	}
+	p, _ := errors.AsType[*problemError](err)
 	advice := "if it was a command, check its outcome"
 	if b := a.behavior(kind); b != nil {
 		advice = "check its outcome"
 		if m, ok := b.Method(args[1]); ok && m.Query {
 			return err
 		}
+	}
+	if p != nil && p.Committed {
+		advice = "do not repeat it; confirm its outcome"
 	}
 	return &exitError{ExitDeadline, fmt.Errorf("%w\n  %s: ringmaster outcome %s %s --idempotency-key %s", err, advice, quoted(args[0]), quoted(args[1]), quoted(idempotencyKey))}
 }

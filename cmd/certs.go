@@ -275,6 +275,9 @@ func (a *app) certsNode(k *certsConfig, name string, hosts []string) error {
 	if err != nil {
 		return &exitError{ExitUsage, err}
 	}
+	if err := k.checkNotRevoked(name); err != nil {
+		return err
+	}
 	dir := filepath.Join(k.dir, "nodes", name)
 	if err := writeOwner(dir, certs.NodeOwner, authority, pair); err != nil {
 		return err
@@ -308,6 +311,15 @@ func (a *app) certsNode(k *certsConfig, name string, hosts []string) error {
 	p.linef("\n--join is the gossip address of a running node, here of the first one.")
 	_, err = a.streams.Out.Write(p.buf.Bytes())
 	return err
+}
+
+// checkNotRevoked refuses a name whose certificates no node would accept.
+func (k *certsConfig) checkNotRevoked(name string) error {
+	file := filepath.Join(k.dir, accessFileName)
+	if f, err := access.ReadFile(file); err == nil && slices.ContainsFunc(f.Certificates, func(c access.CertificateRule) bool { return c.Revoked && c.Name == name }) {
+		return exitf(ExitUsage, "the name %s is revoked; choose another one, or remove its entry from %s and increase the revision", name, file)
+	}
+	return nil
 }
 
 // issuer returns the CA and the lifetime of new certificates.
@@ -380,6 +392,9 @@ func (a *app) certsClient(k *certsConfig, name string, roles []string) error {
 	}
 	if name != filepath.Base(name) || strings.HasPrefix(name, ".") {
 		return exitf(ExitUsage, "%q cannot be the name of a directory", name)
+	}
+	if err := k.checkNotRevoked(name); err != nil {
+		return err
 	}
 	pair, err := authority.Client(name, roles, lifetime)
 	if err != nil {

@@ -10,8 +10,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -89,6 +91,8 @@ type apiClient struct {
 	remote *remote
 	http   *http.Client
 	scheme string
+	// lost, if set, gets the error of each request that was sent but not answered.
+	lost func(addr string, err error)
 }
 
 func (r *remote) client() (*apiClient, error) {
@@ -136,6 +140,8 @@ func (e *problemError) Error() string {
 
 // request sends a request to one node.
 func (c *apiClient) request(ctx context.Context, method, addr, path string, body string, headers map[string]string) (http.Header, []byte, error) {
+	var sent atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 	req, err := http.NewRequestWithContext(ctx, method, c.scheme+"://"+addr+path, strings.NewReader(body))
 	if err != nil {
 		return nil, nil, err
@@ -143,14 +149,20 @@ func (c *apiClient) request(ctx context.Context, method, addr, path string, body
 	for name, value := range headers {
 		req.Header.Set(name, value)
 	}
+	unanswered := func(err error) error {
+		if c.lost != nil && sent.Load() {
+			c.lost(addr, err)
+		}
+		return err
+	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, unanswered(err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, bodyMax))
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: the response ended early: %w", addr, err)
+		return nil, nil, unanswered(fmt.Errorf("%s: the response ended early: %w", addr, err))
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp.Header, text, nil

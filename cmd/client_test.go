@@ -15,7 +15,7 @@ func TestHangingNodeIsSkipped(t *testing.T) {
 	defer hangs.Close()
 	answers := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `"here"`) }))
 	defer answers.Close()
-	r := remote{timeout: time.Second}
+	r := remote{timeout: 4 * time.Second}
 	for _, server := range []*httptest.Server{hangs, answers} {
 		r.addrs = append(r.addrs, strings.TrimPrefix(server.URL, "http://"))
 	}
@@ -26,5 +26,39 @@ func TestHangingNodeIsSkipped(t *testing.T) {
 	defer c.close()
 	if got, err := get[string](t.Context(), c, "/v1/status"); err != nil || got != "here" {
 		t.Errorf("got %q, %v; want the answer of the second node", got, err)
+	}
+}
+
+func TestCommandAfterBrokenConnectionMayHaveRun(t *testing.T) {
+	node := func(status int, body string) string {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if status == 0 {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body)
+		}))
+		t.Cleanup(s.Close)
+		return strings.TrimPrefix(s.URL, "http://")
+	}
+	dies, unavailable := node(0, ""), node(503, `{"code":"unavailable","message":"it did not run"}`)
+	for _, test := range []struct {
+		addrs []string
+		want  int
+	}{
+		{[]string{dies}, ExitDeadline},
+		{[]string{dies, unavailable}, ExitDeadline},
+		{[]string{dies, node(422, `{"code":"rejected","rejection":{"code":"no"}}`)}, ExitFailed},
+		{[]string{dies, node(200, `{}`)}, ExitOK},
+		{[]string{unavailable}, ExitUnavailable},
+	} {
+		c, err := (&remote{timeout: time.Minute, addrs: test.addrs}).client()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := c.command(t.Context(), http.MethodPost, "/v1/actors/counter/a/Add", "{}", nil); codeOf(err) != test.want {
+			t.Errorf("%+v: exit code %d, %v", test, codeOf(err), err)
+		}
+		c.close()
 	}
 }

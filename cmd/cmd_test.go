@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -23,6 +21,8 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
+	"github.com/ringmaster/ringmaster/internal/portblock"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 func TestMain(m *testing.M) {
@@ -38,12 +38,26 @@ func TestMain(m *testing.M) {
 
 // The scripts are terminal sessions. UPDATE_SCRIPTS=1 updates the outputs that they compare
 // as a whole.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, false) }
+
+func TestScriptsThatTakeLong(t *testing.T) {
+	slow.Test(t)
+	runScripts(t, true)
+}
+
+// runScripts runs the scripts that simulate clusters or put them under load, or all others.
+func runScripts(t *testing.T, long bool) {
+	files, err := filepath.Glob("testdata/script/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
-		Dir:           "testdata/script",
+		Files: slices.DeleteFunc(files, func(file string) bool {
+			return slices.Contains([]string{"chaos.txtar", "sim.txtar"}, filepath.Base(file)) != long
+		}),
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
 		Setup: func(e *testscript.Env) error {
-			port, release, err := claimBlock(t.Context())
+			port, release, err := portblock.Claim(t.Context())
 			if err != nil {
 				return err
 			}
@@ -63,80 +77,14 @@ func TestScripts(t *testing.T) {
 			return false, fmt.Errorf("unknown condition %q", name)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"eventually": eventually,
-			"exits":      exits,
-			"ready":      ready,
-			"terminate":  terminate,
-			"unzip":      unzip,
+			"eventually":    eventually,
+			"exits":         exits,
+			"finally-exits": finallyExits,
+			"ready":         ready,
+			"terminate":     terminate,
+			"unzip":         unzip,
 		},
 	})
-}
-
-// The ports of the scripts are below the system's ephemeral ports and those of the docs
-// tests, in blocks of blockPorts. A script listens on the last port of its block to reserve
-// it: otherwise two scripts could use the same block.
-const (
-	portsFrom, portsTo = 10_000, 20_000
-	blockPorts         = 128
-)
-
-// claimBlock reserves a block of free ports until release, and returns its first port.
-func claimBlock(ctx context.Context) (first int, release func(), err error) {
-	var lc net.ListenConfig
-	listen := func(port int) (net.Listener, error) {
-		return lc.Listen(ctx, "tcp", "127.0.0.1:"+strconv.Itoa(port))
-	}
-	blocks := rand.Perm((portsTo - portsFrom) / blockPorts)
-	for _, block := range blocks {
-		first := portsFrom + block*blockPorts
-		claim, err := listen(first + blockPorts - 1)
-		if err != nil {
-			continue
-		}
-		free := true
-		for port := first; free && port < first+blockPorts-1; port++ {
-			var l net.Listener
-			if l, err = listen(port); err == nil {
-				err = l.Close()
-			}
-			free = err == nil
-		}
-		if free {
-			return first, func() { claim.Close() }, nil
-		}
-		claim.Close()
-	}
-	return 0, nil, errors.New("no free block of ports")
-}
-
-// Scripts run concurrently, also with other tests on the machine, and need their own ports.
-func TestPortBlocksAreExclusive(t *testing.T) {
-	const blocks = 24
-	given := make(chan int, blocks)
-	var claiming sync.WaitGroup
-	for range blocks {
-		claiming.Go(func() {
-			first, release, err := claimBlock(t.Context())
-			if err != nil {
-				t.Error(err)
-				return
-			}
-			t.Cleanup(release)
-			given <- first
-		})
-	}
-	claiming.Wait()
-	close(given)
-	var got []int
-	for first := range given {
-		got = append(got, first)
-	}
-	slices.Sort(got)
-	for i := range max(len(got)-1, 0) {
-		if got[i]+blockPorts > got[i+1] {
-			t.Errorf("the blocks from %d and from %d overlap", got[i], got[i+1])
-		}
-	}
 }
 
 // exits runs a command and expects an exit code: exits CODE COMMAND...
@@ -146,17 +94,32 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	got := 0
-	if err := ts.Exec(args[1], args[2:]...); err != nil {
-		var exit *exec.ExitError
-		if !errors.As(err, &exit) {
-			ts.Fatalf("%v", err)
-		}
-		got = exit.ExitCode()
-	}
-	if got != want {
+	if got := exitCode(ts, args[1:]); got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
+}
+
+// finallyExits repeats a command while it succeeds: finally-exits CODE COMMAND...
+func finallyExits(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: finally-exits CODE COMMAND...")
+	}
+	got := 0
+	for deadline := time.Now().Add(time.Minute); got == 0 && time.Now().Before(deadline); {
+		got = exitCode(ts, args[1:])
+	}
+	if strconv.Itoa(got) != args[0] {
+		ts.Fatalf("exit code %d, want %s", got, args[0])
+	}
+}
+
+func exitCode(ts *testscript.TestScript, command []string) int {
+	err := ts.Exec(command[0], command[1:]...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+	ts.Check(err)
+	return 0
 }
 
 // eventually repeats a command until its output matches: eventually REGEXP COMMAND...

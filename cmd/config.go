@@ -127,6 +127,7 @@ command is 'node'. Secrets are hidden.`,
 			if err != nil {
 				return err
 			}
+			a.warnOfVariables(i.command.Flags())
 			v := i.view()
 			names := func() (names []string) {
 				for _, s := range v.Settings {
@@ -301,7 +302,7 @@ func (a *app) checkFile(name string) (*checkedFile, error) {
 	var valid []configfile.Setting
 	for _, s := range settings {
 		problem := known.check(s.Key)
-		if problem == "" && len(s.Values) > 0 {
+		if problem == "" && !isEmpty(&s) {
 			problem = a.checkSetting(&s)
 		}
 		if problem != "" {
@@ -352,7 +353,7 @@ func (a *app) checkTogether(settings []configfile.Setting) (at int, err error) {
 	}
 	for _, s := range settings {
 		f := c.Flags().Lookup(s.Key)
-		if f == nil || len(s.Values) == 0 || !s.List && s.Values[0] == "" {
+		if f == nil || isEmpty(&s) {
 			continue
 		}
 		if err := setFromFile(f, &s, c.Flags().Set); err != nil {

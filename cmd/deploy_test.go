@@ -57,7 +57,7 @@ func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 		"systemd/ringmaster.service":                 `TimeoutStopSec=(\d+)`,
 		"compose/compose.yaml":                       `stop_grace_period: (\d+)s`,
 		"kubernetes/ringmaster.yaml":                 `terminationGracePeriodSeconds: (\d+)`,
-		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: (\d+)`,
+		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: {{ add \$stopWait (\d+) }}`,
 	} {
 		text, err := os.ReadFile(filepath.Join(deployDir, file))
 		if err != nil {

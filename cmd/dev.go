@@ -83,11 +83,12 @@ func (a *app) dev(ctx context.Context, d *devConfig) error {
 		return err
 	}
 	started := time.Now()
-	completeTracing(&d.traces)
+	a.completeTracing(&d.traces)
 	local, err := a.startOnFreePorts(ctx, d, cluster.Config{
 		Dir: d.dataDir, Behaviors: a.behaviors, Partitions: d.partitions, Replicas: d.replicas,
 		AllowOrigins: d.allowOrigins, AllowChaos: d.allowChaos, Version: version, Logger: logger,
 		TraceEndpoint: d.traces.TraceEndpoint, TraceSample: d.traces.TraceSample, TraceKeys: d.traces.TraceKeys,
+		TraceFromEnvironment: d.traces.TraceFromEnvironment,
 	})
 	if err != nil {
 		return err

@@ -22,6 +22,7 @@ const failingActorsCheck = "failing actors"
 // clusterChecks need a node that answers.
 var clusterChecks = []check{
 	{"cluster health", (*doctor).checkHealth},
+	{"alerts", (*doctor).checkAlerts},
 	{"failure tolerance", (*doctor).checkTolerance},
 	{"members answer", (*doctor).checkAnswers},
 	{"peer ports", func(d *doctor, ctx context.Context) finding {
@@ -56,6 +57,21 @@ func (d *doctor) checkHealth(context.Context) finding {
 	default:
 		return failure(cmp.Or(fix, "see 'ringmaster status'"), "%s: %s", o.Word, text)
 	}
+}
+
+func (d *doctor) checkAlerts(context.Context) finding {
+	var findings []finding
+	for _, a := range d.cluster.Alerts {
+		level := warning
+		if a.FailsCalls {
+			level = failure
+		}
+		findings = append(findings, level(a.Fix, "%s", a.Message))
+	}
+	if len(findings) > 0 {
+		return worst(findings)
+	}
+	return passed("no node reports one")
 }
 
 func (d *doctor) checkTolerance(context.Context) finding {

@@ -65,8 +65,6 @@ const (
 	syncSlow    = 20 * time.Millisecond
 	syncTooSlow = 200 * time.Millisecond
 	syncRecords = 20
-	// expirySoon is when a certificate should be renewed.
-	expirySoon = 30 * 24 * time.Hour
 	// tokenExpirySoon is shorter: tokens often live for weeks.
 	tokenExpirySoon = 7 * 24 * time.Hour
 )
@@ -229,9 +227,9 @@ func (d *doctor) checkSpace(context.Context) finding {
 	text := fmt.Sprintf("%s of %s are free", sizeText(disk.Free), sizeText(disk.Size))
 	switch {
 	case disk.Free < spaceMin:
-		return failure("free space or use a larger disk; a node stops when its disk is full", "%s", text)
+		return failure("free space or use a larger disk; a node takes no more data when its disk is nearly full", "%s", text)
 	case disk.Free < disk.Size/10:
-		return warning("free space or use a larger disk; a node stops when its disk is full", "%s", text)
+		return warning("free space or use a larger disk; a node takes no more data when its disk is nearly full", "%s", text)
 	}
 	return passed("%s", text)
 }
@@ -296,7 +294,7 @@ func expiryFinding(what string, cert *x509.Certificate) finding {
 		return failure("renew it", "%s expired on %s", what, day)
 	case time.Until(cert.NotBefore) > 0:
 		return failure("correct this machine's clock, or create a new certificate", "%s is valid only from %s", what, cert.NotBefore.Format(time.RFC3339))
-	case left < expirySoon:
+	case time.Now().After(certs.WarningTime(cert)):
 		return warning("renew it", "%s expires in %s, on %s", what, api.FormatDuration(left), day)
 	}
 	return passed("%s is valid until %s", what, day)

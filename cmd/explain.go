@@ -140,10 +140,13 @@ var exitErrorIDs = map[int]string{
 // errorIDOf returns the ID of an error; exit is its exit code.
 func errorIDOf(err error, exit int) string {
 	if p, ok := errors.AsType[*problemError](err); ok {
-		if p.Explain == api.ErrorIDIndexNotReady {
+		if p.Explain == api.ErrorIDIndexNotReady || p.Explain == api.ErrorIDReplyMissing || p.Explain == api.ErrorIDDiskNearlyFull {
 			return p.Explain
 		}
 		return api.ErrorID(p.Code, len(p.Missing) > 0)
+	}
+	if errors.Is(err, actors.ErrDiskFull) {
+		return api.ErrorIDDiskNearlyFull
 	}
 	if e, ok := errors.AsType[*actors.Error](err); ok {
 		return api.ErrorID(actors.CodeName(e.Code), len(e.Missing) > 0)

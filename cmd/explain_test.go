@@ -39,6 +39,8 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	}
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
 	see("index", errorIDOf(&problemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
+	see("reply", errorIDOf(&problemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
+	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
 	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden} {
 		see(code, errorIDOf(&problemError{Problem: api.Problem{Code: code}}, ExitFailed))
 	}

@@ -33,6 +33,9 @@ func (l *addressList) String() string {
 func (l *addressList) Type() string { return "host:port" }
 
 func (l *addressList) Set(text string) error {
+	if err := checkExpanded(text); err != nil {
+		return err
+	}
 	list, err := hostport.List([]string{text}, true)
 	if err != nil {
 		return err
@@ -65,7 +68,7 @@ func (l listenAddress) Set(text string) error {
 		text = strings.TrimSuffix(rest, "/")
 	}
 	*l.to = text
-	return nil
+	return checkExpanded(text)
 }
 
 // byteSize is a flag for a size, stored in units of so many bytes. A value may have its own
@@ -88,7 +91,7 @@ var sizePattern = regexp.MustCompile(`^([0-9][0-9_]*(?:\.[0-9]+)?)\s*(?:b|([kmgt
 
 // Set rounds up to whole units.
 func (s byteSize) Set(text string) error {
-	text = strings.TrimSpace(text)
+	text = decimal(text)
 	if n, err := strconv.ParseInt(text, 0, 64); err == nil && n >= 0 && n <= math.MaxInt64/2/int64(s.unit) {
 		*s.to = int(n)
 		return nil
@@ -130,22 +133,36 @@ func mayBeNegative(f *pflag.FlagSet, name string) {
 
 const mayBeNegativeKey = "ringmaster_may_be_negative"
 
-// lenientFlags makes the duration, list and boolean flags of a command lenient.
+// lenientFlags makes the flags of a command read values as people write them.
 func lenientFlags(c *cobra.Command) {
 	lenient := func(f *pflag.Flag) {
-		switch f.Value.Type() {
-		case "duration":
+		var set func(v pflag.Value, text string) error
+		switch kind := f.Value.Type(); {
+		case kind == "duration":
 			_, negative := f.Annotations[mayBeNegativeKey]
-			f.Value = lenientValue{f.Value, func(v pflag.Value, text string) error { return setDuration(v, text, negative) }}
+			set = func(v pflag.Value, text string) error { return setDuration(v, unquote(text), negative) }
 			f.DefValue = shortDuration(f.DefValue)
-		case "bool":
-			f.Value = lenientValue{f.Value, setBool}
-		case "stringSlice":
-			f.Value = lenientValue{f.Value, setList}
-			if f.DefValue == "[]" {
-				f.DefValue = ""
-			}
+		case kind == "bool":
+			set = setBool
+		case slices.Contains([]string{"int", "int32", "int64", "uint", "uint32", "uint64"}, kind):
+			set = setInteger
+		case kind == "float64":
+			set = setFraction
+		case kind == "stringSlice" && isPath(f):
+			set = setPaths
+		case kind == "stringSlice":
+			set = setList
+		case isPath(f):
+			set = setPath
+		case isName(f):
+			set = setName
+		default:
+			return
 		}
+		if f.DefValue == "[]" {
+			f.DefValue = ""
+		}
+		f.Value = lenientValue{f.Value, rejectZero(f, set)}
 	}
 	c.LocalNonPersistentFlags().VisitAll(lenient)
 	c.PersistentFlags().VisitAll(lenient)
@@ -182,7 +199,7 @@ func setDuration(v pflag.Value, text string, negative bool) error {
 
 // setBool also accepts the words of YAML files and service managers.
 func setBool(v pflag.Value, text string) error {
-	switch strings.ToLower(strings.TrimSpace(text)) {
+	switch text = strings.ToLower(unquote(text)); text {
 	case "yes", "on":
 		text = "true"
 	case "no", "off":
@@ -194,8 +211,10 @@ func setBool(v pflag.Value, text string) error {
 	return nil
 }
 
-// setList removes spaces around items, and empty items.
+// setList removes spaces around items, and empty items. Lines are items, too: pflag would read
+// only the first.
 func setList(v pflag.Value, text string) error {
+	text = strings.NewReplacer("\r\n", ",", "\n", ",").Replace(text)
 	if err := v.Set(text); err != nil {
 		return err
 	}
@@ -205,7 +224,7 @@ func setList(v pflag.Value, text string) error {
 	}
 	items := list.GetSlice()
 	for i := range items {
-		items[i] = strings.TrimSpace(items[i])
+		items[i] = unquote(items[i])
 	}
 	return list.Replace(slices.DeleteFunc(items, func(item string) bool { return item == "" }))
 }

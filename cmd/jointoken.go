@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 )
 
@@ -184,6 +185,8 @@ func (n *nodeConfig) join(ctx context.Context, a *app) error {
 	joined, err := enroll.ReadJoined(o, token)
 	if errors.Is(err, fs.ErrNotExist) {
 		joined, err = n.joinFirst(ctx, a, token, &o)
+	} else if err == nil {
+		err = a.replaceExpired(ctx, token, o, joined.Name)
 	}
 	if err != nil {
 		return joinError(err)
@@ -226,6 +229,26 @@ func (n *nodeConfig) joinFirst(ctx context.Context, a *app, token *enroll.Token,
 	}
 	a.say("%s received its certificate; its files are in %s", joined.Name, o.Dir)
 	return joined, enroll.Finish(o.Dir)
+}
+
+// replaceExpired gets a new certificate with the token if the node's has expired: no member
+// accepts a request for its renewal then.
+func (a *app) replaceExpired(ctx context.Context, token *enroll.Token, o enroll.Options, name string) error {
+	own, err := certs.Load(o.Dir, certs.NodeOwner)
+	if err != nil {
+		return certificateError(err, certs.NodeOwner)
+	}
+	expires := own.Certificates[0].Leaf.NotAfter
+	if time.Now().Before(expires) {
+		return nil
+	}
+	a.say("the certificate of %s expired at %s; a new one needs a valid --join-token", name, expires.UTC().Format(time.RFC3339))
+	o.Name = name
+	if _, err := enroll.Join(ctx, token, o); err != nil {
+		return err
+	}
+	a.say("%s received a new certificate", name)
+	return enroll.Finish(o.Dir)
 }
 
 // choosesPorts reports whether the command line sets an address to listen on.

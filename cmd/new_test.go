@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // A new project builds, passes vet and its tests, also the simulation, without network
 // access.
 func TestNewProjectPasses(t *testing.T) {
+	slow.Test(t)
 	if testing.Short() {
 		t.Skip("builds a program and simulates clusters")
 	}

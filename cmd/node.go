@@ -22,6 +22,9 @@ import (
 // nodeConfig holds the flags of node.
 type nodeConfig struct {
 	cluster.Config
+	// stopWait limits how long a stop waits for missing nodes.
+	stopWait time.Duration
+
 	memory        bool
 	certsDir      string
 	gossipKey     string
@@ -62,6 +65,7 @@ the nodes of a running cluster.`,
   ringmaster node drain n2 --wait`,
 		Args: knownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
+			a.warnOfVariables(c.Flags())
 			n.given, n.values = c.Flags().Changed, valuesOf(c.Flags())
 			if a.configFile != "" {
 				n.onReload("configuration file", func(context.Context, *cluster.Node) (string, error) { return a.reloadSettings(&n) })
@@ -90,11 +94,13 @@ the nodes of a running cluster.`,
 	f.IntVar(&n.Replicas, "replicas", cluster.DefaultReplicas, "replicas per partition in a new cluster")
 	f.StringVar(&n.certsDir, "certs-dir", "", "directory with ca.crt, node.crt, node.key and gossip.key")
 	f.StringVar(&n.AccessFile, "access-file", "", "file with tokens and roles; default: access.yaml in --certs-dir, if it exists")
+	f.StringVar(&n.OIDCCAFile, "oidc-ca-file", "", "PEM file with private CAs of the OIDC issuers in the access file")
 	f.StringVar(&n.AuditLog, "audit-log", "", "file that records administrative actions, with roles; default: audit.log in --data-dir")
 	f.StringVar(&n.gossipKeyFile, "gossip-key-file", "", "file with gossip keys, one per line; the first one encrypts")
 	f.StringVar(&n.gossipKey, "gossip-key", "", "gossip key: 16, 24 or 32 bytes in base64 or hex")
 	f.BoolVar(&n.Insecure, "insecure", false, "allow non-loopback listeners without TLS and gossip encryption")
 	f.DurationVar(&n.DrainTimeout, "drain-timeout", cluster.DefaultDrainTimeout, "time limit for transferring masterships on shutdown")
+	f.DurationVar(&n.stopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
 	f.Var(byteSize{&n.keepLog, 1 << 20}, "keep-log", "old log to keep per partition, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	n.ringFlags(c)
 	f.BoolVar(&n.AllowChaos, "allow-chaos", false, "let clients inject network, disk and clock faults; for test clusters only")
@@ -118,7 +124,7 @@ func (n *nodeConfig) ringFlags(c *cobra.Command) {
 	f.StringVar(&n.Rebalance, "rebalance", api.RebalanceAuto, "auto: move replicas automatically; manual: wait for 'rebalance apply'; same value on all nodes")
 	f.DurationVar(&n.ReplaceAfter, "replace-after", cluster.DefaultReplaceAfter, "downtime before a node's replicas are rebuilt elsewhere; same value on all nodes")
 	f.DurationVar(&n.JoinStable, "join-stable", cluster.DefaultJoinStable, "uninterrupted uptime before a node receives replicas; same value on all nodes")
-	f.Var(byteSize{&n.moveRate, 1 << 20}, "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
+	f.Var(byteRate{&n.moveRate}, "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
 	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent moves of groups, cluster-wide; same value on all nodes")
 	f.DurationVar(&n.FinalizeAfter, "finalize-after", cluster.DefaultFinalizeAfter, "time on a newer version before the upgrade finalizes automatically; negative: only by 'upgrade finalize'; same value on all nodes")
 	mayBeNegative(f, "finalize-after")
@@ -167,9 +173,9 @@ func (n *nodeConfig) complete(a *app) (err error) {
 	if n.Logger, err = n.log.logger(a.streams.Err); err != nil {
 		return err
 	}
-	completeTracing(&n.Config)
+	a.completeTracing(&n.Config)
 	n.Behaviors, n.Version, n.ReplicaLimits.KeptLogBytes = a.behaviors, version, n.keepLog<<20
-	n.ReplicaLimits.SnapshotRate = n.moveRate << 20
+	n.ReplicaLimits.SnapshotRate = n.moveRate
 	if n.certsDir != "" {
 		if err := n.openCertificates(); err != nil {
 			return err
@@ -244,7 +250,7 @@ func (a *app) node(ctx context.Context, cfg *nodeConfig) error {
 	defer ignoreHangups()
 	service := newSystemd(cfg.Logger)
 	started := time.Now()
-	n, err := cluster.Start(ctx, cfg.Config)
+	n, err := startNode(ctx, cfg.Config)
 	if err != nil {
 		return startError(ctx, err)
 	}
@@ -268,7 +274,7 @@ func (a *app) node(ctx context.Context, cfg *nodeConfig) error {
 				// No peer was reachable at startup. One has reported since that the data is
 				// stale, so the node restarts as a new one.
 				_ = n.Kill() // waits until it has ended
-				if n, err = cluster.Start(ctx, cfg.Config); err != nil {
+				if n, err = startNode(ctx, cfg.Config); err != nil {
 					return startError(ctx, err)
 				}
 				service.watch(n)
@@ -282,6 +288,7 @@ func (a *app) node(ctx context.Context, cfg *nodeConfig) error {
 			done()
 		case <-ctx.Done():
 			service.stopping()
+			a.awaitOthers(ctx, n, cfg.stopWait)
 			return a.stopNode(ctx, n, cfg.DrainTimeout)
 		}
 	}
@@ -293,7 +300,7 @@ func (a *app) stopNode(ctx context.Context, n *cluster.Node, drain time.Duration
 	begin := time.Now()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drain+stopGrace)
 	defer cancel()
-	if err := n.Stop(ctx); err != nil {
+	if err := runOrAbandon(ctx, func() error { return n.Stop(ctx) }); err != nil {
 		// Its data is complete, and the other nodes elect new masters.
 		a.say("%s stopped after %.1f s with errors: %v", n.Name(), time.Since(begin).Seconds(), err)
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // operator runs commands on a cluster and interrupts some of them.
@@ -122,6 +123,7 @@ func (o *operator) end(s api.OpenState, which int) {
 // For every state that a command leaves behind, even an interrupted one, status shows the
 // command that ends it.
 func TestEveryStateHasAnEnd(t *testing.T) {
+	slow.Test(t)
 	o, l := beginCluster(t, 3)
 	o.run("call", "counter/alice", "Add", `{"delta":5}`)
 	backup := filepath.Join(t.TempDir(), "monday.tar")

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -15,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // output is the --output flag.
@@ -206,15 +206,8 @@ func millisText(millis uint64) string {
 
 // quantity is "no replicas", "1 replica" or "2 replicas".
 func quantity(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	many := one + "s"
-	if strings.HasSuffix(one, "h") {
-		many = one + "es" // "branches"
-	}
 	if n == 0 {
-		return "no " + many
+		return "no " + english.Plural(one)
 	}
-	return strconv.Itoa(n) + " " + many
+	return english.Count(n, one)
 }

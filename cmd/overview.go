@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"sync"
 	"time"
@@ -36,23 +37,44 @@ func (c *apiClient) views(ctx context.Context) (*api.Status, map[string]*api.Sta
 	if err != nil {
 		return nil, nil, err
 	}
-	views := map[string]*api.Status{first.NodeID: &first}
+	addrs := map[string]string{}
+	for _, m := range first.Members {
+		if m.NodeID != first.NodeID && m.State != "left" && m.APIAddress != "" {
+			addrs[m.NodeID] = m.APIAddress
+		}
+	}
+	begin := time.Now()
+	views := c.askAll(ctx, addrs)
+	if time.Since(begin) >= peerTimeout {
+		// The answers are older than the wait for a node that hangs. By now the others have noticed it.
+		maps.DeleteFunc(addrs, func(id, _ string) bool { return views[id] == nil })
+		maps.Copy(views, c.askAll(ctx, addrs))
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		defer cancel()
+		if again, err := get[api.Status](ctx, c, "/v1/status"); err == nil && again.NodeID == first.NodeID {
+			first = again
+		}
+	}
+	views[first.NodeID] = &first
+	return &first, views, nil
+}
+
+// askAll returns the status of the nodes that answer. Both maps have node IDs as keys.
+func (c *apiClient) askAll(ctx context.Context, addrs map[string]string) map[string]*api.Status {
+	views := map[string]*api.Status{}
 	var mu sync.Mutex
 	var asked sync.WaitGroup
-	for _, m := range first.Members {
-		if m.NodeID == first.NodeID || m.State == "left" || m.APIAddress == "" {
-			continue
-		}
+	for id, addr := range addrs {
 		asked.Go(func() {
-			if view := c.ask(ctx, m.APIAddress); view != nil {
+			if view := c.ask(ctx, addr); view != nil {
 				mu.Lock()
-				views[m.NodeID] = view
+				views[id] = view
 				mu.Unlock()
 			}
 		})
 	}
 	asked.Wait()
-	return &first, views, nil
+	return views
 }
 
 // ask returns the status of one node, or nil if it does not answer.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 )
 
@@ -24,12 +25,13 @@ lose writes, so it never happens automatically.
 
 'recover plan' shows the remaining replicas and what may be lost, and changes
 nothing. 'recover apply' carries out the plan. Lost nodes that return later
-join as new nodes.`,
+join as new nodes. If partitions have no replica left, 'recover reset' then
+lets them start empty.`,
 		Example: "  ringmaster recover plan --addr 10.0.0.1:7420,10.0.0.2:7420\n  ringmaster recover apply --confirm without-n3-n4-1f2e3d4c",
 		Args:    knownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(a.recoverPlanCommand(), a.recoverApplyCommand())
+	c.AddCommand(a.recoverPlanCommand(), a.recoverApplyCommand(), a.recoverResetCommand())
 	return c
 }
 
@@ -73,6 +75,42 @@ plan shows; it changes if the plan does. Safe to repeat after an interruption.`,
 	return c
 }
 
+func (a *app) recoverResetCommand() *cobra.Command {
+	var r remote
+	var confirm string
+	c := &cobra.Command{
+		Use:   "reset",
+		Short: "Let partitions without any replica start empty",
+		Long: `After 'recover apply', recreates the partitions that have no replica left,
+without actors. Their keys then behave as if they had never been used. Sends
+that wait for them are delivered. --confirm must match the text that
+'recover plan' shows.`,
+		Example: "  ringmaster recover reset --confirm empty-51-partitions-1f2e3d4c",
+		Args:    between(0, 0, "no arguments"),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if confirm == "" {
+				return exitf(ExitUsage, "--confirm is missing; 'ringmaster recover plan' shows the lost partitions and the text to confirm")
+			}
+			p, err := operate(c.Context(), a, &r, func(ctx context.Context, o *operator.Operator) (*operator.RecoverPlan, error) {
+				return o.Reset(ctx, confirm)
+			})
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(a.streams.Out, "reset %s: no actors, one replica; the ring owner builds the others on available nodes\n", ring.Ranges(p.Empty))
+			if p.Empty[0] == 1 {
+				a.say("partition 1 had the list of subscriptions; create them again")
+			} else {
+				a.say("subscriptions miss the events of reset partitions until you run 'ringmaster subscription update NAME --url URL' for each")
+			}
+			return nil
+		},
+	}
+	r.flags(c, 5*time.Minute, "time limit")
+	c.Flags().StringVar(&confirm, "confirm", "", "confirmation text shown by the plan")
+	return c
+}
+
 // recoverView describes a recovery plan.
 type recoverView struct {
 	Cluster    string             `json:"cluster_id"`
@@ -82,6 +120,8 @@ type recoverView struct {
 	Obstacles  []string           `json:"obstacles"`
 	Confirm    string             `json:"confirm,omitempty"`
 	Partitions []recoverPartition `json:"partitions"`
+	// ConfirmReset is set once only partitions without any replica are left.
+	ConfirmReset string `json:"confirm_reset,omitempty"`
 }
 
 type recoverPartition struct {
@@ -105,7 +145,7 @@ type recoverCopy struct {
 func recoverViewOf(p *operator.RecoverPlan) *recoverView {
 	v := &recoverView{
 		Cluster: p.ClusterID, Epoch: p.Table.GetEpoch(), Asked: p.Asked, Lost: []string{}, Obstacles: append([]string{}, p.Obstacles...),
-		Confirm: p.Confirm, Partitions: []recoverPartition{},
+		Confirm: p.Confirm, ConfirmReset: p.ConfirmReset, Partitions: []recoverPartition{},
 	}
 	for _, l := range p.Lost {
 		v.Lost = append(v.Lost, l.Name)
@@ -157,6 +197,13 @@ func (v *recoverView) text(p *page, r *remote) {
 		p.linef("every partition has a majority; nothing to recover")
 		return
 	}
+	addrs := quoted(strings.Join(r.addrs, ","))
+	if v.ConfirmReset != "" && len(v.Obstacles) == 0 {
+		p.linef("No replica is left of %s. Only an earlier backup has their actors;", ring.Ranges(v.withoutReplica()))
+		p.linef("you can restore it into a new cluster. To continue here without these actors:")
+		p.linef("  ringmaster recover reset --addr %s --confirm %s", addrs, v.ConfirmReset)
+		return
+	}
 	var rows [][]string
 	for _, part := range v.Partitions {
 		if len(part.Copies) == 0 {
@@ -185,14 +232,28 @@ func (v *recoverView) text(p *page, r *remote) {
 	p.linef("Acknowledged writes after the LAST entry may be lost: only the nodes that did not")
 	p.linef("answer can have them. NEWEST ENTRY is the time of that entry by its master's clock.")
 	p.linef("If a missing node can return with its disk, restart it instead: nothing is lost.")
+	if gone := v.withoutReplica(); len(gone) > 0 {
+		p.linef("%s only missing nodes have %s. After the recovery, that data cannot return.", p.app.paint(p.app.streams.Out, red, "warning:"), ring.Ranges(gone))
+	}
 	for _, why := range v.Obstacles {
 		p.linef("%s %s", p.app.paint(p.app.streams.Out, red, "blocked:"), why)
 	}
 	if len(v.Obstacles) == 0 {
 		p.linef("")
 		p.linef("To recover without the missing nodes:")
-		p.linef("  ringmaster recover apply --addr %s --confirm %s", quoted(strings.Join(r.addrs, ",")), quoted(v.Confirm))
+		p.linef("  ringmaster recover apply --addr %s --confirm %s", addrs, quoted(v.Confirm))
 	}
+}
+
+// withoutReplica returns the partitions that none of the nodes has.
+func (v *recoverView) withoutReplica() []uint64 {
+	var gone []uint64
+	for _, part := range v.Partitions {
+		if len(part.Copies) == 0 {
+			gone = append(gone, part.Partition)
+		}
+	}
+	return gone
 }
 
 func orNone(names []string) string {
@@ -209,16 +270,12 @@ func (a *app) recoverApply(ctx context.Context, r *remote, confirm string) error
 	if err != nil {
 		return err
 	}
-	gone := []string{}
-	for _, part := range p.Partitions {
-		if part.Best() == nil {
-			gone = append(gone, strconv.FormatUint(part.Partition, 10))
-		}
-	}
+	v := recoverViewOf(p)
+	gone := v.withoutReplica()
 	fmt.Fprintf(a.streams.Out, "recovered %s with one replica each; the ring owner builds the others on available nodes\n", quantity(len(p.Partitions)-len(gone), "partition"))
+	a.say("removed: %s; a removed node that returns joins as a new node", orNone(v.Lost))
 	if len(gone) > 0 {
-		return exitf(ExitFailed, "no replica left of partition %s; restore a backup into a new cluster", strings.Join(gone, ", "))
+		return exitf(ExitFailed, "no replica left of %s; restore a backup into a new cluster, or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))
 	}
-	a.say("removed: %s; a removed node that returns joins as a new node", orNone(recoverViewOf(p).Lost))
 	return nil
 }

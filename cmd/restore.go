@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 )
 
@@ -43,7 +44,10 @@ restored data and reopen the cluster.`,
 	f := c.Flags()
 	f.BoolVar(&cfg.Check, "dry-run", false, "only verify the backup and check that it fits the cluster")
 	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")
+	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks lost partitions; they start empty")
+	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
 	onlyGiven(f, "abort")
+	onlyGiven(f, "partial")
 	c.MarkFlagsMutuallyExclusive("abort", "dry-run")
 	f.IntVar(&cfg.Parallel, "parallel", operator.DefaultRestoreParallel, "number of partitions to restore concurrently")
 	f.DurationVar(&cfg.Patience, "patience", operator.DefaultRestorePatience, "time limit for a partition without progress")
@@ -60,12 +64,17 @@ func (a *app) restore(ctx context.Context, r *remote, cfg operator.RestoreConfig
 	m := done.Manifest
 	p := &page{app: a}
 	switch {
+	case cfg.Check && len(m.GetLost()) > 0:
+		p.linef("backup %s is partial and fits the cluster: %d rows, %s", m.GetId(), done.Rows, size(done.Bytes))
 	case cfg.Check:
 		p.linef("backup %s is complete and fits the cluster: %d rows, %s", m.GetId(), done.Rows, size(done.Bytes))
 	case done.Resumed:
 		p.linef("resumed and restored backup %s: %d rows, %s", m.GetId(), done.Rows, size(done.Bytes))
 	default:
 		p.linef("restored backup %s: %d rows, %s in %.1f s", m.GetId(), done.Rows, size(done.Bytes), done.Took.Seconds())
+	}
+	if len(m.GetLost()) > 0 {
+		p.linef("the backup has no actors of the lost %s", ring.Ranges(m.GetLost()))
 	}
 	restoredSubscriptionsText(p, m)
 	_, err = a.streams.Out.Write(p.buf.Bytes())

@@ -85,7 +85,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	}
 	add(groupRun, a.devCommand(), a.nodeCommand())
 	add(groupInspect, a.statusCommand(), a.membersCommand(), a.ringCommand(), a.partitionsCommand(), a.kindsCommand(),
-		a.actorsCommand(), a.actorCommand(), a.indexesCommand(), a.watchCommand(), a.treeCommand(), a.eventsCommand(), a.dashboardCommand(), a.probeCommand(),
+		a.actorsCommand(), a.actorCommand(), a.indexesCommand(), a.failingCommand(), a.watchCommand(), a.treeCommand(), a.eventsCommand(), a.dashboardCommand(), a.probeCommand(),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, a.callCommand(), a.outcomeCommand(), a.benchCommand())
 	add(groupOperate, a.configCommand(), a.rebalanceCommand(), a.backupCommand(), a.restoreCommand(), a.recoverCommand(), a.upgradeCommand(), a.certsCommand())

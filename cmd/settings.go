@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,7 +40,7 @@ func (a *app) configure(flags *pflag.FlagSet) (sources, error) {
 			if err := flags.Set(f.Name, value); err != nil && isSecret(f) {
 				errs = append(errs, fmt.Errorf("%s (--%s) has an invalid value", name, f.Name))
 			} else if err != nil {
-				errs = append(errs, fmt.Errorf("%s=%q (--%s): %w", name, value, f.Name, err))
+				errs = append(errs, fmt.Errorf("%s=%q (--%s): %w", name, value, f.Name, causeOf(err)))
 			}
 			from[f.Name] = name
 		}
@@ -65,7 +65,7 @@ func (a *app) configureFromFile(flags *pflag.FlagSet, from sources) []error {
 			problems = append(problems, configfile.Problem{Line: s.Line, Key: s.Key, Text: problem})
 			continue
 		}
-		if f == nil || isOnlyGiven(f) || from[s.Key] != "" || len(s.Values) == 0 || !s.List && s.Values[0] == "" {
+		if f == nil || isOnlyGiven(f) || from[s.Key] != "" || isEmpty(&s) {
 			continue
 		}
 		if err := setFromFile(f, &s, flags.Set); err != nil {
@@ -104,6 +104,9 @@ func readConfigFile(name string) ([]configfile.Setting, []configfile.Problem, er
 	return settings, problems, nil
 }
 
+// isEmpty reports whether a setting has no value, and so leaves the default.
+func isEmpty(s *configfile.Setting) bool { return len(s.Values) == 0 || !s.List && s.Values[0] == "" }
+
 // setFromFile sets a flag to a setting of a file.
 func setFromFile(f *pflag.Flag, s *configfile.Setting, set func(name, value string) error) error {
 	if s.List && !takesList(f.Value) {
@@ -120,13 +123,10 @@ func setFromFile(f *pflag.Flag, s *configfile.Setting, set func(name, value stri
 	return nil
 }
 
-// causeOf removes the texts of pflag, which names a flag that nobody typed, and of strconv.
+// causeOf removes the text of pflag, which names a flag that nobody typed.
 func causeOf(err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		err = invalid.Unwrap()
-	}
-	if number, ok := errors.AsType[*strconv.NumError](err); ok && errors.Is(number.Err, strconv.ErrSyntax) {
-		return errors.New("not a whole number")
+		return invalid.Unwrap()
 	}
 	return err
 }
@@ -193,6 +193,27 @@ func (names configurableFlags) check(key string) string {
 	}
 	return fmt.Sprintf("unknown setting %q; list all with 'ringmaster config example'", key)
 }
+
+// warnOfVariables names the variables that resemble that of a flag, but set none. They
+// are no errors: Kubernetes derives variables with the same prefix from the names of services.
+func (a *app) warnOfVariables(flags *pflag.FlagSet) {
+	known := a.configurable()
+	var names []string
+	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	for _, entry := range os.Environ() {
+		variable, _, _ := strings.Cut(entry, "=")
+		rest, ours := strings.CutPrefix(strings.ToLower(variable), "ringmaster_")
+		name := strings.ReplaceAll(rest, "_", "-")
+		if _, exists := known[name]; !ours || exists && variable == environmentName(name) || serviceVariable.MatchString(variable) {
+			continue
+		}
+		if near := actors.Nearest(name, names); near != "" {
+			a.say("warning: the variable %q is ignored. Did you mean %s?", variable, environmentName(near))
+		}
+	}
+}
+
+var serviceVariable = regexp.MustCompile(`_(PORT|SERVICE)(_|$)`)
 
 // lettersOf is what names have in common that differ only in case and separators, such as
 // dataDir, DATA_DIR and data-dir.

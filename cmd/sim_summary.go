@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // simSummary sums up all runs.
@@ -194,7 +195,7 @@ func (s *simSummary) text(p *page) {
 
 func virtualText(d time.Duration) string {
 	if d < 2*time.Hour {
-		return fmt.Sprintf("%.0f minutes", d.Minutes())
+		return english.Count(int(d.Round(time.Minute)/time.Minute), "minute")
 	}
 	return fmt.Sprintf("%.1f hours", d.Hours())
 }

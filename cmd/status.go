@@ -19,7 +19,8 @@ func (a *app) statusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show cluster health",
 		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
-name problems and fixes. Exits with 4 if a partition has no master.`,
+name problems and fixes. Exits with 4 if a partition has no master, its master
+is blocked, or full disks make it reject commands.`,
 		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
 		Args:    between(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -30,8 +31,8 @@ name problems and fixes. Exits with 4 if a partition has no master.`,
 				}
 				o.askOwner(ctx, c)
 				s := &shown{value: o, text: o.text, names: func() []string { return []string{o.Word} }}
-				if o.WithMaster < o.PartitionCount || o.Epoch == 0 {
-					s.err = &exitError{ExitUnavailable, o.unavailable()}
+				if err := o.unavailable(); err != nil {
+					s.err = &exitError{ExitUnavailable, err}
 				}
 				return s, nil
 			})
@@ -41,12 +42,29 @@ name problems and fixes. Exits with 4 if a partition has no master.`,
 	return c
 }
 
-// unavailable returns the error of a cluster that does not serve all partitions.
+// unavailable returns the error of a cluster that does not serve all partitions, or nil.
 func (o *overview) unavailable() error {
-	if o.Epoch == 0 {
-		return errors.New("the cluster has not formed yet")
+	blocked := 0
+	for i := range o.Partitions {
+		if p := &o.Partitions[i]; p.ID != 0 && p.Blocked != "" {
+			blocked++
+		}
 	}
-	return fmt.Errorf("%s without a master", quantity(o.PartitionCount-o.WithMaster, "partition"))
+	switch {
+	case o.Epoch == 0:
+		return errors.New("the cluster has not formed yet")
+	case o.WithMaster < o.PartitionCount:
+		return fmt.Errorf("%s without a master", quantity(o.PartitionCount-o.WithMaster, "partition"))
+	case blocked > 0:
+		return fmt.Errorf("%s can't serve calls", quantity(blocked, "partition"))
+	case o.hasAlert("writes_rejected"):
+		return errors.New("commands are rejected because disks are nearly full")
+	}
+	return nil
+}
+
+func (o *overview) hasAlert(name string) bool {
+	return slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Name == name })
 }
 
 // text prints the status.
@@ -69,14 +87,23 @@ func (o *overview) text(p *page) {
 		p.linef("  %s", line)
 	}
 	o.openStatesText(p)
-	if o.CanLose < 0 && o.WithMaster < o.PartitionCount {
+	// No replica of a lost partition will return or answer; its alert has the fix.
+	if o.CanLose < 0 && o.WithMaster < o.PartitionCount && !o.hasAlert("partitions_lost") {
 		p.linef("  calls to partitions without a master fail until a majority of their replicas is up")
 		p.linef("  stale reads may still work: ringmaster call KIND/KEY QUERY --max-lag 1h")
 	} else {
 		p.linef("  failure tolerance: %s", o.FailureTolerance)
 	}
 	for _, fix := range o.Fixes {
-		p.linef("  fix: %s", fix)
+		if !slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Fix == fix }) {
+			p.linef("  fix: %s", fix)
+		}
+	}
+	for _, a := range o.Alerts {
+		p.wrapped("  problem: ", "    ", a.Message)
+		if a.Fix != "" {
+			p.linef("    fix: %s", a.Fix)
+		}
 	}
 	for _, warning := range o.CertificateWarnings {
 		p.wrapped("  ", "  ", warning)

@@ -67,6 +67,9 @@ func subscriptionsText(p *page, list ...*delivery.Status) {
 	for _, s := range list {
 		switch s.State {
 		case delivery.StatePaused:
+			if s.Gone {
+				p.linef("the endpoint of %s answered 410 Gone; fix it, or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
+			}
 			p.linef("%s is paused, and its events can expire; run 'ringmaster subscription resume %[1]s'", s.Name)
 		case delivery.StateStalled:
 			p.linef("%s has full queues, and newer events can expire; check its endpoint", s.Name)

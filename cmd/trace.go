@@ -1,9 +1,6 @@
 package cmd
 
 import (
-	"cmp"
-	"os"
-
 	"github.com/spf13/pflag"
 
 	"github.com/ringmaster/ringmaster/cluster"
@@ -16,10 +13,13 @@ func traceFlags(f *pflag.FlagSet, c *cluster.Config, sample float64) {
 	f.BoolVar(&c.TraceKeys, "trace-keys", false, "include the keys of actors in traces")
 }
 
-// completeTracing applies the standard variables of OpenTelemetry where there is no flag.
-func completeTracing(c *cluster.Config) {
-	c.TraceEndpoint = cmp.Or(c.TraceEndpoint, os.Getenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT"))
-	if c.TraceSample == 0 {
-		c.TraceSample = -1 // in a Config, 0 means the default
+// completeTracing lets the standard variables of OpenTelemetry apply where no flag is set.
+func (a *app) completeTracing(c *cluster.Config) {
+	c.TraceFromEnvironment = true
+	// In a Config, a share of 0 means that none is set.
+	if sampler, _ := a.getenv("OTEL_TRACES_SAMPLER"); sampler != "" && a.sources["trace-sample"] == "" {
+		c.TraceSample = 0
+	} else if c.TraceSample == 0 {
+		c.TraceSample = -1
 	}
 }

@@ -147,6 +147,8 @@ func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *
 	switch {
 	case p.Outdated != "":
 		b.Note = p.Outdated
+	case p.Blocked != "":
+		b.Note = p.Blocked
 	case p.Role == api.RoleMaster && len(p.Target) > 0:
 		b.Note = "moving to " + strings.Join(p.Target, " ")
 	}

@@ -37,9 +37,16 @@ var ErrFormat = errors.New("the name of a configuration file ends with .yaml, .y
 // selects the format. Text is UTF-8 without a byte order mark.
 func Parse(name string, text []byte) ([]Setting, []Problem, error) {
 	var f file
-	switch strings.ToLower(filepath.Ext(name)) {
+	switch extension := strings.ToLower(filepath.Ext(name)); extension {
 	case ".yaml", ".yml", ".json":
-		f.yaml(text)
+		switch {
+		case isJSON(text):
+			f.json(text)
+		case extension == ".json":
+			f.lenientJSON(text)
+		default:
+			f.yaml(text)
+		}
 	case ".toml":
 		f.toml(text)
 	default:

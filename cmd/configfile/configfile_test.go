@@ -42,6 +42,11 @@ func TestFormats(t *testing.T) {
 			"2 listen=:7420\n3 join=[n1:7422|n2:7422]\n7 expect=3\n8 insecure=true\n9 moves-max=1_000",
 		},
 		{"toml with tabs and escapes", "a.TOML", "\tname\t=\t\"a\\\"b\"\n\"zone\" = 'c'\n", "1 name=a\"b\n2 zone=c"},
+		{"json escapes", "a.json", `{"data-dir": "a\/b", "zone": "\ud83d\ude00",` + "\n" + `"expect"` + "\n" + `: 3, "insecure": true, "name": null}`, "1 data-dir=a/b\n1 zone=\U0001f600\n2 expect=3\n3 insecure=true\n3 name="},
+		{"json with a last comma", "a.json", `{"name": "x",}`, "1 name=x"},
+		{"yaml between empty documents", "a.yaml", "---\n---\nname: x\n---\n", "3 name=x"},
+		{"yaml block", "a.yaml", "name: >\n  x\n", "1 name=x"},
+		{"yaml items", "a.yaml", "name: &n x\njoin:\n- *n\n- ~\n-\n", "1 name=x\n2 join=[x]"},
 		{"empty toml", "a.toml", "", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -62,8 +67,17 @@ func TestProblems(t *testing.T) {
 		{"no space after the colon", "a.yaml", "name:x\n", "1: write settings as NAME: VALUE, with a space"},
 		{"no space after the second colon", "a.yaml", "name: x\nzone:y\n", "2: invalid YAML"},
 		{"a tab at the start", "a.yaml", "name: x\njoin:\n\t- a\n", "3: the line is indented with a tab"},
+		{"IPv6 without quotes", "a.yaml", "name: x\nlisten: [::1]:7420\n", "2: YAML does not take [::1]:7420 as text"},
+		{"IPv6 in a list", "a.yaml", "name: x\njoin: [a:1, [fd00::1]:2]\n", "2: an item of join is not a plain value; put text with brackets"},
+		{"IPv6 first in a list", "a.yaml", "name: x\njoin: [[::1]:2]\n", "2: YAML does not take [::1]:2 as text"},
+		{"IPv6 as an item", "a.yaml", "join:\n- '[::1]:1'\n- [::2]:2\n", "3: YAML does not take [::2]:2 as text"},
+		{"a wildcard", "a.yaml", "listen: *:7420\n", "1: YAML does not take *:7420 as text"},
 		{"open quotes", "a.yaml", "name: x\nzone: \"y\nlisten: z\n", "2: invalid YAML"},
 		{"two documents", "a.yaml", "name: x\n---\nname: y\n", "2: a second document begins"},
+		{"a tag", "a.yaml", "zone: !env ZONE\njoin: !include [a]\n", "1: zone has the tag !env\n2: join has the tag !include"},
+		{"json with a comment", "a.json", "{\n\t// the name\n\t\"name\": \"x\"\n}", "2: invalid JSON"},
+		{"json without a comma", "a.json", "{\n\t\"name\": \"x\"\n\t\"zone\": \"y\"\n}", "3: invalid JSON"},
+		{"json sections", "a.json", `{"node": {}, "join": [[]], "name": "a", "name": "b"}`, "1: node is a section\n1: an item of join\n1: name is already set"},
 		{"the same toml key twice", "a.toml", "name = 'a'\nname = 'b'\n", "2: name is already set in line 1"},
 		{"toml sections", "a.toml", "name = 'a'\n[node]\nzone = 'a'\n[[dev]]\nx.y = 1\n", "2: node is a section\n4: dev is a section"},
 		{"toml tables", "a.toml", "a.b = 1\nlisten = {host = 'a'}\n", "1: a.b is a section\n2: listen is a section"},
@@ -98,7 +112,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("name: a\njoin: [b]\n")
 	f.Add("name = 'a'\n[b]\nc.d = {e = 1}")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, name := range []string{"a.yaml", "a.toml"} {
+		for _, name := range []string{"a.yaml", "a.json", "a.toml"} {
 			settings, problems, err := Parse(name, []byte(text))
 			if err != nil {
 				t.Fatal(err)

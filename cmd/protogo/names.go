@@ -2,9 +2,13 @@ package protogo
 
 import (
 	"fmt"
+	"path"
+	"strings"
 
 	"google.golang.org/protobuf/compiler/protogen"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/protochange"
 )
 
 // goNames maps generated Go names to their declarations, so that a collision is reported in
@@ -49,6 +53,30 @@ func (n goNames) add(f *protogen.File, d protoreflect.Descriptor, names ...strin
 				f.Desc.Path(), at.StartLine+1, at.StartColumn+1, d.FullName(), other.FullName(), name)
 		}
 		n[id] = d
+	}
+	return nil
+}
+
+// checkCollisions rejects proto files whose code would have the same path, or declare the same name
+// in one Go package. Some file systems ignore case.
+func checkCollisions(files []File) error {
+	paths, names := map[string]string{}, map[[2]string]string{}
+	for _, f := range files {
+		if other := paths[strings.ToLower(f.Name)]; other != "" && other != f.Source {
+			return fmt.Errorf("%s and %s would get the same Go file, %s; rename one of them, or give it another go_package", other, f.Source, f.Name)
+		}
+		paths[strings.ToLower(f.Name)] = f.Source
+		for _, name := range protochange.Parse(f.Content).Names {
+			id := [2]string{path.Dir(f.Name), name}
+			switch other := names[id]; other {
+			case "":
+				names[id] = f.Source
+			case f.Source:
+				return fmt.Errorf("%s: two declarations need the Go name %s; rename one of them", f.Source, name)
+			default:
+				return fmt.Errorf("%s and %s both need the Go name %s; rename it in one of them, or give that file another go_package", other, f.Source, name)
+			}
+		}
 	}
 	return nil
 }

@@ -37,6 +37,8 @@ type File struct {
 	Content []byte
 	// ImportsOptions reports whether the proto file imports [OptionsFile].
 	ImportsOptions bool
+	// Notes name the services of the proto file that get no code, with the reason.
+	Notes []string
 }
 
 // Generate generates the code of proto files. Their names and imports are paths within
@@ -57,6 +59,11 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 	for _, f := range compiled {
 		addFile(request, f, added)
 	}
+	for _, f := range request.GetProtoFile() {
+		if f.GetOptions().GetGoPackage() == "" {
+			return nil, fmt.Errorf("%s is imported but has no option go_package; add one that names the package with its Go code", f.GetName())
+		}
+	}
 	plugin, err := newPlugin(request)
 	if err != nil {
 		return nil, fmt.Errorf("generate code: %w", err)
@@ -75,15 +82,19 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 			return nil, fmt.Errorf("generate code for %s: %w", f.Desc.Path(), err)
 		}
 		file := File{Source: f.Desc.Path(), Name: target(f.Desc.Path(), string(f.GoImportPath), module), Content: content, ImportsOptions: importsOptions(f)}
+		file.Notes = skippedServices(f)
 		files = append(files, file)
 		if services[f] == nil {
 			continue
 		}
-		file.Name = ServiceFile(file.Name)
+		file.Name, file.Notes = ServiceFile(file.Name), nil
 		if file.Content, err = services[f].Content(); err != nil {
 			return nil, fmt.Errorf("generate code for the services of %s: %w", f.Desc.Path(), err)
 		}
 		files = append(files, file)
+	}
+	if err := checkCollisions(files); err != nil {
+		return nil, err
 	}
 	return files, nil
 }
@@ -162,14 +173,11 @@ func checkPackages(files linker.Files, module string) error {
 		case goPackage == "":
 			problems = append(problems, fmt.Errorf("%s: the option go_package is missing; add: option go_package = %q;",
 				f.Path(), path.Join(orElse(module, "example.com/shop"), path.Dir(f.Path()))))
-		case !within(goPackage, module):
+		case !within(path.Clean(goPackage), module):
 			problems = append(problems, fmt.Errorf("%s: option go_package = %q is not in the module %s; use the import path of the directory for the generated code",
 				f.Path(), goPackage, module))
 		}
-		if owner := ownerOf(f.Path()); owner != "" && owner != goPackage {
-			problems = append(problems, fmt.Errorf("%s: %s has a proto file with the same path, and a program with both would panic at startup; rename this file, or move it to a subdirectory and generate from the parent",
-				f.Path(), owner))
-		}
+		problems = append(problems, checkLinkable(f, module))
 	}
 	return errors.Join(problems...)
 }

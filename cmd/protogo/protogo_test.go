@@ -157,3 +157,37 @@ func TestNamesThatAreTaken(t *testing.T) {
 		t.Errorf("got %v, want one that names the other", err)
 	}
 }
+
+func TestCollisions(t *testing.T) {
+	const head = `option go_package = "example.com/shop";`
+	for _, test := range []struct{ name, first, second, want string }{
+		{"b/a.proto", "message A {}", "message B {}", "would get the same Go file, a.pb.go"},
+		{"A.proto", "message A {}", "message B {}", "would get the same Go file"},
+		{"a.actors.proto", "message A {} service S { rpc Add(A) returns (A); }", "message B {}", "would get the same Go file, a.actors.pb.go"},
+		{"b.proto", "package a; message Item {}", "package b; message Item {}", "a.proto and b.proto both need the Go name Item"},
+		{"b.proto", "message A { message B {} } message A_B {}", "", "two declarations need the Go name A_B"},
+		{"b.proto", "package google.protobuf; message Any {}", "", "anypb also declares google.protobuf.Any"},
+		{"b.proto", "package google.protobuf.Any;", "", "also declares google.protobuf.Any"},
+		{"b.proto", "message google {}", "", "also declares google"},
+	} {
+		root := fstest.MapFS{"a.proto": proto(head, test.first), test.name: proto(head, test.second)}
+		if _, err := protogo.Generate(t.Context(), root, "example.com/shop", "a.proto", test.name); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s with %s: got %v, want %q", test.first, test.name, err, test.want)
+		}
+	}
+}
+
+func TestRenumbered(t *testing.T) {
+	var code [][]byte
+	for _, fields := range []string{"string phone = 2;", "oneof contact { string phone = 3; }"} {
+		root := fstest.MapFS{"a.proto": proto(`option go_package = "example.com/shop";`, "message A {", fields, "}")}
+		files, err := protogo.Generate(t.Context(), root, "example.com/shop", "a.proto")
+		if err != nil {
+			t.Fatal(err)
+		}
+		code = append(code, files[0].Content)
+	}
+	if diff := cmp.Diff([]string{"A.phone from 2 to 3"}, protogo.Renumbered(code[0], code[1])); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

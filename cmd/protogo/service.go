@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed" // for the template
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"text/template"
@@ -38,6 +39,13 @@ func Plugin(p *protogen.Plugin) error {
 	p.SupportedFeatures = internal_gengo.SupportedFeatures
 	p.SupportedEditionsMinimum = internal_gengo.SupportedEditionsMinimum
 	p.SupportedEditionsMaximum = internal_gengo.SupportedEditionsMaximum
+	for _, f := range p.Files {
+		for _, note := range skippedServices(f) {
+			if f.Generate {
+				fmt.Fprintln(os.Stderr, note) // protoc shows a plugin's standard error
+			}
+		}
+	}
 	_, err := generateServices(p)
 	return err
 }
@@ -89,14 +97,34 @@ func generateServices(p *protogen.Plugin) (map[*protogen.File]*protogen.Generate
 	return generated, nil
 }
 
-// ignored reports whether a service is not meant for actors. Projects also keep the proto files
-// of other systems, which may stream and cannot be given an option.
+// ignored reports whether a service is not meant for actors.
 func ignored(f *protogen.File, s *protogen.Service) bool {
-	if ignore, _ := proto.GetExtension(s.Desc.Options(), actorpb.E_Ignore).(bool); ignore {
-		return true
+	ignore, _ := proto.GetExtension(s.Desc.Options(), actorpb.E_Ignore).(bool)
+	return ignore || whySkipped(f, s) != ""
+}
+
+// whySkipped returns why actors cannot implement a service; empty if they can, or if that is an
+// error. Projects also keep the proto files of other systems, which cannot be given an option.
+func whySkipped(f *protogen.File, s *protogen.Service) string {
+	streaming := slices.IndexFunc(s.Methods, func(m *protogen.Method) bool { return m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() })
+	switch {
+	case importsOptions(f):
+		return ""
+	case len(s.Methods) == 0:
+		return "it has no methods"
+	case streaming >= 0:
+		return fmt.Sprintf("its method %s streams, and methods of actors cannot", s.Methods[streaming].Desc.Name())
 	}
-	streams := func(m *protogen.Method) bool { return m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() }
-	return !importsOptions(f) && (len(s.Methods) == 0 || slices.ContainsFunc(s.Methods, streams))
+	return ""
+}
+
+func skippedServices(f *protogen.File) (notes []string) {
+	for _, s := range f.Services {
+		if why := whySkipped(f, s); why != "" {
+			notes = append(notes, fmt.Sprintf("%s: no code for the service %s: %s", f.Desc.Path(), s.Desc.Name(), why))
+		}
+	}
+	return notes
 }
 
 func importsOptions(f *protogen.File) bool {

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/ringmaster/ringmaster/cmd/ringvet/analyzer"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // The samples are packages of this module, so that they are of the API as it is.
@@ -28,6 +29,7 @@ func root(t *testing.T) string {
 }
 
 func TestSamples(t *testing.T) {
+	slow.Test(t)
 	analysistest.Run(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers")
 }
 
