@@ -4,6 +4,7 @@ package check
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -118,6 +119,18 @@ func TestChartValues(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) { decode(t, render(t, values)) })
+	}
+}
+
+// Kubernetes must not kill a node that waits for the others.
+func TestGracePeriodCoversStopWait(t *testing.T) {
+	for wait, values := range map[int]map[string]any{600: nil, 0: {"stopWaitSeconds": 0}, 3600: {"stopWaitSeconds": 3600}} {
+		text := render(t, values)
+		for _, want := range []string{fmt.Sprintf(`RINGMASTER_STOP_WAIT, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+60)} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%v: the manifests lack %q", values, want)
+			}
+		}
 	}
 }
 

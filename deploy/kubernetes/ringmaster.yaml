@@ -61,8 +61,13 @@ metadata:
 spec:
   serviceName: ringmaster-nodes
   replicas: 3
-  # A new cluster forms when all its nodes run. Updates still restart one pod at a time.
+  # A new cluster forms when all its nodes run, so no pod may wait for another to be ready.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    # Needs the feature gate MaxUnavailableStatefulSet. Without it, a rollout deletes a pod
+    # although one with a lower number is down; RINGMASTER_STOP_WAIT covers that.
+    rollingUpdate: { maxUnavailable: 1 }
   selector:
     matchLabels:
       app.kubernetes.io/name: ringmaster
@@ -73,8 +78,8 @@ spec:
         app.kubernetes.io/name: ringmaster
         app.kubernetes.io/instance: ringmaster
     spec:
-      # Longer than the preStop pause, --drain-timeout (30s) and 15 s for pending calls.
-      terminationGracePeriodSeconds: 60
+      # Longer than the preStop pause, --stop-wait, --drain-timeout (30s) and 15 s for pending calls.
+      terminationGracePeriodSeconds: 660
       automountServiceAccountToken: false
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
@@ -116,6 +121,8 @@ spec:
             - { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             # Kubernetes 1.35 and later copies this label from the machine to the pod.
             - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
+            # A deleted pod keeps running while its partitions would have no majority without it.
+            - { name: RINGMASTER_STOP_WAIT, value: "600s" }
             - { name: RINGMASTER_CERTS_DIR, value: /certs }
           ports:
             - { name: api, containerPort: 7420 }

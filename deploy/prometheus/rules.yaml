@@ -55,6 +55,27 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} needs {{ $value | humanizeDuration }} for an fsync'
           description: Look for other users of the disk, and at its health. Drain the node if it stays slow.
+      - alert: RingmasterDiskFull
+        expr: ringmaster_disk_full > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} takes no more data because its disk is nearly full'
+          description: Free space, enlarge the disk or delete actors. Partitions reject commands unless a majority of their replicas has space.
+      - alert: RingmasterDiskLow
+        expr: ringmaster_disk_low > 0 unless ringmaster_disk_full > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is low on space'
+          description: Free space, enlarge the disk or add nodes. 'ringmaster status' shows how much is left.
+      - alert: RingmasterDiskFillsUp
+        expr: predict_linear(ringmaster_disk_free_bytes[6h], 24 * 3600) < ringmaster_disk_reserve_bytes and ringmaster_disk_free_bytes < 0.4 * ringmaster_disk_size_bytes
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'At this rate, the disk of {{ $labels.instance }} is full within a day'
+          description: Free space, enlarge the disk or add nodes. 'ringmaster partitions -o wide' shows the size of each partition.
       - alert: RingmasterWriteQueueFull
         expr: ringmaster_storage_queue_ratio > 0.8
         for: 1m
@@ -69,6 +90,47 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot deliver messages to other nodes'
           description: Run 'ringmaster members'. A node is down, or the network between the nodes loses connections.
+      - alert: RingmasterPartitionsBlocked
+        expr: max by (job) (ringmaster_partitions_blocked) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions whose master does not serve: {{ $value }}'
+          description: Run 'ringmaster status' for the reason.
+      - alert: RingmasterEngineStopped
+        expr: ringmaster_supervisor_stopped > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} stopped a part of its engine, so some calls fail'
+          description: Find the cause in the node's log, then restart the node.
+      - alert: RingmasterActorsRefused
+        expr: max by (job) (ringmaster_actors_refused) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Actors that a newer behavior version wrote: {{ $value }}'
+          description: Run 'ringmaster status' for their kind, and deploy the version that it names.
+      - alert: RingmasterWorkFailing
+        expr: max by (job, type) (ringmaster_failing_work) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Failing work of the type {{ $labels.type }}: {{ $value }}'
+          description: Run 'ringmaster failing'. Fix the handler, or discard the work.
+      - alert: RingmasterTimersOverdue
+        expr: max by (job) (ringmaster_timers_overdue) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Overdue timers: {{ $value }}'
+          description: Run 'ringmaster status' for their kinds. Their handlers fail or are too slow.
+      - alert: RingmasterSendsStalled
+        expr: max by (job) (ringmaster_sends_stalled) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Stalled sends: {{ $value }}'
+          description: Run 'ringmaster status' for the kinds of their receivers, which fail, are too slow or have no master.
       - alert: RingmasterActorsFailing
         expr: sum by (job) (ringmaster_actors_failing) > 0
         for: 10m
@@ -76,6 +138,33 @@ groups:
         annotations:
           summary: 'Failing actors: {{ $value }}'
           description: Run 'ringmaster status' for their names. The stacks are in the log of their node.
+      - alert: RingmasterSubscriptionStopped
+        expr: sum by (job, subscription) (ringmaster_subscription_stopped_partitions) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Subscription {{ $labels.subscription }} is stalled or paused, and its unread events can expire'
+          description: Run 'ringmaster subscription show NAME'. Fix its endpoint, skip the failing events, or resume it.
+      - alert: RingmasterSubscriptionFailing
+        expr: sum by (job, subscription) (ringmaster_subscription_failing_events) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Failing events of subscription {{ $labels.subscription }}: {{ $value }}'
+          description: Run 'ringmaster subscription show NAME' for the errors. Later events of the same actors wait.
+      - alert: RingmasterPartitionsLost
+        expr: max by (job) (ringmaster_partitions_lost) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions without any replica: {{ $value }}'
+          description: Run 'ringmaster recover plan'. New backups lack these partitions; keep the last complete one.
+      - alert: RingmasterKindNotServed
+        expr: max by (job) (ringmaster_kinds_not_served) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: Actors of a kind that no node serves are stored
+          description: Run 'ringmaster status' for the kind. Delete its actors, or run a program that has it.
       - alert: RingmasterClockWrong
         expr: abs(ringmaster_clock_ahead_seconds) > 1
         for: 5m
@@ -83,8 +172,15 @@ groups:
         annotations:
           summary: 'The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}'
           description: Check NTP on the node. Timers fire early or late.
+      - alert: RingmasterAccessProblem
+        expr: ringmaster_access_problems > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.problem }}'
+          description: Run 'ringmaster status'. It names the certificate, file or issuer, and the fix.
       - alert: RingmasterCertificateExpires
-        expr: min by (job, instance, certificate) (ringmaster_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        expr: ringmaster_certificate_expiry_timestamp_seconds - time() and ringmaster_certificate_warning_timestamp_seconds < time()
         labels: { severity: warning }
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'

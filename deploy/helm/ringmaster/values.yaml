@@ -3,6 +3,9 @@ replicas: 3
 # Number of nodes that form a new cluster: more than half of its first replicas. It has no
 # effect later.
 expect: 3
+# How long a deleted pod waits for other nodes that are down, if partitions would lose their
+# majority without it. Then it stops anyway.
+stopWaitSeconds: 600
 
 image:
   # The image of your own program with its behaviors.
@@ -16,7 +19,8 @@ tls:
   # A secret with tls.crt, tls.key and ca.crt. The certificate must be valid for the names of
   # all pods. It may also have gossip.key and access.yaml.
   secret: ringmaster-certs
-  # Another secret with gossip.key, for a certificate secret that something else manages.
+  # Another secret with gossip.key, and access.yaml for roles, if something else manages the
+  # certificate secret.
   gossipSecret: ""
   # Let cert-manager create the certificate secret; needs gossipSecret.
   certManager:

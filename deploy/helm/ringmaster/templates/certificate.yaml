@@ -18,4 +18,6 @@ spec:
     - {{ .Release.Name }}.{{ .Release.Namespace }}.svc
     - "*.{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc"
     - localhost
+  # For kubectl port-forward.
+  ipAddresses: [127.0.0.1]
 {{- end }}

@@ -1,3 +1,8 @@
+{{- /* --reuse-values omits values that the previous chart lacked. */ -}}
+{{- $stopWait := toString (ternary .Values.stopWaitSeconds 600 (hasKey .Values "stopWaitSeconds")) -}}
+{{- if not (regexMatch "^(0|[1-9][0-9]*)$" $stopWait) -}}
+{{- fail (printf "stopWaitSeconds is %q; write a number of seconds, such as 600" $stopWait) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,16 +11,21 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # A new cluster forms when all its nodes run. Updates still restart one pod at a time.
+  # A new cluster forms when all its nodes run, so no pod may wait for another to be ready.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    # Needs the feature gate MaxUnavailableStatefulSet. Without it, a rollout deletes a pod
+    # although one with a lower number is down; RINGMASTER_STOP_WAIT covers that.
+    rollingUpdate: { maxUnavailable: 1 }
   selector:
     matchLabels: {{- include "ringmaster.labels" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "ringmaster.labels" . | nindent 8 }}
     spec:
-      # Longer than the preStop pause, --drain-timeout (30s) and 15 s for pending calls.
-      terminationGracePeriodSeconds: 60
+      # Longer than the preStop pause, --stop-wait, --drain-timeout (30s) and 15 s for pending calls.
+      terminationGracePeriodSeconds: {{ add $stopWait 60 }}
       automountServiceAccountToken: false
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
@@ -56,6 +66,8 @@ spec:
             - { name: RINGMASTER_GOSSIP_ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             # Kubernetes 1.35 and later copies this label from the machine to the pod.
             - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
+            # A deleted pod keeps running while its partitions would have no majority without it.
+            - { name: RINGMASTER_STOP_WAIT, value: "{{ $stopWait }}s" }
             {{- if .Values.tls.enabled }}
             - { name: RINGMASTER_CERTS_DIR, value: /certs }
             {{- else }}
