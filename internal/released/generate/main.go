@@ -1,6 +1,6 @@
 // Generate writes the package released: Go code that uses every exported identifier of the
-// module as it is in the current directory. 'make released' runs it in a checkout of the
-// last release.
+// module as it is in the current directory. 'make released' runs it in a checkout of each
+// release.
 package main
 
 import (
@@ -48,7 +48,7 @@ func generate(commit, dir string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", folder, err)
 		}
-		file := filepath.Join(dir, strings.ReplaceAll(folder, "/", "_")+".go")
+		file := filepath.Join(dir, commit+"_"+strings.ReplaceAll(folder, "/", "_")+".go")
 		if err := os.WriteFile(file, text, 0o600); err != nil {
 			return err
 		}
@@ -99,43 +99,85 @@ func (w *writer) object(o types.Object) {
 	case *types.Var:
 		fmt.Fprintf(&w.body, "var _ = &%s\n", name)
 	case *types.Func:
-		if o.Signature().TypeParams().Len() == 0 { // a generic function needs type arguments
-			w.value("var _", o.Type(), name)
+		params, args := w.typeParams(o.Signature().TypeParams())
+		if params == "" {
+			w.value(o.Type(), name)
+			return
 		}
+		fmt.Fprintf(&w.body, "func _%s() { ", params)
+		s := o.Signature()
+		w.value(types.NewSignatureType(nil, nil, nil, s.Params(), s.Results(), s.Variadic()), name+args)
+		w.body.WriteString("}\n")
 	case *types.TypeName:
-		if named, ok := types.Unalias(o.Type()).(*types.Named); ok && named.TypeParams().Len() == named.TypeArgs().Len() {
-			fmt.Fprintf(&w.body, "var _ %s\n", name)
-			w.members(name, named)
+		if i, ok := o.Type().Underlying().(*types.Interface); ok && !i.IsMethodSet() {
+			return // a constraint is used by the type parameters that have it
+		}
+		if named, ok := types.Unalias(o.Type()).(*types.Named); ok {
+			generic, _ := o.Type().(interface{ TypeParams() *types.TypeParamList }) // a named type or an alias
+			params, args := w.typeParams(generic.TypeParams())
+			w.members(params, name+args, named)
 		}
 	}
 }
 
-// members writes a use of each exported field and method.
-func (w *writer) members(name string, named *types.Named) {
+// typeParams returns type parameters as a declaration and as arguments; both are empty if
+// there are none.
+func (w *writer) typeParams(list *types.TypeParamList) (params, args string) {
+	if list.Len() == 0 {
+		return "", ""
+	}
+	var declared, names []string
+	for p := range list.TypeParams() {
+		declared = append(declared, p.Obj().Name()+" "+types.TypeString(p.Constraint(), w.qualify))
+		names = append(names, p.Obj().Name())
+	}
+	return "[" + strings.Join(declared, ", ") + "]", "[" + strings.Join(names, ", ") + "]"
+}
+
+// members writes a function that uses each exported field and method of a type.
+func (w *writer) members(params, name string, named *types.Named) {
+	if named.TypeParams().Len() > named.TypeArgs().Len() {
+		// Methods may call the type's parameters by other names.
+		var args []types.Type
+		for p := range named.TypeParams().TypeParams() {
+			args = append(args, p)
+		}
+		instance, _ := types.Instantiate(nil, named, args, false) // fails only if it validates
+		named, _ = instance.(*types.Named)
+	}
 	receiver, methods := "*"+name, types.NewMethodSet(types.NewPointer(named))
 	if types.IsInterface(named) {
 		receiver, methods = name, types.NewMethodSet(named)
 	}
-	member := func(o types.Object, t types.Type, address string) {
-		if o.Exported() {
-			fmt.Fprintf(&w.body, "func _(v %s) { ", receiver)
-			w.value("var _", t, address+"v."+o.Name())
-			w.body.WriteString("}\n")
-		}
-	}
+	fmt.Fprintf(&w.body, "func _%s(v %s) {\n", params, receiver)
 	if s, ok := named.Underlying().(*types.Struct); ok {
 		for f := range s.Fields() {
-			member(f, types.NewPointer(f.Type()), "&")
+			if f.Exported() {
+				w.value(types.NewPointer(f.Type()), "&v."+f.Name())
+			}
 		}
 	}
+	implementable := types.IsInterface(named)
+	var signatures []string
 	for m := range methods.Methods() {
-		member(m.Obj(), m.Type(), "")
+		if m.Obj().Exported() {
+			w.value(m.Type(), "v."+m.Obj().Name())
+		}
+		if implementable = implementable && m.Obj().Exported() && writable(m.Type(), map[types.Type]bool{}); implementable {
+			signatures = append(signatures, m.Obj().Name()+strings.TrimPrefix(types.TypeString(m.Type(), w.qualify), "func"))
+		}
 	}
+	if implementable {
+		// A new method would break the implementations of users.
+		fmt.Fprintf(&w.body, "var _ %s = interface {\n%s\n}(nil)\n", name, strings.Join(signatures, "\n"))
+	}
+	w.body.WriteString("}\n")
 }
 
 // value assigns an expression to a variable of its type, or of any type if that can't be
 // written outside of the package.
-func (w *writer) value(variable string, t types.Type, expression string) {
+func (w *writer) value(t types.Type, expression string) {
+	variable := "var _"
 	if writable(t, map[types.Type]bool{}) {
 		variable += " " + types.TypeString(t, w.qualify)
 	}
@@ -151,7 +193,7 @@ func (w *writer) qualify(pkg *types.Package) string {
 	return name
 }
 
-// writable reports whether a type has no unexported part and no type parameter.
+// writable reports whether a type has no unexported part.
 func writable(t types.Type, seen map[types.Type]bool) bool {
 	if t == nil || seen[t] {
 		return true
@@ -170,8 +212,6 @@ func writable(t types.Type, seen map[types.Type]bool) bool {
 		return visible && all(args.Len(), args.At)
 	}
 	switch t := t.(type) {
-	case *types.TypeParam:
-		return false
 	case *types.Alias:
 		return named(t.Obj(), t.TypeArgs())
 	case *types.Named:
