@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients nats upgrade race long lint ringvet fix generate checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients nats upgrade race slow long lint ringvet fix generate checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -27,12 +27,14 @@ RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e
 # plants: the defects to plant. reach: the time limit.
 PLANTS        ?= all
 REACH         ?= 2h
-# The last release. Its data must stay readable; upgrade starts from it.
-RELEASE       ?= f3d49df
+# The releases. Their API must keep compiling and their data must stay readable.
+RELEASES      := f3d49df d8fed1c
+# upgrade, breaking: the releases to check.
+RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
 
-all: checkgenerate lint test ## run all checks that a change must pass
+all: checkgenerate lint test slow ## run all checks that a change must pass
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -75,8 +77,17 @@ clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and 
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
 
-race: ## run the tests of RACE with the race detector, without slow tests
-	$(GO) test -race -short -timeout 30m $(RACE)
+race: ## run the tests of RACE with the race detector, in short mode
+	$(GO) test -race -short -run . -timeout 30m $(RACE)
+
+# The names of the tests that call slow.Test, and their packages. The simulations start first,
+# because they take longest.
+SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'slow\.Test[()]' .)
+SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /slow\.Test[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
+SLOW_PACKAGES = ./cluster/sim $(sort $(dir $(SLOW_FILES)))
+
+slow: ## run the tests that 'go test ./...' leaves out for time
+	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' $(SLOW_PACKAGES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(GO) test -count=1 -timeout 6h ./...
@@ -85,8 +96,8 @@ builds: ## build the program for macOS and Windows
 	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/ringmaster
 	GOOS=windows $(GO) build -o /dev/null ./cmd/ringmaster
 
-upgrade: ## upgrade real processes from RELEASE and back, under load
-	$(GO) test ./cluster/chaos -count=1 -v -run '^TestUpgrade$$' -args -upgrade.from=$(RELEASE)
+upgrade: ## upgrade real processes from each RELEASE and back, under load
+	$(GO) test ./cluster/chaos -count=1 -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'
 
 lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 	$(GO) vet ./...
@@ -118,16 +129,22 @@ checkgenerate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## check that the generated code
 	  for f in $$made; do cmp "$$new/$$f" "$$f" || { echo "$$f is out of date: make generate"; exit 1; }; done; \
 	  echo "generated code is up to date: $$(echo "$$made" | wc -l) files"
 
-breaking: ## check that messages of RELEASE stay readable, including logs on disk
-	$(BUF) breaking --against ".git#ref=$$(git rev-parse --verify '$(RELEASE)^{commit}')"
+breaking: ## check that messages of each RELEASE stay readable, including logs on disk
+	for release in $(RELEASE); do \
+	  commit=$$(git rev-parse --verify "$$release^{commit}") && \
+	  $(BUF) breaking --against "$$(git rev-parse --git-common-dir)#format=git,ref=$$commit" || exit 1; \
+	done
 
-released: ## record the exported API of RELEASE, which later releases must keep
-	@old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && git archive $(RELEASE) | tar -x -C "$$old" && \
-	  $(GO) build -o "$$old/generate" ./internal/released/generate && find internal/released -maxdepth 1 -name '*.go' ! -name doc.go -delete && \
-	  cd "$$old" && ./generate $(RELEASE) $(CURDIR)/internal/released
+released: ## record the exported API of all releases, which later ones must keep
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(GO) build -o "$$dir/generate" ./internal/released/generate && \
+	  for release in $(RELEASES); do \
+	    mkdir "$$dir/$$release" && git archive $$release | tar -x -C "$$dir/$$release" && \
+	    (cd "$$dir/$$release" && ../generate $$release "$$dir") || exit 1; \
+	  done && \
+	  find internal/released -maxdepth 1 -name '*.go' ! -name doc.go -delete && mv "$$dir"/*.go internal/released
 
 cover: ## show test coverage
-	$(GO) test -short -coverpkg=./... -coverprofile=$(TMP)/cover.out ./...
+	$(GO) test -short -run . -coverpkg=./... -coverprofile=$(TMP)/cover.out ./...
 	$(GO) tool cover -func=$(TMP)/cover.out | tail -1
 
 bench: ## run the benchmarks

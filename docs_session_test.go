@@ -135,7 +135,7 @@ func (s *session) run(c command) {
 	s.ready(c, file)
 	deadline := time.Now().Add(shownWithin)
 	code, out := s.try(c, file)
-	for tick := time.NewTicker(100 * time.Millisecond); c.looks() && !c.matches(out) && time.Now().Before(deadline); <-tick.C {
+	for tick := time.NewTicker(100 * time.Millisecond); c.looks() && (!c.matches(out) || code != "0") && time.Now().Before(deadline); <-tick.C {
 		code, out = s.try(c, file)
 	}
 	if !c.matches(out) {

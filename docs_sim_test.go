@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // All behaviors in the documentation and the examples run on simulated clusters with faults.
@@ -23,6 +25,7 @@ func simulated(t *testing.T, program string) {
 // Complete programs on a page are built and simulated. Programs that a page creates as files
 // run in its session.
 func TestShownProgramsAreSimulated(t *testing.T) {
+	slow.Test(t)
 	if testing.Short() {
 		t.Skip("builds programs")
 	}
@@ -52,6 +55,7 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 // The ringmaster program includes the behaviors of every example and simulates them
 // together.
 func TestExamplesAreSimulated(t *testing.T) {
+	slow.Test(t)
 	var main string
 	examples := map[string]bool{}
 	for _, s := range tree(t) {

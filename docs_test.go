@@ -2,8 +2,6 @@ package ringmaster_test
 
 import (
 	"maps"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path"
@@ -13,6 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/portblock"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // A console block shows what a user types and sees:
@@ -111,8 +112,14 @@ var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.
 
 func (c command) server() bool { return server.MatchString(c.text) }
 
-// Some queries are repeated too: an actor's messages may still be in transit.
-var looking = regexp.MustCompile(`^ringmaster (status|members|ring|partitions|tree|events|indexes|actors \S+ --where|rebalance status|rebalance plan|subscription list|subscription show|call \S+ (Balance|Holder|Level|Status)$)\b`)
+// looking matches commands that only read, and whose answer may lag.
+var looking = regexp.MustCompile(strings.Join([]string{
+	`^ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|failing$)\b`,
+	`^ringmaster (rebalance (status|plan)|subscription (list|show))\b`,
+	`^ringmaster call \S+ (Balance|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
+	`^ringmaster call .* --max-lag `,
+	`^curl .*(Read: stale|/metrics|/watch\b|where=)`,
+}, "|"))
 
 func (c command) looks() bool { return looking.MatchString(c.text) }
 
@@ -211,37 +218,28 @@ func (p ports) in(text string) string {
 	})
 }
 
+var fiveDigits = regexp.MustCompile(`\b\d{5}\b`)
+
 // back replaces them with the page's ports again.
 func (p ports) back(text string) string {
-	for i := range pagePorts {
-		text = strings.ReplaceAll(text, strconv.Itoa(p.first+i), strconv.Itoa(pagePort+i))
-	}
-	return text
+	return fiveDigits.ReplaceAllStringFunc(text, func(printed string) string {
+		n, err := strconv.Atoi(printed)
+		if err != nil || n < p.first || n >= p.first+pagePorts {
+			return printed
+		}
+		return strconv.Itoa(pagePort + n - p.first)
+	})
 }
 
-// freePorts finds a block of free ports below the system's ephemeral range.
+// freePorts reserves a block of ports until the test ends.
 func freePorts(t *testing.T) ports {
 	t.Helper()
-	for range 100 {
-		p := ports{20000 + pagePorts*rand.IntN(12000/pagePorts)}
-		if p.free(t) {
-			return p
-		}
+	first, release, err := portblock.Claim(t.Context())
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatalf("no block of %d free ports", pagePorts)
-	return ports{}
-}
-
-func (p ports) free(t *testing.T) bool {
-	t.Helper()
-	for i := range pagePorts {
-		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(p.first+i))
-		if err != nil {
-			return false
-		}
-		defer l.Close()
-	}
-	return true
+	t.Cleanup(release)
+	return ports{first}
 }
 
 // buildRingmaster builds the program for the pages.
@@ -266,7 +264,21 @@ var notRun = map[string]string{
 	testCommand: "runs this test",
 }
 
-func TestConsoleBlocks(t *testing.T) {
+// expensive matches commands that compile a program, or put a cluster under load.
+var expensive = regexp.MustCompile(`^(go (run|test)|ringmaster (bench|chaos|sim))\b`)
+
+// takesLong reports whether a command leaves its page to 'make slow'.
+func (c command) takesLong() bool { return c.page != "README.md" && expensive.MatchString(c.text) }
+
+func TestConsoleBlocks(t *testing.T) { runPages(t, false) }
+
+func TestConsoleBlocksThatTakeLong(t *testing.T) {
+	slow.Test(t)
+	runPages(t, true)
+}
+
+// runPages runs the pages that take long, or all others.
+func runPages(t *testing.T, long bool) {
 	if testing.Short() {
 		t.Skip("starts clusters")
 	}
@@ -274,7 +286,7 @@ func TestConsoleBlocks(t *testing.T) {
 	texts := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(texts)) {
 		commands := consoleCommands(page, texts[page])
-		if len(commands) == 0 {
+		if len(commands) == 0 || slices.ContainsFunc(commands, command.takesLong) != long {
 			continue
 		}
 		t.Run(page, func(t *testing.T) {

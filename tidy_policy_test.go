@@ -27,7 +27,7 @@ var importRules = []importRule{
 	{"actors/actorstest", []string{"messages", "actors", "actors/index"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
-	{"actors/ring", []string{"messages"}},
+	{"actors/ring", []string{"messages", "internal/english"}},
 	// A pure function of the ring table and the nodes' reports.
 	{"actors/health", []string{"messages", "actors/ring"}},
 	{"actors/internal/call", []string{"messages", "actors"}},
@@ -52,10 +52,10 @@ var importRules = []importRule{
 	{"cluster/renewal", []string{"cluster/api", "cluster/certs"}},
 	{"cluster/gossip", []string{"messages", "actors/fault"}},
 	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica"}},
-	{"cluster/storage", []string{"messages", "actors/replica/rows"}},
+	{"cluster/storage", []string{"messages", "actors/replica/rows", "internal/sleep"}},
 	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring"}},
 	// It reaches nodes through their API, as any client does.
-	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "cluster/hostport"}},
+	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "cluster/hostport", "internal/english", "internal/sleep"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.
@@ -65,13 +65,14 @@ var importRules = []importRule{
 	// packages of their own because cluster/api uses them, too.
 	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport"}},
 	{"cluster/client/wire", []string{"messages"}},
-	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring"}},
+	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring", "cluster/internal/gate", "internal/sleep"}},
+	{"cluster/internal/gate", nil},
 	// Everything that imports OpenTelemetry. The Go client's part is a package of its own.
 	{"cluster/tracing", []string{"messages", "actors", "cluster/client", "cluster/tracing/clienttrace"}},
 	{"cluster/tracing/clienttrace", []string{"messages", "actors", "cluster/client"}},
 	// Authenticates clients and decides what they may do.
 	{"cluster/access", []string{"actors", "internal/files"}},
-	{"cluster/api", []string{"messages", "actors", "actors/ring", "actors/node", "cluster/access", "cluster/api/...", "cluster/client/..."}},
+	{"cluster/api", []string{"messages", "actors", "actors/ring", "actors/node", "cluster/access", "cluster/api/...", "cluster/client/...", "cluster/internal/gate"}},
 	{"cluster/api/openapi", []string{"actors"}},
 	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
@@ -95,23 +96,29 @@ var importRules = []importRule{
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
 	{"cluster/sim/internal/sequence", nil},
 	{"cluster/coverage", []string{"messages", "actors"}},
-	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files", "internal/netyield"}},
+	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files", "internal/netyield", "internal/sleep"}},
 
-	// Uses the exported API of the last release, which must keep compiling.
+	// Uses the exported API of each release, which must keep compiling.
 	{"internal/released", []string{"..."}},
 	{"internal/released/generate", nil},
 	// Only tests: they plant mistakes in programs.
 	{"internal/mistakes", []string{"..."}},
 	{"internal/scalebench", []string{"..."}},
+	{"internal/slow", nil},
+	{"internal/portblock", nil},
 	{"internal/cputime", nil},
 	{"internal/netyield", nil},
+	{"internal/english", nil},
+	{"internal/sleep", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},
 
-	{"cmd", []string{"messages", "actors", "actors/...", "cluster", "cluster/...", "cmd/configfile", "cmd/protogo", "cmd/scaffold", "internal/cputime", "internal/files", "internal/machine"}},
+	{"cmd", []string{"messages", "actors", "actors/...", "cluster", "cluster/...", "cmd/configfile", "cmd/internal/...", "cmd/protogo", "cmd/scaffold", "internal/cputime", "internal/english", "internal/files", "internal/machine", "internal/sleep"}},
 	{"cmd/configfile", nil},
-	{"cmd/protogo", []string{"messages", "messages/actorpb", "actors"}},
+	{"cmd/protogo", []string{"messages", "messages/actorpb", "actors", "cmd/internal/protochange"}},
+	{"cmd/internal/protochange", nil},
+	{"cmd/internal/prototree", []string{"cmd/protogo", "internal/files"}},
 	{"cmd/protoc-gen-ringmaster", []string{"cmd/protogo"}},
 	{"cmd/scaffold", []string{"messages", "actors", "cmd/protogo"}},
 	{"cmd/ringvet", []string{"cmd/ringvet/analyzer"}},
@@ -175,7 +182,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/bufbuild/protocompile",
-		[]string{"cmd/protogo"},
+		[]string{"cmd/protogo", "cmd/internal/prototree"},
 		nil,
 		"compiles proto files, so that users need no protoc",
 	},
@@ -234,8 +241,14 @@ var dependencies = []dependency{
 		"verifies the signed tokens of identity providers",
 	},
 	{
+		"github.com/go-jose/go-jose/v4",
+		[]string{"cluster/access"},
+		nil,
+		"reads the keys of identity providers; go-oidc uses it, but never drops a withdrawn key",
+	},
+	{
 		"go.yaml.in/yaml/v3",
-		[]string{"cluster/access", "cmd/configfile"},
+		[]string{"cluster/access", "cmd/configfile", "cmd/internal/prototree"},
 		[]string{"cluster", "cluster/access", "cmd/configfile"},
 		"reads files that people write, with the line of each mistake",
 	},
@@ -268,6 +281,12 @@ var dependencies = []dependency{
 		[]string{"cluster/tracing"},
 		nil,
 		"sends traces over HTTP, with the standard settings for headers and certificates",
+	},
+	{
+		"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc",
+		[]string{"cluster/tracing"},
+		nil,
+		"sends traces over gRPC, which the exporter for HTTP links anyway",
 	},
 	{
 		"go.opentelemetry.io/otel",
