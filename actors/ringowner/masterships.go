@@ -146,14 +146,17 @@ func (o *owner) masters() map[uint64]master {
 	return found
 }
 
-// isDue reports whether a mastership should be transferred now: the wanted master is not
-// the current one, and has caught up.
+// isDue reports whether a mastership should be transferred now: the current master
+// reports that the wanted one has caught up.
 func (b *balance) isDue(o *owner, partition uint64, present master, wanted *messages.ReplicaAddress) bool {
 	if len(o.table.GetAssignments()[partition].GetTarget()) > 0 {
 		return false // the move transfers the mastership itself if necessary
 	}
 	if wanted == nil || present.ReplicaReport == nil || present.GetReplicaId() == wanted.GetReplicaId() {
 		return false
+	}
+	if !o.reporting(present.node) {
+		return false // its last report is out of date
 	}
 	if mv := b.moves[partition]; mv != nil && (mv.started != 0 || o.now < mv.retryAt) {
 		return false

@@ -221,6 +221,23 @@ func TestMastershipsMoveOnlyInHealthyCluster(t *testing.T) {
 	}
 }
 
+// The last report of a member that is away no longer says where the masters are.
+func TestAbsentMasterIsNotAskedToTransfer(t *testing.T) {
+	w := newWorld(t, threeNodes())
+	m := preferred(w.ring.table())
+	w.activate("a")
+	for range 3 {
+		w.second(m)
+	}
+	w.nodes["b"].down = true
+	for range 20 {
+		w.second(m)
+	}
+	if n := w.count(TransferAsked); n != 0 {
+		t.Errorf("%d transfers were requested from a silent member, want none", n)
+	}
+}
+
 func TestFailedTransfersAreRetriedWithBackoff(t *testing.T) {
 	w := newWorld(t, threeNodes())
 	table := w.ring.table()
