@@ -122,6 +122,7 @@ func newWorldOf(t testing.TB, n int, partitions uint32, limits replica.Limits) *
 // newWorldAt has nodes whose programs support a feature level.
 func newWorldAt(t testing.TB, level uint32, n int, partitions uint32, limits replica.Limits) *world {
 	t.Helper()
+	seedRaft(t)
 	w := &world{t: t, now: 1e18, nodes: map[string]*member{}, limits: limits, parts: partitions, levels: map[string]uint32{}}
 	for i := range n {
 		id := fmt.Sprintf("N%d", i+1)
