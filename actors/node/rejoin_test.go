@@ -224,6 +224,7 @@ func TestIdleNodesWriteNoPeerRecords(t *testing.T) {
 func TestOutdatedDiskWaitsForAllMembers(t *testing.T) {
 	w := newWorld(t, 3, replica.Limits{FlushTicks: 2})
 	w.until("a formed cluster with a master for each partition", w.mastered)
+	w.until("masterships on every node", w.spread)
 	w.ticks(40)
 	copied := w.nodes["N1"].disk.clone()
 	w.fill(10, 5)
