@@ -1,4 +1,4 @@
-# Linters that need type information. tidy_*_test.go checks import rules, sizes and words.
+# Linters that need type information. internal/tidy checks import rules, sizes and words.
 version: "2"
 run:
   timeout: 10m
@@ -90,7 +90,7 @@ linters:
     staticcheck:
       checks:
         - all
-        - -ST1000 # package comments: tidy_source_test.go is stricter
+        - -ST1000 # package comments: internal/tidy is stricter
         - -ST1003 # names: revive's var-naming
         - -ST1005 # errors may start with the name of a Config field
         - -QF*    # style only
@@ -149,7 +149,7 @@ linters:
       - linters: [noctx]
         text: (net\.Listen|tls\.Conn\)\.Handshake) must not be called
       # The files that name the words to avoid.
-      - path: ^tidy_(policy|source)_test\.go$
+      - path: ^internal/tidy/(policy|source)_test\.go$
         linters: [misspell]
 formatters:
   enable: [gofumpt, gci]

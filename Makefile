@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients nats upgrade race slow long lint ringvet fix generate checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients nats upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -65,8 +65,9 @@ profile: ## update that profile
 	  $(GO) test -c -trimpath -o $$dir/cluster.test ./cluster && cd cluster && \
 	  $$dir/cluster.test -test.run '^$$' -test.bench 'Writes|Client' -test.benchtime 5s -test.cpuprofile ../cmd/ringmaster/work.pgo
 
+# The documentation's tests start first, because they take long and mostly wait.
 test: ## run the tests
-	$(GO) test ./...
+	$(GO) test ./internal/doctest ./...
 
 # npm writes this file after an installation.
 SHOP_MODULES := examples/shop/typescript/node_modules/.package-lock.json
@@ -80,11 +81,11 @@ clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and 
 race: ## run the tests of RACE with the race detector, in short mode
 	$(GO) test -race -short -run . -timeout 30m $(RACE)
 
-# The names of the tests that call slow.Test, and their packages. The simulations start first,
-# because they take longest.
+# The names of the tests that call slow.Test, and their packages. The simulations and the
+# documentation start first, because they take longest.
 SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'slow\.Test[()]' .)
 SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /slow\.Test[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
-SLOW_PACKAGES = ./cluster/sim $(sort $(dir $(SLOW_FILES)))
+SLOW_PACKAGES = ./cluster/sim ./internal/doctest $(sort $(dir $(SLOW_FILES)))
 
 slow: ## run the tests that 'go test ./...' leaves out for time
 	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' $(SLOW_PACKAGES)
@@ -115,6 +116,9 @@ fix: ## format the code and apply automatic lint fixes
 
 generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files
 	PATH="$(TMP):$$PATH" $(BUF) generate
+
+reference: ## generate the pages in docs/reference from the source
+	$(GO) test ./internal/doctest -count=1 -run '^TestReference' -update
 
 $(TMP)/protoc-gen-go-$(PROTOBUF):
 	GOBIN=$(TMP) $(GO) install google.golang.org/protobuf/cmd/protoc-gen-go@$(PROTOBUF)

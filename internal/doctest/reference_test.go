@@ -1,14 +1,12 @@
-package ringmaster_test
+package doctest
 
 import (
-	"flag"
 	"fmt"
 	"go/ast"
 	"go/constant"
 	"go/token"
 	"maps"
 	"net/http"
-	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -18,12 +16,11 @@ import (
 	"unicode"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/sourcetree"
 )
 
 // The pages in docs/reference match the source: these tests generate the limits from doc
 // comments, and compare the table of outcome codes with the API.
-
-var update = flag.Bool("update", false, "regenerate the pages in docs/reference from the source")
 
 const limitsPage = "docs/reference/limits.md"
 
@@ -54,11 +51,11 @@ var limitsOf = []struct {
 // namedElsewhere lists files whose constants appear in defaults.
 var namedElsewhere = []string{"cluster/config.go", "cluster/storage/config.go", "cluster/client/directory/watch.go"}
 
-func TestLimitsPage(t *testing.T) {
-	sources := map[string]*source{}
-	for _, s := range tree(t) {
-		if s.file != nil {
-			sources[s.path] = s
+func TestReferenceLimits(t *testing.T) {
+	sources := map[string]*sourcetree.File{}
+	for _, s := range sourcetree.Files(t) {
+		if s.Syntax != nil {
+			sources[s.Path] = s
 		}
 	}
 	known := map[string]constant.Value{}
@@ -91,18 +88,7 @@ func TestLimitsPage(t *testing.T) {
 		}
 		b.WriteString("\n## " + l.title + "\n\n" + rows(fields))
 	}
-	if *update {
-		if err := os.WriteFile(limitsPage, []byte(b.String()), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	have, err := os.ReadFile(limitsPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(have) != b.String() {
-		t.Errorf("%s does not match the source; run: go test -run TestLimitsPage -update .", limitsPage)
-	}
+	checkGenerated(t, limitsPage, b.String())
 }
 
 // limit is one row.
@@ -152,10 +138,10 @@ func (l *limit) said() string {
 }
 
 // behaviorLimits returns the exported limits of package actors.
-func behaviorLimits(sources map[string]*source) []limit {
+func behaviorLimits(sources map[string]*sourcetree.File) []limit {
 	var all []limit
 	for _, file := range slices.Sorted(maps.Keys(sources)) {
-		if s := sources[file]; path.Dir(file) == "actors" && !s.test() {
+		if s := sources[file]; path.Dir(file) == "actors" && !s.Test() {
 			constants(s, map[string]constant.Value{}, &all)
 		}
 	}
@@ -165,8 +151,8 @@ func behaviorLimits(sources map[string]*source) []limit {
 }
 
 // constants evaluates the constants of a file into known, and lists them.
-func constants(s *source, known map[string]constant.Value, list *[]limit) {
-	for _, decl := range s.file.Decls {
+func constants(s *sourcetree.File, known map[string]constant.Value, list *[]limit) {
+	for _, decl := range s.Syntax.Decls {
 		d, ok := decl.(*ast.GenDecl)
 		if !ok || d.Tok != token.CONST {
 			continue
@@ -195,10 +181,10 @@ func constants(s *source, known map[string]constant.Value, list *[]limit) {
 }
 
 // structLimits returns the fields of a struct, with their defaults from withDefaults.
-func structLimits(s *source, name string, known map[string]constant.Value) []limit {
+func structLimits(s *sourcetree.File, name string, known map[string]constant.Value) []limit {
 	defaults := defaultsIn(s, known)
 	var all []limit
-	ast.Inspect(s.file, func(n ast.Node) bool {
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
 		t, ok := n.(*ast.TypeSpec)
 		if !ok || t.Name.Name != name {
 			return true
@@ -226,7 +212,7 @@ func structLimits(s *source, name string, known map[string]constant.Value) []lim
 }
 
 // defaultsIn finds the defaults in withDefaults: set(&l.Field, value) or l.Field = value.
-func defaultsIn(s *source, known map[string]constant.Value) map[string]constant.Value {
+func defaultsIn(s *sourcetree.File, known map[string]constant.Value) map[string]constant.Value {
 	found := map[string]constant.Value{}
 	note := func(field, value ast.Expr) {
 		if u, ok := field.(*ast.UnaryExpr); ok {
@@ -238,7 +224,7 @@ func defaultsIn(s *source, known map[string]constant.Value) map[string]constant.
 			}
 		}
 	}
-	for _, decl := range s.file.Decls {
+	for _, decl := range s.Syntax.Decls {
 		f, ok := decl.(*ast.FuncDecl)
 		if !ok || f.Name.Name != "withDefaults" {
 			continue
@@ -371,14 +357,14 @@ var onlyInside = []string{"UNSPECIFIED", "NOT_MASTER", "TOO_EARLY"}
 // The table of codes matches the API.
 func TestCodesPage(t *testing.T) {
 	statuses, codes, names := map[string]string{}, map[string]string{}, []string{}
-	for _, s := range tree(t) {
-		switch s.path {
+	for _, s := range sourcetree.Files(t) {
+		switch s.Path {
 		case "cluster/api/problem.go":
 			statuses = answersByCode(s, "statusOf")
 		case "cluster/api/rpc.go":
 			codes = answersByCode(s, "rpcCode")
 		case "messages/wire.proto":
-			names = codesOf(s.text)
+			names = codesOf(s.Text)
 		}
 	}
 	numbers := map[string]int{}
@@ -406,9 +392,9 @@ func TestCodesPage(t *testing.T) {
 
 // answersByCode reads a function that switches over codes, and lists what it returns for
 // each. Cases without a return statement get the function's last one.
-func answersByCode(s *source, function string) map[string]string {
+func answersByCode(s *sourcetree.File, function string) map[string]string {
 	found := map[string]string{}
-	for _, decl := range s.file.Decls {
+	for _, decl := range s.Syntax.Decls {
 		f, ok := decl.(*ast.FuncDecl)
 		if !ok || f.Name.Name != function {
 			continue

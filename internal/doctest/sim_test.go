@@ -1,4 +1,4 @@
-package ringmaster_test
+package doctest
 
 import (
 	"os"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/sourcetree"
 )
 
 // All behaviors in the documentation and the examples run on simulated clusters with faults.
@@ -58,19 +59,19 @@ func TestExamplesAreSimulated(t *testing.T) {
 	slow.Test(t)
 	var main string
 	examples := map[string]bool{}
-	for _, s := range tree(t) {
+	for _, s := range sourcetree.Files(t) {
 		switch {
-		case s.path == "cmd/ringmaster/main.go":
-			main = s.text
-		case strings.HasPrefix(s.path, "examples/") && !strings.HasSuffix(s.path, "_test.go") && !s.generated() && strings.Contains(s.text, ".Define"):
-			examples[path.Dir(s.path)] = true
+		case s.Path == "cmd/ringmaster/main.go":
+			main = s.Text
+		case strings.HasPrefix(s.Path, "examples/") && !strings.HasSuffix(s.Path, "_test.go") && !s.Generated() && strings.Contains(s.Text, ".Define"):
+			examples[path.Dir(s.Path)] = true
 		}
 	}
 	if len(examples) < 8 {
 		t.Errorf("only %d examples define behaviors: %v", len(examples), examples)
 	}
 	for example := range examples {
-		if !strings.Contains(main, `"`+module+"/"+example+`"`) {
+		if !strings.Contains(main, `"`+sourcetree.Module+"/"+example+`"`) {
 			t.Errorf("cmd/ringmaster does not include the behaviors of %s", example)
 		}
 	}

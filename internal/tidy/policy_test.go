@@ -1,11 +1,11 @@
-// Package ringmaster_test tests the project itself: import rules, dependencies,
-// source style, and the documentation.
-package ringmaster_test
+package tidy
+
+import "github.com/ringmaster/ringmaster/internal/sourcetree"
 
 // This file is policy. If a change violates it, fix the change; change the policy only
 // with a convincing reason.
 
-const module = "github.com/ringmaster/ringmaster"
+const module = sourcetree.Module
 
 // An importRule lists what one package may import from this module. "x/..." means x and
 // everything below it. Every package needs a rule.
@@ -105,6 +105,10 @@ var importRules = []importRule{
 	// Only tests: they plant mistakes in programs.
 	{"internal/mistakes", []string{"..."}},
 	{"internal/scalebench", []string{"..."}},
+	// Only tests: they check the project's code and documentation.
+	{"internal/tidy", nil},
+	{"internal/doctest", nil},
+	{"internal/sourcetree", nil},
 	{"internal/slow", nil},
 	{"internal/portblock", nil},
 	{"internal/cputime", nil},
@@ -503,6 +507,6 @@ var exceptions = []exception{
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/bad/waiting.go", "a sample that ringvet must report"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/good/good.go", "a sample that ringvet must accept"},
-	{"word", "tidy_policy_test.go", "this file names the words"},
-	{"word", "tidy_source_test.go", "this file tests the check with the words"},
+	{"word", "internal/tidy/policy_test.go", "this file names the words"},
+	{"word", "internal/tidy/source_test.go", "this file tests the check with the words"},
 }

@@ -1,4 +1,4 @@
-package ringmaster_test
+package doctest
 
 import (
 	"maps"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/internal/portblock"
 	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/sourcetree"
 )
 
 // A console block shows what a user types and sees:
@@ -189,9 +190,9 @@ func (c command) matches(got string) bool {
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	for _, s := range tree(t) {
-		if path.Ext(s.path) == ".md" {
-			found[s.path] = s.text
+	for _, s := range sourcetree.Files(t) {
+		if path.Ext(s.Path) == ".md" {
+			found[s.Path] = s.Text
 		}
 	}
 	return found
@@ -246,7 +247,7 @@ func freePorts(t *testing.T) ports {
 func buildRingmaster(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "./cmd/ringmaster").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, sourcetree.Root+"/cmd/ringmaster").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go build ./cmd/ringmaster: %v\n%s", err, out)
 	}
@@ -292,7 +293,7 @@ func runPages(t *testing.T, long bool) {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel() // it mostly waits for nodes
 			// Guides start in an empty directory, a README in its own.
-			dir := path.Dir(page)
+			dir := filepath.Join(sourcetree.Root, path.Dir(page))
 			if strings.HasPrefix(page, "docs/") {
 				dir = t.TempDir()
 			}
@@ -338,7 +339,7 @@ func TestREADME(t *testing.T) {
 	if !slices.ContainsFunc(commands, func(c command) bool { return c.text == testCommand }) {
 		t.Errorf("README.md does not show %q", testCommand)
 	}
-	ci, err := os.ReadFile(".ci/run")
+	ci, err := os.ReadFile(sourcetree.Root + "/.ci/run")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -349,26 +350,11 @@ func TestREADME(t *testing.T) {
 
 var link = regexp.MustCompile(`\]\(([^)#:\s"]+)(#[^)]*)?\)`)
 
-// ARCHITECTURE.md describes every package, and the main documents stay short.
-func TestArchitecture(t *testing.T) {
-	all := pages(t)
-	for _, rule := range importRules {
-		if !strings.HasPrefix(rule.folder, "examples/") && !strings.Contains(all["ARCHITECTURE.md"], "`"+rule.folder+"`") {
-			t.Errorf("ARCHITECTURE.md does not describe %s", rule.folder)
-		}
-	}
-	for page, limit := range map[string]int{"ARCHITECTURE.md": 2500, "CHANGELOG.md": 300} {
-		if words := len(strings.Fields(all[page])); words == 0 || words > limit {
-			t.Errorf("%s has %d words, the limit is %d", page, words, limit)
-		}
-	}
-}
-
 // Links within the project lead to existing files.
 func TestLinks(t *testing.T) {
 	for page, text := range pages(t) {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
-			if _, err := os.Stat(filepath.Join(path.Dir(page), m[1])); err != nil {
+			if _, err := os.Stat(filepath.Join(sourcetree.Root, path.Dir(page), m[1])); err != nil {
 				t.Errorf("%s links to %s: %v", page, m[1], err)
 			}
 		}

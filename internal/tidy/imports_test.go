@@ -1,4 +1,4 @@
-package ringmaster_test
+package tidy
 
 import (
 	"encoding/json"
@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/sourcetree"
 )
 
 // A pkg is one package as reported by 'go list'.
@@ -25,6 +27,7 @@ func packages(t *testing.T) map[string]*pkg {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-e", "-deps",
 		"-json=ImportPath,Dir,Name,Standard,Imports,TestImports,XTestImports,Module", "./...")
+	cmd.Dir = sourcetree.Root
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
@@ -43,11 +46,8 @@ func packages(t *testing.T) map[string]*pkg {
 	}
 }
 
-// folderOf returns a package's folder in this module; the root's is "".
+// folderOf returns a package's folder in this module.
 func folderOf(importPath string) (folder string, ours bool) {
-	if importPath == module {
-		return "", true
-	}
 	return strings.CutPrefix(importPath, module+"/")
 }
 
@@ -173,9 +173,7 @@ func importFindings(f *findings, byPath map[string]*pkg) {
 		if !ours {
 			continue
 		}
-		if folder != "" {
-			f.add("import", folder, importProblems(folder, p.Imports))
-		}
+		f.add("import", folder, importProblems(folder, p.Imports))
 		tests := slices.Concat(p.TestImports, p.XTestImports)
 		f.add("dependency", folder, dependencyProblems(folder, p.Imports, false, used))
 		f.add("dependency", folder, dependencyProblems(folder, tests, true, used))

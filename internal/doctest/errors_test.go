@@ -1,8 +1,7 @@
-package ringmaster_test
+package doctest
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -20,7 +19,7 @@ gRPC errors. ` + "`ringmaster explain ID`" + ` shows the same text. [Outcomes](.
 `
 
 // The error page is generated from the table in the source.
-func TestErrorsPage(t *testing.T) {
+func TestReferenceErrors(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(errorsHead)
 	for _, trouble := range api.ErrorCatalog() {
@@ -29,18 +28,7 @@ func TestErrorsPage(t *testing.T) {
 			b.WriteString("- " + inMarkdown(step) + "\n")
 		}
 	}
-	if *update {
-		if err := os.WriteFile(errorsPage, []byte(b.String()), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	have, err := os.ReadFile(errorsPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(have) != b.String() {
-		t.Errorf("%s does not match the source; run: go test -run TestErrorsPage -update .", errorsPage)
-	}
+	checkGenerated(t, errorsPage, b.String())
 }
 
 // inMarkdown escapes characters that Markdown would interpret.
