@@ -167,11 +167,10 @@ func (a *app) chaosTarget(ctx context.Context, h *chaosConfig) (end func(sound b
 		h.Target, err = chaos.NewRemote(ctx, h.addrs)
 		return func(bool) error { return nil }, err
 	}
-	program, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("find the executable for the nodes: %w", err)
+	if h.processes.Program, err = a.program.Restartable(ctx, "node"); err != nil {
+		return nil, err
 	}
-	h.processes.Program = program
+	h.processes.Prefix = a.program.Prefix
 	temporary := h.processes.Dir == ""
 	if temporary {
 		if h.processes.Dir, err = os.MkdirTemp("", "ringmaster-chaos-"); err != nil {

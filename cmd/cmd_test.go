@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-rooms":     func() { cmd.Main(counter.Behavior(), register.Behavior(), room.Behavior()) },
 		"ringmaster-faulty":    faulty,
 		"ringmaster-panicking": panicking,
+		"myapp":                myapp,
 	})
 }
 
@@ -53,7 +54,7 @@ func runScripts(t *testing.T, long bool) {
 	}
 	testscript.Run(t, testscript.Params{
 		Files: slices.DeleteFunc(files, func(file string) bool {
-			return slices.Contains([]string{"chaos.txtar", "sim.txtar"}, filepath.Base(file)) != long
+			return slices.Contains([]string{"chaos.txtar", "sim.txtar", "subcommand_restart.txtar"}, filepath.Base(file)) != long
 		}),
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
 		Setup: func(e *testscript.Env) error {

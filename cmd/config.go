@@ -50,7 +50,7 @@ func (a *app) inspect(args []string) (*invocation, error) {
 		return nil, &exitError{ExitUsage, err}
 	}
 	if c == root {
-		return nil, exitf(ExitUsage, "%s is not a command of %s", args[0], ownName)
+		return nil, exitf(ExitUsage, "%s is not a command of %s", args[0], a.program.Name())
 	}
 	if err := c.ParseFlags(rest); err != nil {
 		return nil, &exitError{ExitUsage, fmt.Errorf("%s: %w", c.CommandPath(), flagError(c, err))}
@@ -197,7 +197,7 @@ func (i *invocation) example(asTOML bool) string {
 	fmt.Fprintf(&b, `# Settings for 'ringmaster %s'. Remove the # before a setting to change it.
 # Flags and environment variables override this file. Relative paths start at
 # the working directory.
-`, strings.TrimPrefix(i.command.CommandPath(), i.app.program+" "))
+`, strings.TrimPrefix(i.command.CommandPath(), i.app.program.Name()+" "))
 	i.command.Flags().SortFlags = false
 	i.command.Flags().VisitAll(func(f *pflag.Flag) {
 		if isOnlyGiven(f) || f.Name == "config" || f.Hidden || f.Deprecated != "" {

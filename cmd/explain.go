@@ -99,12 +99,12 @@ func (p *page) wrapped(first, next, text string) {
 	line := first
 	for word := range strings.FieldsSeq(p.app.pasteable(text)) {
 		if len(strings.TrimSpace(line)) > len(strings.TrimSpace(first)) && width(line+word) > lineWidth-2 {
-			p.linef("%s", strings.TrimRight(line, " "))
+			p.data(strings.TrimRight(line, " "))
 			line = next
 		}
 		line += word + " "
 	}
-	p.linef("%s", strings.TrimRight(line, " "))
+	p.data(strings.TrimRight(line, " "))
 }
 
 // storageErrorIDs maps the kinds of storage.Error to error IDs.

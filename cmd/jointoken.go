@@ -71,7 +71,7 @@ func (a *app) joinToken(ctx context.Context, r *remote, out *output, m *enroll.C
 	if err != nil {
 		return err
 	}
-	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", a.program, view.ID, quoted(view.Token))}
+	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", a.program.Name(), view.ID, quoted(view.Token))}
 	where := "another machine"
 	if token, err := enroll.ParseToken(view.Token); err == nil && onLoopback(token.Address) {
 		where = "this machine (the node listens on loopback only)"

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 )
 
 // Main runs the command line with the process's arguments and exits. Unless GOGC is set, it
@@ -47,8 +48,25 @@ type Streams struct {
 }
 
 // Run runs one command line and returns its exit code. Servers run until ctx ends.
+//
+// A program with commands of its own can offer these under a subcommand:
+//
+//	case "ringmaster":
+//		os.Exit(cmd.Run(ctx, os.Args[2:], streams, behaviors...))
+//
+// Run compares args with os.Args to find the words that lead to it. Help and hints show
+// them, and sim and chaos use them to start the program again. The program must therefore
+// call Run before it opens ports or files that only one process can have.
 func Run(ctx context.Context, args []string, streams Streams, behaviors ...*actors.Behavior) int {
-	app := &app{behaviors: behaviors, streams: streams, getenv: os.LookupEnv, program: programName(args), args: args}
+	if program.AnswerProbe(args) {
+		return ExitOK
+	}
+	self := program.Find(os.Args, args)
+	args, answered := self.Complete(args, streams.Out)
+	if answered {
+		return ExitOK
+	}
+	app := &app{behaviors: behaviors, streams: streams, getenv: os.LookupEnv, program: self, args: args}
 	root := app.root()
 	root.SetArgs(args)
 	root.SetIn(streams.In)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 )
 
 type app struct {
@@ -32,8 +33,9 @@ type app struct {
 
 	// top is the root command. program is what the user types to run it, and reach the
 	// flags that select the same nodes; see pasteable.
-	top            *cobra.Command
-	program, reach string
+	top     *cobra.Command
+	program program.Program
+	reach   string
 }
 
 // The groups of commands in the help text.
@@ -47,10 +49,10 @@ const (
 )
 
 func (a *app) root() *cobra.Command {
-	a.program = cmp.Or(a.program, ownName)
+	a.program.Executable = cmp.Or(a.program.Executable, ownName)
 	root := &cobra.Command{
-		Use:         shellName(a.program),
-		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.program},
+		Use:         a.program.ShellName(),
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.program.Name()},
 		Short:       "Run, inspect and call replicated Go actors",
 		Long: `Ringmaster runs actors on a cluster of nodes. The nodes find each other by
 gossip and replicate the state of every actor.
@@ -97,11 +99,14 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
 	root.InitDefaultHelpCmd()
 	strictHelp(root)
-	root.InitDefaultCompletionCmd()
+	a.program.AddCompletion(root)
 	everyCommand(root, describeEnvironment)
 	everyCommand(root, lenientFlags)
 	a.top = root
-	everyCommand(root, func(c *cobra.Command) { c.Long, c.Example = a.pasteable(c.Long), a.pasteable(c.Example) })
+	everyCommand(root, func(c *cobra.Command) {
+		c.Long, c.Example = a.pasteable(c.Long), a.pasteable(c.Example)
+		c.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = a.pasteable(f.Usage) })
+	})
 	return root
 }
 

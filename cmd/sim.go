@@ -117,7 +117,12 @@ func (a *app) sim(ctx context.Context, h *simConfig) error {
 	for i := range seeds {
 		seeds[i] = h.Seed + uint64(i)
 	}
-	pool := &simPool{app: a, job: h.simJob, jobs: h.jobs, timeLimit: h.timeLimit}
+	executable, err := a.program.Restartable(ctx, "sim")
+	if err != nil {
+		return err
+	}
+	worker := slices.Concat([]string{executable}, a.program.Prefix, []string{"sim", "--worker"})
+	pool := &simPool{app: a, worker: worker, job: h.simJob, jobs: h.jobs, timeLimit: h.timeLimit}
 	sum, err := pool.run(ctx, seeds)
 	if err != nil {
 		return err

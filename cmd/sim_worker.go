@@ -112,9 +112,15 @@ func openedBackup(path string) (b sim.Backup, done func(), err error) {
 	return r, r.Close, nil
 }
 
-// simWork runs jobs from stdin, one per line, until its end.
+// workerReady is the line that a worker prints before its results. What precedes it is the
+// program's own output.
+const workerReady = "simulation worker ready\n"
+
+// simWork runs jobs from stdin, one per line, until its end. It uses the streams of the
+// process, because those are the ones that its parent holds.
 func (a *app) simWork(ctx context.Context) error {
-	in, out := json.NewDecoder(a.streams.In), json.NewEncoder(a.streams.Out)
+	fmt.Fprint(os.Stdout, workerReady)
+	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for ctx.Err() == nil {
 		var j simJob
 		if err := in.Decode(&j); errors.Is(err, io.EOF) {
@@ -148,12 +154,8 @@ type simWorker struct {
 	said *tailWriter
 }
 
-func startWorker(ctx context.Context) (*simWorker, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("find the executable for simulations: %w", err)
-	}
-	w := &simWorker{process: exec.CommandContext(ctx, program, "sim", "--worker"), said: &tailWriter{}}
+func startWorker(ctx context.Context, command []string) (_ *simWorker, err error) {
+	w := &simWorker{process: exec.CommandContext(ctx, command[0], command[1:]...), said: &tailWriter{}}
 	w.process.Stderr = w.said
 	if w.in, err = w.process.StdinPipe(); err != nil {
 		return nil, err
@@ -165,6 +167,12 @@ func startWorker(ctx context.Context) (*simWorker, error) {
 	w.out = bufio.NewReader(out)
 	if err := w.process.Start(); err != nil {
 		return nil, fmt.Errorf("start a simulation process: %w", err)
+	}
+	for line := ""; !strings.HasSuffix(line, workerReady); {
+		if line, err = w.out.ReadString('\n'); err != nil {
+			w.end()
+			return nil, fmt.Errorf("a simulation process ended before its first run: %s: %s", w.process.ProcessState, w.said)
+		}
 	}
 	return w, nil
 }
@@ -228,7 +236,9 @@ const repeatedOneIn = 20
 
 // simPool distributes seeds to workers.
 type simPool struct {
-	app       *app
+	app *app
+	// worker is the command line of a worker.
+	worker    []string
 	job       simJob
 	jobs      int
 	timeLimit time.Duration
@@ -262,7 +272,7 @@ func (p *simPool) run(ctx context.Context, seeds []uint64) (*simSummary, error) 
 
 // work runs seeds in one worker process.
 func (p *simPool) work(ctx context.Context, next func() (uint64, bool), done func(*simRun)) error {
-	w, err := startWorker(ctx)
+	w, err := startWorker(ctx, p.worker)
 	if err != nil {
 		return err
 	}

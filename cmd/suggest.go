@@ -1,24 +1,19 @@
 package cmd
 
 import (
-	"os"
-	"path"
-	"path/filepath"
 	"regexp"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 )
 
 // ownName is the program name in texts of this package and of nodes. pasteable replaces it
 // with the name of the running program.
-const ownName = "ringmaster"
+const ownName = program.Default
 
 // suggestion finds commands in texts, but not names of files or directories.
 var suggestion = regexp.MustCompile(`(^|[^\w./-])` + ownName + `((?: [a-z]+)+)`)
@@ -26,7 +21,8 @@ var suggestion = regexp.MustCompile(`(^|[^\w./-])` + ownName + `((?: [a-z]+)+)`)
 // pasteable rewrites the commands in a text so that they can be pasted into the same
 // terminal: with the name of this program and the flags that reach the same nodes.
 func (a *app) pasteable(text string) string {
-	if a.top == nil || a.program == ownName && a.reach == "" {
+	name := a.program.Name()
+	if a.top == nil || name == ownName && a.reach == "" {
 		return text
 	}
 	var out strings.Builder
@@ -44,8 +40,12 @@ func (a *app) pasteable(text string) string {
 			continue // "this version of ringmaster reads ..."
 		}
 		end := at[4] + words
-		out.WriteString(text[done:at[3]] + a.program + text[at[4]:end])
-		if done = end; command.Flags().Lookup("addr") != nil && !namesNodes(text[end:]) {
+		if strings.HasSuffix(text[:at[4]], name) { // as in "myapp ringmaster sim"
+			out.WriteString(text[done:end])
+		} else {
+			out.WriteString(text[done:at[3]] + name + text[at[4]:end])
+		}
+		if done = end; command.Flags().Lookup("addr") != nil && !namesNodes(text[end:]) && !strings.HasPrefix(text[end:], a.reach) {
 			out.WriteString(a.reach)
 		}
 	}
@@ -73,46 +73,5 @@ func (a *app) noteReach(f *pflag.FlagSet) {
 	}
 }
 
-// programName returns what the user typed to run this program, without args.
-func programName(args []string) string {
-	typed := len(os.Args) - len(args)
-	if typed < 1 || typed > 1 && len(args) == 0 || !slices.Equal(os.Args[typed:], args) {
-		return ownName // Run was given arguments that nobody typed
-	}
-	words := slices.Clone(os.Args[:typed])
-	for i := range words {
-		words[i] = quoted(words[i])
-	}
-	if strings.Contains(filepath.ToSlash(os.Args[0]), "/go-build") {
-		words[0] = "go run " + builtPackage()
-	}
-	return strings.Join(words, " ")
-}
-
-// shellName is the program name for shell completion.
-func shellName(program string) string {
-	words := strings.Fields(program)
-	return strings.TrimSuffix(path.Base(filepath.ToSlash(strings.Trim(words[len(words)-1], "'"))), ".exe")
-}
-
-// builtPackage is the package path of this program relative to its module.
-func builtPackage() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "."
-	}
-	below, is := strings.CutPrefix(info.Path, info.Main.Path+"/")
-	if !is {
-		return "."
-	}
-	return "./" + below
-}
-
-// quoted quotes an argument for the shell if necessary. On Windows, backslashes in paths
-// need no quotes.
-func quoted(arg string) string {
-	if slashed := strings.ReplaceAll(arg, `\`, "/"); runtime.GOOS == "windows" && ring.Quoted(slashed) == slashed {
-		return arg
-	}
-	return ring.Quoted(arg)
-}
+// quoted quotes an argument for the shell if necessary.
+func quoted(arg string) string { return program.Quote(arg) }

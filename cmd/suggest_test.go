@@ -3,13 +3,14 @@ package cmd
 import (
 	"testing"
 
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/examples/counter"
 )
 
 // typed returns an app after it has read a command line.
-func typed(t *testing.T, program string, args ...string) *app {
+func typed(t *testing.T, name string, args ...string) *app {
 	t.Helper()
-	a := &app{program: program, getenv: func(string) (string, bool) { return "", false }}
+	a := &app{program: program.Program{Executable: name}, getenv: func(string) (string, bool) { return "", false }}
 	a.behaviors = append(a.behaviors, counter.Behavior())
 	c, rest, err := a.root().Find(args)
 	if err != nil {

@@ -23,6 +23,9 @@ import (
 type ProcessConfig struct {
 	// Program is the executable; it must have the command node. Required.
 	Program string
+	// Prefix has the arguments before the command, for a program that calls cmd.Run under
+	// a subcommand.
+	Prefix []string
 	// Dir is for the nodes' data and logs. Required.
 	Dir string
 	// Nodes is the initial number of nodes; Partitions and Replicas are those of the
@@ -216,7 +219,7 @@ func (p *Processes) Start(_ context.Context, node string) error {
 		return err
 	}
 	defer log.Close()
-	program, flags := p.cfg.Program, p.flags(n)
+	program, flags := p.cfg.Program, slices.Concat(p.cfg.Prefix, p.flags(n))
 	if spaces := p.cfg.Namespaces; spaces != nil {
 		program, flags = "ip", append([]string{"netns", "exec", spaces.host(n.host), program}, flags...)
 	}
@@ -412,7 +415,8 @@ func (p *Processes) Shrink(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, p.cfg.Program, "node", "decommission", node, "--wait", "--addr", strings.Join(p.others(node), ","))
+	args := []string{"node", "decommission", node, "--wait", "--addr", strings.Join(p.others(node), ",")}
+	cmd := exec.CommandContext(ctx, p.cfg.Program, slices.Concat(p.cfg.Prefix, args)...)
 	cmd.Env = environment()
 	if text, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("decommission %s: %w: %s", node, err, text)

@@ -122,6 +122,7 @@ var importRules = []importRule{
 	{"cmd/configfile", nil},
 	{"cmd/protogo", []string{"messages", "messages/actorpb", "actors", "cmd/internal/protochange"}},
 	{"cmd/internal/protochange", nil},
+	{"cmd/internal/program", []string{"actors/ring"}},
 	{"cmd/internal/prototree", []string{"cmd/protogo", "internal/files"}},
 	{"cmd/protoc-gen-ringmaster", []string{"cmd/protogo"}},
 	{"cmd/scaffold", []string{"messages", "actors", "cmd/protogo"}},
@@ -306,13 +307,13 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/spf13/cobra",
-		[]string{"cmd"},
+		[]string{"cmd", "cmd/internal/..."},
 		nil,
 		"commands, flags, help and shell completion",
 	},
 	{
 		"github.com/spf13/pflag",
-		[]string{"cmd"},
+		[]string{"cmd", "cmd/internal/..."},
 		nil,
 		"cobra's flags, to give each an environment variable",
 	},
