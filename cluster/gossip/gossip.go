@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/ringmaster/ringmaster/internal/loglimit"
 )
 
 // Gossip is this node's participation in gossip. Its methods may be called from any
@@ -25,10 +27,10 @@ type Gossip struct {
 	streams *streams
 	keyring *memberlist.Keyring
 	// keyChange is held while keys are removed.
-	keyChange   sync.Mutex
-	meta        atomic.Pointer[[]byte]
-	mailbox     *mailbox
-	rateLimiter *rateLimiter
+	keyChange sync.Mutex
+	meta      atomic.Pointer[[]byte]
+	mailbox   *mailbox
+	logLimit  loglimit.Limiter[string]
 	// goodbyes may be used while mu is held.
 	goodbyes *memberlist.TransmitLimitedQueue
 
@@ -77,7 +79,7 @@ func Start(config Config) (*Gossip, error) {
 
 func newGossip(config Config) *Gossip {
 	g := &Gossip{
-		config: config, mailbox: newMailbox(), rateLimiter: &rateLimiter{}, goodbyes: newGoodbyes(config.MembersMax),
+		config: config, mailbox: newMailbox(), goodbyes: newGoodbyes(config.MembersMax),
 		rejoin: make(chan struct{}, 1), introduced: make(chan struct{}), join: config.Join,
 		problems: make(map[string]error), resolved: make(map[string]bool),
 	}
@@ -94,7 +96,7 @@ func (g *Gossip) open() error {
 		}
 		g.keyring = keyring
 	}
-	logger := memberlistLog{g.config.Logger, g.rateLimiter}.asLogger()
+	logger := memberlistLog{g.config.Logger, &g.logLimit}.asLogger()
 	inner, err := listen(g.config.Bind, logger)
 	if err != nil {
 		return err
@@ -253,7 +255,7 @@ func (g *Gossip) onRefused(from string, err error) {
 		return
 	}
 	host, _, _ := net.SplitHostPort(from)
-	if g.ctx.Err() == nil && g.rateLimiter.first(host+" "+err.Error()) {
+	if g.ctx.Err() == nil && g.logLimit.Allow(host+" "+err.Error()) {
 		g.config.Logger.Warn("gossip stream refused", "from", from, "cause", err)
 	}
 }

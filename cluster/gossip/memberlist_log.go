@@ -5,13 +5,15 @@ import (
 	"log"
 	"log/slog"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/loglimit"
 )
 
 // memberlistLog converts memberlist's log lines. Its errors become warnings, everything
 // else debug messages: important changes are reported as an Event.
 type memberlistLog struct {
-	logger      *slog.Logger
-	rateLimiter *rateLimiter
+	logger *slog.Logger
+	limit  *loglimit.Limiter[string]
 }
 
 func (l memberlistLog) asLogger() *log.Logger { return log.New(l, "", 0) }
@@ -30,7 +32,7 @@ func (l memberlistLog) Write(line []byte) (int, error) {
 		text = rest
 	}
 	text = strings.TrimPrefix(text, "memberlist: ")
-	if level == slog.LevelDebug || l.rateLimiter.first(text[:min(len(text), 40)]) {
+	if level == slog.LevelDebug || l.limit.Allow(text[:min(len(text), 40)]) {
 		l.logger.Log(context.Background(), level, "memberlist", "line", text)
 	}
 	return len(line), nil

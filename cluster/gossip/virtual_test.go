@@ -216,7 +216,7 @@ func (c *simCluster) start(join ...string) *Gossip {
 	g.meta.Store(&meta)
 	g.name = memberName(&self.Member)
 	g.directory = newDirectory(self, config.Forget, time.Now)
-	mc := g.memberlistConfig(host, e.address.Port, memberlistLog{config.Logger, g.rateLimiter}.asLogger())
+	mc := g.memberlistConfig(host, e.address.Port, memberlistLog{config.Logger, &g.logLimit}.asLogger())
 	mc.Transport = e
 	if g.list, err = memberlist.Create(mc); err != nil {
 		c.t.Fatal(err)

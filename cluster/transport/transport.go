@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/internal/loglimit"
 )
 
 // Transport has a node's links. Its methods may be called from any goroutine, but Close
@@ -29,8 +31,8 @@ type Transport struct {
 	// running counts the transport's goroutines.
 	running sync.WaitGroup
 
-	counters       counters
-	refusalLimiter refusalLimiter
+	counters counters
+	refusals loglimit.Limiter[refusalKey]
 
 	// mu guards the following fields.
 	mu        sync.Mutex
