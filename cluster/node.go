@@ -31,6 +31,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/mount"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
@@ -59,6 +60,8 @@ type Node struct {
 	workers *workers
 	engine  *node.Node
 	server  *api.Server
+	// mounted serves the API on servers of the program.
+	mounted *mount.Handler
 	client  *client.Client
 	// delivery posts the events of subscriptions.
 	delivery *delivery.Service
@@ -374,6 +377,7 @@ func (n *Node) startServer(others *http.Transport) error {
 		return err
 	}
 	n.server, n.client = server, client.InProcess(view{n}, n.clientOptions()...)
+	n.mounted = mount.New(server, n.clientTLS(), n.cfg.Insecure)
 	n.share = n.shareAccess()
 	n.certificates = n.watchCertificates()
 	go func() {

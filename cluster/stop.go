@@ -142,7 +142,13 @@ func (n *Node) endPause() {
 func (n *Node) leave(ctx context.Context, others bool) error {
 	ctx, cancel := context.WithTimeout(ctx, callsTimeout)
 	defer cancel()
+	drained := n.mounted.Refuse()
 	err := n.server.Shutdown(ctx)
+	select {
+	case <-drained:
+	case <-ctx.Done():
+		err = errors.Join(err, ctx.Err())
+	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		n.logger.Warn("stopped with pending calls", "waited", callsTimeout)
 		err = nil
@@ -164,6 +170,7 @@ func (n *Node) closeParts(dead bool) error {
 	}
 	if n.server != nil {
 		n.client.Close()
+		n.mounted.Close()
 		errs = append(errs, n.server.Close())
 	} else if n.port != nil {
 		errs = append(errs, n.port.Close())

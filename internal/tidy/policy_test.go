@@ -50,8 +50,8 @@ var importRules = []importRule{
 	{"cluster/certs", []string{"internal/files"}},
 	// Renews certificates of running nodes, through their API.
 	{"cluster/renewal", []string{"cluster/api", "cluster/certs"}},
-	{"cluster/gossip", []string{"messages", "actors/fault"}},
-	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica"}},
+	{"cluster/gossip", []string{"messages", "actors/fault", "internal/loglimit"}},
+	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica", "internal/loglimit"}},
 	{"cluster/storage", []string{"messages", "actors/replica/rows", "internal/sleep"}},
 	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring"}},
 	// It reaches nodes through their API, as any client does.
@@ -80,6 +80,7 @@ var importRules = []importRule{
 	// Runs subscriptions. Receivers of their events need only cluster/webhook.
 	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook"}},
 	{"cluster/webhook", nil},
+	{"cluster/internal/mount", []string{"cluster/api"}},
 	// Changes gossip keys on all members, which it reaches through their API.
 	{"cluster/keyring", []string{"cluster/api", "cluster/gossip", "internal/files"}},
 	// Files for browsers. They use the API over the network.
@@ -113,6 +114,7 @@ var importRules = []importRule{
 	{"internal/portblock", nil},
 	{"internal/cputime", nil},
 	{"internal/netyield", nil},
+	{"internal/loglimit", nil},
 	{"internal/english", nil},
 	{"internal/sleep", nil},
 	{"internal/files", nil},
