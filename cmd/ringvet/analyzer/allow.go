@@ -105,7 +105,7 @@ func (a *allowances) problems() []analysis.Diagnostic {
 		}
 		found = append(found, analysis.Diagnostic{
 			Pos: one.pos, Category: string(excuses),
-			Message: what + " (" + page + "#" + string(excuses) + ")", URL: pageURL + "#" + string(excuses),
+			Message: what + " (" + page + "#" + suppressionsSection + ")", URL: pageURL + "#" + suppressionsSection,
 		})
 	}
 	return found

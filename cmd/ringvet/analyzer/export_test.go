@@ -6,5 +6,5 @@ func Messages() []string {
 	for name := range rules {
 		all = append(all, message(name, "something"))
 	}
-	return append(all, page+"#"+string(excuses))
+	return append(all, page+"#"+suppressionsSection)
 }

@@ -25,6 +25,10 @@ const (
 	excuses    ruleName = "excuses"
 )
 
+// suppressionsSection is the section for the category excuses, whose name is released in the
+// JSON output.
+const suppressionsSection = "suppressions"
+
 // page documents every rule; pageURL is its address.
 const (
 	page    = "docs/guides/turn-rules.md"

@@ -18,7 +18,7 @@ func handle(tx *actors.Tx[*pb.Room]) {
 	helper() //ringmaster:allow the helper counts
 	hits++   //ringmaster:allowed is another word // want `a change of hits`
 	hits++   /*ringmaster:allow not this way*/ // want `a change of hits`
-	hits++   //ringmaster:allow // want `a change of hits` `//ringmaster:allow needs a reason: explain why this line is allowed \(docs/guides/turn-rules.md#excuses\)`
+	hits++   //ringmaster:allow // want `a change of hits` `//ringmaster:allow needs a reason: explain why this line is allowed \(docs/guides/turn-rules.md#suppressions\)`
 
 	tx.State.Posts++ //ringmaster:allow it need not // want `//ringmaster:allow is not needed here; remove it`
 	misses++         //ringmaster:allow it is excused for its own line only
