@@ -79,8 +79,7 @@ func papers() []*actors.Behavior {
 
 // TestQuantity stores many actors and timers on one node, and activates up to 100,000 of the
 // actors. None of them needs a goroutine. Passivated actors need no memory, active ones no
-// more than documented. docs/concepts/life.md has the figures of
-// -quantity=200000.
+// more than docs/scale.md states.
 func TestQuantity(t *testing.T) {
 	slow.Test(t)
 	if testing.Short() {
