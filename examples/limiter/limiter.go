@@ -51,8 +51,7 @@ func configure(tx *actors.Tx[*pb.Limiter], m *pb.ConfigureRequest) (*pb.Configur
 	return nil, nil
 }
 
-// allow does not change the state when it denies a request, so a flood of requests writes
-// nothing to disk.
+// allow does not change the state when it denies a request, so only the reply is replicated.
 func allow(tx *actors.Tx[*pb.Limiter], m *pb.AllowRequest) (*pb.AllowReply, error) {
 	b, now, cost := bucketOf(tx.State), tx.Now(), max(1, m.GetCost())
 	if cost > b.burst {
