@@ -3,9 +3,6 @@ package actors_test
 import (
 	"context"
 	"fmt"
-	"os"
-	"strings"
-	"testing"
 
 	"google.golang.org/protobuf/proto"
 
@@ -52,30 +49,6 @@ func Behavior() *actors.Behavior {
 		}),
 		actors.Internal(Credit, Refund),
 	)
-}
-
-// The package's documentation contains the code above.
-func TestDocumentedAccount(t *testing.T) {
-	read := func(name string) string {
-		data, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(data)
-	}
-	var shown []string
-	_, doc, _ := strings.Cut(read("doc.go"), "//\n//\tvar (")
-	for line := range strings.Lines("//\tvar (" + doc) {
-		code, indented := strings.CutPrefix(strings.TrimRight(line, "\n"), "//\t")
-		if !indented && code != "//" {
-			break
-		}
-		shown = append(shown, strings.TrimPrefix(code, "//"))
-	}
-	code := strings.TrimSpace(strings.Join(shown, "\n"))
-	if len(shown) < 30 || !strings.Contains(read("account_test.go"), code) {
-		t.Errorf("doc.go shows code that this file does not have:\n%s", code)
-	}
 }
 
 // The debit of a transfer, the credit to be sent and the refund after a rejection are the

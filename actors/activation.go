@@ -24,36 +24,37 @@ type Activation struct {
 	id       ActorID
 	state    proto.Message
 	last     []byte
-	// running is true while a handler runs, and permanently after a panic.
+	// running is set while a handler runs, and stays set if the handler panics.
 	running bool
-	// broken: the state could not be restored.
+	// broken is set if a rollback could not decode the previous state.
 	broken bool
-	// dirty: the state differs from the stored one, because it was upgraded.
+	// dirty is set if an upgrade has made the state differ from the stored one.
 	dirty bool
-	// older: an older version of the behavior wrote the stored state.
+	// older is set if an older version of the behavior wrote the stored state.
 	older   bool
 	buckets Buckets
 	timers  map[string]*messages.Timer
 	// firing is valid during a turn that a timer caused.
 	firing *firing
-	// recent are writes to buckets that the Buckets port does not include yet. cleared hides
-	// the port's entries, because the actor was deleted.
+	// recent are writes to buckets that the store does not include yet. cleared hides the store's
+	// entries, because the actor was deleted.
 	recent  map[entry]write
 	cleared bool
-	// among are the behaviors that sends can go to; nil: unknown. amongAll: there are no
-	// others. See Among.
-	among    map[string]*Behavior
-	amongAll bool
-	// elsewhere knows which kinds other nodes serve; it may be nil.
-	elsewhere func(kind string) bool
-	// replies decides about ReplyTo and CorrelationID; nil: they are allowed. See Replies.
-	replies func() *Error
-	// span is the current span of the turn in progress; nil: it is not traced.
+	// receivers are the behaviors that sends can go to, or nil if they are unknown.
+	// receiversComplete is set if no other kinds exist. See Among.
+	receivers         map[string]*Behavior
+	receiversComplete bool
+	// servedElsewhere reports whether other nodes serve a kind. It may be nil.
+	servedElsewhere func(kind string) bool
+	// checkUpgrade returns an error while the cluster's upgrade rules out newer options, such as
+	// ReplyTo. If it is nil, they are allowed. See Replies.
+	checkUpgrade func() *Error
+	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
 }
 
-// Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read
-// buckets through the port; nil: there are none.
+// Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their
+// bucket entries from buckets, which may be nil if there are none.
 func (b *Behavior) Activate(id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	if id.Kind != b.kind {
 		return nil, invalidf("%s is not a %s", id, b.kind)
@@ -91,18 +92,14 @@ func (a *Activation) restore(stored Stored) error {
 		return failed(err, "%s: its stored state does not encode again: %s", a.id, plainText(err))
 	}
 	a.last, a.older = before, max(stored.Version, 1) < b.version
-	if err := a.upgrade(stored.Version); err != nil {
-		return err
-	}
-	return nil
+	return a.upgrade(stored.Version)
 }
 
 // ID is the actor's ID.
 func (a *Activation) ID() ActorID { return a.id }
 
-// Command runs a command as one turn. An error, which is an [*Error], and a rejection leave the
-// state unchanged. A panic of the handler is passed on; after it, the activation cannot be used
-// any more.
+// Command runs a command as one turn. An error or a rejection leaves the state unchanged. Errors
+// are [*Error]s. If the handler panics, so does Command, and the activation can no longer be used.
 func (a *Activation) Command(in Input) (Effects, error) {
 	if in.Fired != nil && !a.running {
 		if effects, run, err := a.fire(in); !run {
@@ -144,36 +141,36 @@ func (a *Activation) check(m *Method, query bool) error {
 	return nil
 }
 
-// settle ends a command: it keeps the handler's changes to the state, or reverts them.
-func (a *Activation) settle(m *Method, t *turn, state, rep proto.Message, err error) (Effects, error) {
+// finishCommand ends a command: it keeps the handler's changes to the state, or reverts them.
+func (a *Activation) finishCommand(m *Method, t *turn, state, rep proto.Message, err error) (Effects, error) {
 	if t.failed() {
-		return Effects{}, a.restored(t.problem(m)) // whatever the handler returned
+		return Effects{}, a.rollBack(t.checkEffects(m)) // whatever the handler returned
 	}
 	if err == nil {
-		t.firedChange()
+		t.advanceFiredTimer()
 		effects, err := a.commit(m, t, state, rep)
 		if err == nil {
 			return effects, nil
 		}
-		return Effects{}, a.restored(err)
+		return Effects{}, a.rollBack(err)
 	}
 	if r := RejectionOf(err); r != nil {
-		if err := a.restored(nil); err != nil {
+		if err := a.rollBack(nil); err != nil {
 			return Effects{}, err
 		}
 		t.effects = nil
 		effects := Effects{Rejection: storedRejection(r)}
-		if t.firedChange(); t.effects != nil {
+		if t.advanceFiredTimer(); t.effects != nil {
 			effects.Timers = a.changeTimers(t.effects.timers)
 		}
 		return effects, nil
 	}
-	return Effects{}, a.restored(failed(err, "%s of %s: %v", m.Name, a.id, err))
+	return Effects{}, a.rollBack(failed(err, "%s of %s: %v", m.Name, a.id, err))
 }
 
 // commit encodes reply and state. It changes the activation only on success.
 func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effects, error) {
-	if err := t.problem(m); err != nil {
+	if err := t.checkEffects(m); err != nil {
 		return Effects{}, err
 	}
 	reply, err := a.encodeReply(m, rep)
@@ -182,28 +179,29 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	}
 	effects := Effects{Reply: reply}
 	if t.effects != nil && t.effects.deleted {
-		if err := a.tooLarge(m, 0, len(reply), t.effects); err != nil {
+		if err := a.checkSize(m, 0, len(reply), t.effects); err != nil {
 			return Effects{}, err
 		}
-		t.effects.into(a, &effects)
-		a.deleted(&effects)
+		t.effects.moveTo(a, &effects)
+		a.reset(&effects)
 		return effects, nil
 	}
 	next, err := a.encodeState(m, state)
 	if err != nil {
 		return Effects{}, err
 	}
-	// The state's version also keeps older programs away from buckets, timers and tasks.
-	claims := a.older && t.effects != nil && len(t.effects.writes)+len(t.effects.timers)+len(t.effects.tasks) > 0
-	changed, shipped := a.dirty || claims || !bytes.Equal(next, a.last), 0
+	// A turn that adds buckets, timers or tasks must store the state with the new version, even if
+	// it is unchanged. The version keeps older programs away from that data.
+	raisesVersion := a.older && t.effects != nil && len(t.effects.writes)+len(t.effects.timers)+len(t.effects.tasks) > 0
+	changed, stateBytes := a.dirty || raisesVersion || !bytes.Equal(next, a.last), 0
 	if changed {
-		shipped = len(next)
+		stateBytes = len(next)
 	}
-	if err := a.tooLarge(m, shipped, len(reply), t.effects); err != nil {
+	if err := a.checkSize(m, stateBytes, len(reply), t.effects); err != nil {
 		return Effects{}, err
 	}
 	if t.effects != nil {
-		t.effects.into(a, &effects)
+		t.effects.moveTo(a, &effects)
 	}
 	a.state = state
 	if changed {
@@ -228,15 +226,15 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 	return next, nil
 }
 
-// answer ends a query, and fails it if it changed the state.
-func (a *Activation) answer(m *Method, rep proto.Message, err error) (Effects, error) {
+// finishQuery ends a query, and fails it if it changed the state.
+func (a *Activation) finishQuery(m *Method, rep proto.Message, err error) (Effects, error) {
 	if !a.unchanged() {
-		return Effects{}, a.restored(failed(err, "%s of %s: the query's handler changed the state; make it a command, or change a copy", m.Name, a.id))
+		return Effects{}, a.rollBack(failed(err, "%s of %s: the query's handler changed the state; make it a command, or change a copy", m.Name, a.id))
 	}
 	if err == nil {
 		reply, err := a.encodeReply(m, rep)
 		if err == nil {
-			err = a.tooLarge(m, 0, len(reply), nil) // another node could not pass it on
+			err = a.checkSize(m, 0, len(reply), nil) // the reply must fit into a message between nodes
 		}
 		return Effects{Reply: reply}, err
 	}
@@ -270,9 +268,9 @@ func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
 	return reply, nil
 }
 
-// restored reverts the state and returns err. The message is a new one, because the handler may
+// rollBack reverts the state and returns err. The message is a new one, because the handler may
 // have kept references into the old one.
-func (a *Activation) restored(err error) error {
+func (a *Activation) rollBack(err error) error {
 	state := a.behavior.state.New().Interface()
 	if bad := decodePartial(a.last, state); bad != nil {
 		a.broken = true

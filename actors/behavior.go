@@ -22,7 +22,7 @@ const (
 	ReplyBytesMax = 1 << 20
 )
 
-// Behavior is a kind of actor: the message type of its state, and its methods. It is constant
+// Behavior is a kind of actor: the message type of its state, and its methods. It is immutable
 // after [Define].
 type Behavior struct {
 	kind    string
@@ -30,7 +30,7 @@ type Behavior struct {
 	state   protoreflect.MessageType
 	methods []*Method
 	byName  map[string]*Method
-	// served is the argument of Serve; service has its options.
+	// served is the descriptor that Serve selected, and service its parsed options.
 	served  protoreflect.ServiceDescriptor
 	service *Service
 
@@ -40,7 +40,7 @@ type Behavior struct {
 	// indexed are the fields given to each Index; Define resolves them to indexes.
 	indexed [][]string
 	indexes []*index.Index
-	// upgrades are by the version they lead to.
+	// upgrades maps a version to the function that upgrades a state to it.
 	upgrades              map[uint64]func(state proto.Message) error
 	activated, passivated func(a *Activation)
 	// expected are the state types of the options, for Define to compare.
@@ -56,7 +56,8 @@ type Behavior struct {
 // its handler.
 type Method struct {
 	Kind, Name string
-	// Query: the method only reads. Internal: clients cannot call it; see [Internal].
+	// Query is set if the method only reads, and Internal if clients cannot call it; see
+	// [Internal].
 	Query, Internal bool
 	// Request and Reply are the types of its messages.
 	Request, Reply protoreflect.MessageType
@@ -110,9 +111,9 @@ func MaxReply(bytes int) Option {
 	})
 }
 
-// Define defines a behavior: the kind's name, its handlers and settings. It panics if the
-// program is wrong: an invalid name, a token of another kind, a method defined twice, a nil
-// handler, options with different state messages, or no handler.
+// Define returns the behavior of a kind, from its handlers and settings. It panics on programming
+// errors: an invalid name, a token of another kind, a method defined twice, a nil handler, options
+// with different state messages, or no handler.
 func Define(kind string, options ...Option) *Behavior {
 	if err := ValidateKind(kind); err != nil {
 		programmerError(kind, "%v", err)
@@ -182,7 +183,7 @@ func (b *Behavior) add(m *Method, state protoreflect.MessageType) {
 	b.byName[m.Name] = m
 }
 
-// programmerError panics: the behaviors of the program are wrong.
+// programmerError panics because a behavior is defined incorrectly.
 func programmerError(kind, format string, args ...any) {
 	panic(fmt.Sprintf("actors.Define(%q): ", kind) + fmt.Sprintf(format, args...))
 }

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// BucketKeyBytesMax is the longest key of an entry. Like an actor's key, it is part of the
+	// BucketKeyBytesMax limits the key of a bucket entry. Like an actor's key, it is part of the
 	// row's key on disk.
 	BucketKeyBytesMax = 512
 	// ValueBytesMax is the default of [MaxValue]: 1 MiB. An entry is read, decoded and
@@ -17,10 +17,9 @@ const (
 	ValueBytesMax = 1 << 20
 )
 
-// Bucket is the token of an ordered map from strings to messages. Each actor of a kind has its
-// own. A bucket can grow without limit: it is on disk, only the entries that a turn touches are
-// read and replicated, and an actor is activated without loading it. Keep all growing data in
-// buckets.
+// Bucket is the token of an ordered map from strings to messages. Each actor has its own entries. A
+// bucket can grow without limit: it is on disk, only the entries that a turn touches are read and
+// replicated, and an actor is activated without loading it. Keep all growing data in buckets.
 //
 //	var Lines = actors.NewBucket[*pb.Line]("lines")
 //
@@ -29,9 +28,9 @@ const (
 // again. Tokens are safe for concurrent use.
 type Bucket[V proto.Message] struct{ name string }
 
-// NewBucket makes the token of a bucket. The name is unique within the kind: 1 to 63 characters
-// of a-z, 0-9, _ and -, starting with a letter. NewBucket panics if the name is invalid or V is
-// not a generated message.
+// NewBucket returns the token of a bucket. The name is unique within the kind: 1 to 63 characters
+// of a-z, 0-9, _ and -, starting with a letter. NewBucket panics if the name is invalid or V is not
+// a generated message.
 func NewBucket[V proto.Message](name string) Bucket[V] {
 	var zero V
 	if any(zero) == nil {
@@ -67,15 +66,15 @@ func (b Bucket[V]) Put(tx Turn, key string, value V) {
 	if err != nil {
 		t.fail("bucket %q: the value of %q does not encode: %s", b.name, key, plainText(err))
 	}
-	if limit := t.live.behavior.valueBytesMax; len(data) > limit {
+	if limit := t.activation.behavior.valueBytesMax; len(data) > limit {
 		t.fail("bucket %q: the value of %q would have %d bytes, more than the %d that actors.MaxValue allows; split it into several entries", b.name, key, len(data), limit)
 	}
 	t.write(b.name, key, write{value: data})
 }
 
-// Delete removes an entry, as an effect of the turn. A missing entry is no error.
+// Delete removes an entry, as an effect of the turn. A missing entry is not an error.
 func (b Bucket[V]) Delete(tx Turn, key string) {
-	inTurn(tx, "Delete").write(b.name, key, write{gone: true})
+	inTurn(tx, "Delete").write(b.name, key, write{deleted: true})
 }
 
 func (t *turn) write(bucket, key string, w write) {
@@ -84,10 +83,10 @@ func (t *turn) write(bucket, key string, w write) {
 	}
 	p := t.pending()
 	k := entry{bucket, key}
-	if before, again := p.writes[k]; again {
+	if before, ok := p.writes[k]; ok {
 		p.bytes -= len(key) + len(before.value) + effectBytes
 	}
-	t.count(len(key) + len(w.value))
+	t.addEffect(len(key) + len(w.value))
 	if p.writes == nil {
 		p.writes = make(map[entry]write)
 	}
@@ -96,7 +95,7 @@ func (t *turn) write(bucket, key string, w write) {
 
 // Get returns a copy of an entry, and false if there is none.
 func (b Bucket[V]) Get(from Reader, key string) (V, bool) {
-	r := readingOf(from)
+	r := readerOf(from)
 	data, found := r.get(b.name, key)
 	if !found {
 		var none V
@@ -107,7 +106,7 @@ func (b Bucket[V]) Get(from Reader, key string) (V, bool) {
 
 // Has reports whether there is an entry with this key.
 func (b Bucket[V]) Has(from Reader, key string) bool {
-	_, found := readingOf(from).get(b.name, key)
+	_, found := readerOf(from).get(b.name, key)
 	return found
 }
 
@@ -142,16 +141,16 @@ func prefixEnd(prefix string) string {
 	return ""
 }
 
-func (b Bucket[V]) scan(from Reader, low, high string, back bool) iter.Seq2[string, V] {
+func (b Bucket[V]) scan(from Reader, low, high string, reverse bool) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
-		r := readingOf(from)
-		r.scan(b.name, low, high, back, func(key string, data []byte) bool {
+		r := readerOf(from)
+		r.scan(b.name, low, high, reverse, func(key string, data []byte) bool {
 			return yield(key, b.decode(r, key, data))
 		})
 	}
 }
 
-func (b Bucket[V]) decode(r *reading, key string, data []byte) V {
+func (b Bucket[V]) decode(r *bucketReader, key string, data []byte) V {
 	v := messageType[V]().New().Interface()
 	if err := proto.Unmarshal(data, v); err != nil {
 		r.fail("bucket %q: the entry %q is not a %s: %s; was it written by another bucket of this name?",

@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Client sends calls to actors, on whichever node they are. The client of package cluster is
-// one; a Tx is not. Implementations are safe for concurrent use.
+// Client sends calls to actors, on whichever node they are. Package cluster/client implements it; a
+// Tx does not. Implementations are safe for concurrent use.
 type Client interface {
 	// Invoke calls one method and returns the reply message in protobuf's binary form. Its
 	// errors are [*Error]s. It returns when the context ends.
@@ -26,20 +26,20 @@ type Invocation struct {
 	Method string
 	// Payload is the request message in protobuf's binary form.
 	Payload []byte
-	// Query: the method only reads, and can be retried at any time.
+	// Query is set if the method only reads, so that the call can be retried at any time.
 	Query bool
-	// MaxLag allows any replica to answer a query whose state is at most this old; see
-	// [MaxLag]. 0: the reply reflects every command that was acknowledged before.
+	// MaxLag allows any replica whose state is at most this old to answer a query; see [MaxLag].
+	// With 0, the reply reflects every command that was acknowledged before the call.
 	MaxLag time.Duration
 	// Info is filled in before Invoke returns without an error, unless it is nil; see
 	// [WithReadInfo].
 	Info *ReadInfo
-	// IdempotencyKey identifies a command, in place of the client's own number; see
+	// IdempotencyKey identifies a command, in place of the client's own request ID; see
 	// [Idempotent].
 	IdempotencyKey string
 	// Receipt is filled in before Invoke returns, unless it is nil; see [WithReceipt].
 	Receipt *Receipt
-	// Trace is the caller's span; nil: the call is not traced.
+	// Trace is the caller's span, or nil if the call is not traced.
 	Trace *messages.TraceContext
 }
 
@@ -58,24 +58,22 @@ type QueryOption func(*Invocation)
 // CommandOption is an option of [Command.Call].
 type CommandOption func(*Invocation)
 
-// MaxLag allows a stale read: any replica may answer whose state is at most d old, at least one
-// millisecond, even while the master is unreachable. If no replica is that fresh, the query
-// waits for one. The queries of one client never go back in time, whichever replicas answer
+// MaxLag allows a stale read: any replica whose state is at most d old may answer, even while the
+// master is unreachable. The minimum of d is one millisecond. If no replica is that fresh, the
+// query waits for one. The queries of one client never go back in time, whichever replicas answer
 // them.
 func MaxLag(d time.Duration) QueryOption {
 	return func(inv *Invocation) { inv.MaxLag = max(d, time.Millisecond) }
 }
 
-// WithReadInfo has the client fill in info before the call returns, if the query was answered:
-// it says how old the state was.
+// WithReadInfo stores the age of the state in info, once the query is answered.
 func WithReadInfo(info *ReadInfo) QueryOption {
 	return func(inv *Invocation) { inv.Info = info }
 }
 
 // Idempotent gives a command a key of at most 256 bytes. An actor runs a command once per key,
-// however often it arrives, from whichever program and protocol, and with or without double
-// quotes around it. Without a key, the client numbers its commands, which makes only its own
-// retries safe.
+// however often it arrives and from whichever program or protocol. Double quotes around the key are
+// ignored. Without a key, the client numbers its commands, which makes only its own retries safe.
 func Idempotent(key string) CommandOption {
 	return func(inv *Invocation) { inv.IdempotencyKey = key }
 }
@@ -94,7 +92,7 @@ type Receipt struct {
 	Index     uint64 `json:"index"`
 	// Version is the actor's version after the command: the number of turns that changed it.
 	Version uint64 `json:"version,omitempty"`
-	// Replayed: the effects are those of an earlier attempt.
+	// Replayed is set if an earlier attempt caused the effects.
 	Replayed bool `json:"replayed,omitempty"`
 	// Client and Sequence are the request ID; see messages.RequestID.
 	Client   []byte `json:"client,omitempty"`
@@ -117,8 +115,8 @@ func ReceiptOf(call *messages.Call, reply *messages.Reply) Receipt {
 	return r
 }
 
-// WithReceipt has the client fill in r before the call returns, if the command took effect or
-// was rejected. Otherwise r.Index stays 0.
+// WithReceipt stores the receipt of the command in r, if the command took effect or was rejected.
+// Otherwise r.Index stays 0.
 func WithReceipt(r *Receipt) CommandOption {
 	return func(inv *Invocation) { inv.Receipt = r }
 }
@@ -146,14 +144,14 @@ type Directory interface {
 // ListQuery selects one page of a list.
 type ListQuery struct {
 	Kind string
-	// Prefix selects keys by their start; empty: all.
+	// Prefix selects the keys that start with it. An empty prefix selects all.
 	Prefix string
 	// After selects the keys after this one. With Where, it is the Next of the previous page.
 	After string
 	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
 	Limit int
-	// Where selects actors by indexed fields, in the order of the index; see [Find] and [Where].
-	// It excludes Prefix.
+	// Where selects actors by indexed fields, in the order of the index; see [Find] and [Where]. It
+	// cannot be combined with Prefix.
 	Where string
 	// MaxLag allows stale reads; see [MaxLag].
 	MaxLag time.Duration
@@ -244,8 +242,8 @@ type Event struct {
 	Time time.Time
 	// Position is the place after this event, to continue from.
 	Position Position
-	// Gap: this is not an event. Events between the last one and the next one were deleted
-	// before they could be read.
+	// Gap is set if this is a notice instead of an event: the events between the previous one and
+	// the next one were deleted before they could be read.
 	Gap bool
 }
 
@@ -291,7 +289,7 @@ type Request struct {
 	LowWater uint64 `json:"low_water"`
 	// KeyAlias is set for an idempotency key; see messages.Call.
 	KeyAlias []byte `json:"key_alias,omitempty"`
-	// Made is the time of the call, by its caller's clock.
+	// Made is when the call was made, by its caller's clock.
 	Made time.Time `json:"made"`
 }
 
@@ -310,7 +308,7 @@ func (r *Request) Number() *messages.RequestID {
 //   - [CodeOutcomeUnknown], with Committed set: it took effect, but its reply is missing.
 //   - [CodeConflict]: another command used its idempotency key, so it did not run.
 //
-// With other errors, the question was not answered; ask again.
+// After any other error, the outcome is still unknown; ask again.
 func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request) (Rep, error) {
 	var none Rep
 	if r == nil || r.Kind != c.kind || r.Method != c.name {

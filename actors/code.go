@@ -11,11 +11,11 @@ const (
 	CodeUnspecified = messages.Code_CODE_UNSPECIFIED
 	// CodeOK: the command took effect and is durable, or the query was answered.
 	CodeOK = messages.Code_CODE_OK
-	// CodeRejected: the behavior rejected it, for good; see [Reject].
+	// CodeRejected: the behavior rejected it, and a retry gets the same answer; see [Reject].
 	CodeRejected = messages.Code_CODE_REJECTED
 	// CodeFailed: the handler returned another error or panicked. Nothing was changed.
 	CodeFailed = messages.Code_CODE_FAILED
-	// CodeInvalid: the call is wrong, for example its key or its message. It did not run.
+	// CodeInvalid: the call is invalid, for example its key or its message. It did not run.
 	CodeInvalid = messages.Code_CODE_INVALID
 	// CodeNotFound: there is no such kind, method or actor. It did not run.
 	CodeNotFound = messages.Code_CODE_NOT_FOUND
@@ -26,7 +26,7 @@ const (
 	// CodeOverloaded: too many requests are pending. It did not run; retry after
 	// Error.RetryAfter.
 	CodeOverloaded = messages.Code_CODE_OVERLOADED
-	// CodeOutcomeUnknown: the command may have run, or may still run; [Command.Outcome] settles
+	// CodeOutcomeUnknown: the command may have run, or may still run; [Command.Outcome] resolves
 	// it.
 	CodeOutcomeUnknown = messages.Code_CODE_OUTCOME_UNKNOWN
 	// CodeFenced: it did not run and never will, because its outcome was asked for first.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// namesShownMax is how many names a text lists at most; it counts the others.
+// namesShownMax limits the names that a message lists; the rest are only counted.
 const namesShownMax = 20
 
 // Describe returns a method's request message on one line: AddRequest { int64 delta }.
@@ -23,7 +23,7 @@ func DescribeMessage(md protoreflect.MessageDescriptor) string {
 	if len(fields) == 0 {
 		return string(md.Name()) + " {}"
 	}
-	return string(md.Name()) + " { " + someOf(fields, "; ") + " }"
+	return string(md.Name()) + " { " + joinLimited(fields, "; ") + " }"
 }
 
 // fieldType is the type of a field, as in a proto file.
@@ -52,12 +52,12 @@ func scalarType(fd protoreflect.FieldDescriptor) string {
 
 // Nearest returns the candidate that is most similar to a misspelled name, or "" if none is
 // close. Of equally close ones, it returns the first.
-func Nearest(name string, among []string) string {
+func Nearest(name string, candidates []string) string {
 	best, bestDistance := "", len(name)/3+2
 	if len(name) > KindBytesMax {
 		return ""
 	}
-	for _, candidate := range among {
+	for _, candidate := range candidates {
 		if len(candidate) > KindBytesMax {
 			continue
 		}
@@ -95,15 +95,15 @@ func distance(a, b string) int {
 }
 
 // suggestion ends a sentence about a wrong name, and suggests a similar one if there is any.
-func suggestion(name string, among []string) string {
-	if near := Nearest(name, among); near != "" {
+func suggestion(name string, candidates []string) string {
+	if near := Nearest(name, candidates); near != "" {
 		return fmt.Sprintf(". Did you mean %q?", near)
 	}
 	return "."
 }
 
-// someOf joins names, at most namesShownMax of them.
-func someOf(names []string, separator string) string {
+// joinLimited joins names, at most namesShownMax of them.
+func joinLimited(names []string, separator string) string {
 	if more := len(names) - namesShownMax; more > 0 {
 		return strings.Join(names[:namesShownMax], separator) + fmt.Sprintf("%sand %d more", separator, more)
 	}

@@ -1,11 +1,102 @@
-// Package actors is the API for writing behaviors. A behavior is a kind of actor: typed
-// handlers that work on a protobuf state.
+// Package actors is the API for writing actors and calling them.
 //
-// # A behavior
+// An actor has a kind, a key and a protobuf state, and handles one command at a time. A cluster of
+// nodes replicates its state and runs it on one of them. Actors need not be created: each key
+// starts with the empty state.
 //
-// A contract is a set of tokens, one for each method. Tokens carry no code: callers import
-// them, and the behavior gives each one its handler. This is a complete bank account that pays
-// other accounts and never creates or loses money, whatever fails:
+// # From Define to a running node
+//
+// First, declare a token for each method. A token has the method's name and message types but no
+// code, so callers need nothing else. A [Command] can change its actor; a [Query] only reads it.
+//
+//	var (
+//		add = actors.NewCommand[*pb.AddRequest, *pb.Count]("counter", "Add")
+//		get = actors.NewQuery[*pb.GetRequest, *pb.Count]("counter", "Get")
+//	)
+//
+// Second, [Define] the behavior: the code of all actors of one kind. [On] and [Read] give each
+// token its handler. Here the state is a pb.Counter.
+//
+//	func counter() *actors.Behavior {
+//		return actors.Define("counter",
+//			actors.On(add, func(tx *actors.Tx[*pb.Counter], m *pb.AddRequest) (*pb.Count, error) {
+//				if m.Delta < 0 {
+//					return nil, actors.Reject("negative", "%s only counts up", tx.Actor())
+//				}
+//				tx.State.Value += m.Delta
+//				return &pb.Count{Value: tx.State.Value}, nil
+//			}),
+//			actors.Read(get, func(v actors.View[*pb.Counter], _ *pb.GetRequest) (*pb.Count, error) {
+//				return &pb.Count{Value: v.State.Value}, nil
+//			}),
+//		)
+//	}
+//
+// Third, start a node that serves the behavior, with package cluster. This one keeps its data in
+// memory and lets the system choose its ports. Set Config.Dir to store the data, and Config.Join to
+// add the node to a cluster.
+//
+//	node, err := cluster.Start(ctx, cluster.Config{
+//		Behaviors: []*actors.Behavior{counter()},
+//		Listen:    "127.0.0.1:0", PeerListen: "127.0.0.1:0", GossipListen: "127.0.0.1:0",
+//	})
+//	if err != nil {
+//		return err
+//	}
+//	defer node.Stop(ctx)
+//	<-node.Ready()
+//
+// Finally, call an actor by its key. When Call returns without an error, the change is committed.
+//
+//	count, err := add.Call(ctx, node.Client(), "page-42", &pb.AddRequest{Delta: 3})
+//
+// Most programs leave the third step to package cmd: a main function that calls cmd.Main(counter())
+// has the whole command line, including 'dev', 'node' and 'call'. Other processes call the actors
+// through package cluster/client, HTTP or gRPC. Package actorstest runs behaviors in unit tests,
+// and 'ringmaster new' creates a project with all of these parts.
+//
+// # Turns
+//
+// A turn is one command handled by one actor. It is a transaction:
+//
+//  1. The handler sees the state as the previous successful turn left it, and nothing of a
+//     failed one.
+//  2. Its changes to [Tx.State] and all effects that it requests through its Tx are committed
+//     together, if and only if it returns no error.
+//  3. [Reject] is a durable answer: a caller that repeats the request gets the same one. Any
+//     other error or a panic is a failure. Rejections and failures change nothing, except that
+//     a timer counts as fired if its turn is rejected.
+//  4. The handler runs on the master of the actor's partition. Its effects are replicated, not
+//     the command, so it may use [Tx.Now] and [Tx.Rand].
+//  5. The turns of one actor never overlap.
+//
+// A handler must not block, start goroutines or keep the Tx. A Tx is not a [Client]: code that
+// waits for another actor during a turn does not compile, so actors cannot deadlock.
+//
+// # Effects
+//
+//   - [Command.Send] sends a command to another actor, exactly once and in order for each pair
+//     of actors. [ReplyTo] delivers the reply to the sender, and [IfRejected] handles a
+//     rejection. [Query.Send] queries another actor.
+//   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
+//   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
+//     Only the entries that a turn touches are read and replicated, whereas the state is
+//     encoded and compared as a whole.
+//   - [Task.Go] starts work that is slow or has side effects elsewhere. It runs outside of any
+//     turn, at least once, and its result comes back as a command.
+//   - [Tx.Emit] publishes an event to watchers.
+//   - [Tx.Delete] deletes the actor.
+//
+// These methods return no errors. If an effect is impossible, such as a send to an invalid key,
+// the handler ends at once and the turn fails with an error that gives the reason. Options of
+// [Define] change the limits: [MaxState], [MaxReply], [MaxValue], [MaxEffects], [MaxTimers] and
+// [TurnLimit].
+//
+// # Actors that work together
+//
+// No transaction spans two actors. Instead, a turn sends a command and names the command that
+// undoes its own part if the receiver rejects. This account pays other accounts and never creates
+// or loses money, whatever fails:
 //
 //	var (
 //		Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
@@ -48,46 +139,9 @@
 //		)
 //	}
 //
-// The debit, the credit to be sent, and the refund after a rejection are one commit. Clients
-// need only the tokens: Transfer.Call(ctx, client, "alice", request). [Internal] keeps clients
-// from calling Credit and Refund. The package examples/bank is the full version.
-//
-// # Turns
-//
-// A turn is one command handled by one actor. It is a transaction:
-//
-//  1. The handler sees the state as the previous successful turn left it, and nothing of a
-//     failed one.
-//  2. Its changes to [Tx.State] and all effects that it requests through its Tx are committed
-//     together, if and only if it returns no error.
-//  3. [Reject] is a durable answer: a caller that repeats the request gets the same one. Any
-//     other error, and a panic, is a failure. Neither changes anything, except that a timer
-//     whose turn is rejected has fired.
-//  4. The handler runs on the master of the actor's partition. Its effects are replicated, not
-//     the command, so it may use [Tx.Now] and [Tx.Rand].
-//  5. The turns of one actor never overlap.
-//
-// A handler must not block, start goroutines or keep the Tx. A Tx is not a [Client]: code that
-// waits for another actor during a turn does not compile, so actors cannot deadlock.
-//
-// # Effects
-//
-//   - [Command.Send] sends a command to another actor, exactly once and in order for each pair
-//     of actors. [ReplyTo] brings the reply back, [IfRejected] a rejection. [Query.Send] asks
-//     another actor.
-//   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
-//   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
-//     Only the entries that a turn touches are read and replicated, whereas the state is
-//     encoded and compared as a whole.
-//   - [Task.Go] starts work that is slow or has side effects elsewhere. It runs outside of any
-//     turn, at least once, and its result comes back as a command.
-//   - [Tx.Emit] publishes an event to watchers.
-//   - [Tx.Delete] deletes the actor.
-//
-// These methods return no errors. If an effect is impossible, such as a send to an invalid key,
-// the handler ends at once and the turn fails with an error that gives the reason. Options of
-// [Define] change the limits: [MaxState], [MaxReply], [MaxValue], [MaxEffects], [MaxTimers] and
-// [TurnLimit].
+// The debit, the credit to send and the refund to run after a rejection are committed together.
+// [Internal] keeps clients from calling Credit and Refund. Package examples/bank has the full
+// version.
 //
 // # Queries
 //
@@ -102,14 +156,15 @@
 //
 // # Versions
 //
-// Protobuf lets the state's message grow. If its meaning changes, raise [Version], and convert
-// old states with [Upgrade], which runs when an actor is next activated. Fields that this
-// version does not know are kept.
+// You can add fields to the state at any time. If its meaning changes, raise [Version], and convert
+// old states with [Upgrade], which runs when an actor is next activated. Fields that this version
+// does not know are kept.
 //
 // # For the engine
 //
-// [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query]
-// run its handlers and return their [Effects], and [Activation.Taken] confirms that those are
-// stored. A Behavior with its methods and tasks is constant and safe for concurrent use; an
-// Activation is used by one goroutine at a time.
+// Programs don't need the rest of this package, which connects behaviors to the engine.
+// [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query] run
+// its handlers and return their [Effects], and [Activation.Taken] confirms that those are stored. A
+// Behavior with its methods and tasks is immutable and safe for concurrent use; an Activation is
+// used by one goroutine at a time.
 package actors

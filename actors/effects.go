@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Stored is an actor as it is stored. The zero value is an actor without any changes yet.
+// Stored is an actor as it is stored. The zero value is a new actor.
 type Stored struct {
 	// State is the state in protobuf's binary form.
 	State []byte
@@ -16,8 +16,8 @@ type Stored struct {
 	Timers []*messages.TimerChange
 }
 
-// Buckets is the port through which an activation reads its actor's buckets. It includes the
-// effects of all turns before the last call of [Activation.Taken].
+// Buckets is the store from which an activation reads its actor's buckets. It includes the effects
+// of all turns before the last call of [Activation.Taken].
 type Buckets interface {
 	// Get returns the value of a key. The caller may keep it.
 	Get(bucket string, key []byte) (value []byte, found bool, err error)
@@ -29,7 +29,7 @@ type Buckets interface {
 
 // Input is one request to an activation.
 type Input struct {
-	// Method is one of the behavior's.
+	// Method must belong to the activation's behavior.
 	Method *Method
 	// Payload is the request message in protobuf's binary form; it is not kept.
 	Payload []byte
@@ -39,11 +39,11 @@ type Input struct {
 	Seed uint64
 	// From is the actor that sent the request; the zero ActorID if no actor did.
 	From ActorID
-	// CorrelationID is the one of that send; see [CorrelationID].
+	// CorrelationID is the ID of that send; see [CorrelationID].
 	CorrelationID string
 	// Fired names the timer that is due, if the request is a timer's.
 	Fired *messages.Fired
-	// Span is the span of the handler; nil: the request is not traced.
+	// Span is the span of the handler, or nil if the request is not traced.
 	Span TraceSpan
 }
 
@@ -55,13 +55,13 @@ type Effects struct {
 	// Rejection is set if the handler rejected the request. The state is unchanged, and of the
 	// other effects only Timers can be present: a timer that fired is removed.
 	Rejection *messages.Rejection
-	// Changed: the turn changed the state, and State is the new one in deterministic encoding.
+	// Changed is set if the turn changed the state. State is then its deterministic encoding.
 	// Otherwise State is nil.
 	Changed bool
-	// Deleted: the actor is deleted, with its state, buckets and timers. The other effects
-	// happened before.
+	// Deleted is set if the turn deleted the actor, with its state, buckets and timers. The other
+	// effects precede the deletion.
 	Deleted bool
-	// Stale: nothing ran, because the timer in Input was canceled or rescheduled.
+	// Stale is set if nothing ran, because the timer in Input was canceled or rescheduled.
 	Stale bool
 	State []byte
 	// Buckets are the entries written or removed, by bucket and key, each once.

@@ -19,13 +19,14 @@ const (
 
 // Error is the error of a call. Its Code says whether the command ran, and what to do:
 //
-//   - [CodeRejected]: the behavior rejected it, for good; see Rejection.
+//   - [CodeRejected]: the behavior rejected it, and a retry gets the same answer; see Rejection.
 //   - [CodeFailed]: the handler failed, and nothing was changed.
-//   - [CodeInvalid], [CodeNotFound], [CodeConflict]: the call is wrong, and did not run.
+//   - [CodeInvalid], [CodeNotFound], [CodeConflict]: the call is invalid and did not run.
 //   - [CodeUnavailable], [CodeOverloaded]: it did not run; retry.
 //   - [CodeSessionExpired]: it did not run now, but an earlier attempt may have.
 //   - [CodeFenced]: it did not run and never will, because its outcome was asked for first.
-//   - [CodeForbidden], [CodeUnauthenticated]: the caller may not do it, or is unknown. It did not run.
+//   - [CodeForbidden], [CodeUnauthenticated]: the caller lacks a permission or valid credentials.
+//     It did not run.
 //   - [CodeOutcomeUnknown]: it may have run; [Command.Outcome] resolves it. If Committed
 //     is set, it took effect, and only its reply is missing.
 type Error struct {
@@ -41,8 +42,8 @@ type Error struct {
 	Master    string
 	// Missing are the names of the unreachable nodes, with CodeUnavailable.
 	Missing []string
-	// RetryAfter is the time to wait before the next attempt, with CodeOverloaded; 0: not
-	// specified.
+	// RetryAfter is the time to wait before the next attempt, with CodeOverloaded. It is 0 if the
+	// node named none.
 	RetryAfter time.Duration
 	// Request identifies the call, with CodeOutcomeUnknown, for [Command.Outcome].
 	Request *Request
@@ -77,10 +78,10 @@ func CodeName(code Code) string {
 	return strings.ToLower(strings.TrimPrefix(code.String(), "CODE_"))
 }
 
-// Reject returns the error with which a handler rejects a command or query. The caller of a
-// command gets code and text as a durable answer: a retry of the same request gets the same
-// one. The code is for programs, short and stable, such as "insufficient_funds". The text is
-// for humans. They are cut off after 64 and 1,024 bytes.
+// Reject returns the error with which a handler rejects a command or query. The caller of a command
+// gets code and text as a durable answer: a retry of the same request gets the same one. The code
+// is for programs, short and stable, such as "insufficient_funds". The text is for humans. They are
+// truncated to 64 and 1,024 bytes.
 func Reject(code, format string, args ...any) error {
 	return &Error{
 		Code:      messages.Code_CODE_REJECTED,
@@ -196,11 +197,12 @@ func storedRejection(r *messages.Rejection) *messages.Rejection {
 	return &messages.Rejection{Code: code, Message: cut(validText(r.GetMessage()), rejectionTextBytesMax)}
 }
 
-// ErrorTextBytesMax is the length at which error texts are cut off on their way to the caller:
-// 16 KiB.
+// ErrorTextBytesMax is the length at which error texts are truncated on their way to the caller: 16
+// KiB.
 const ErrorTextBytesMax = 16 << 10
 
-// ErrorText makes a text fit for messages between nodes: valid UTF-8 of at most size bytes.
+// ErrorText returns text in the form that messages between nodes need: valid UTF-8 of at most size
+// bytes.
 func ErrorText(text string, size int) string { return cut(validText(text), size) }
 
 func validText(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

@@ -20,10 +20,10 @@ var (
 func counter() *actors.Behavior {
 	return actors.Define("counter",
 		actors.On(add, func(tx *actors.Tx[*pb.Counter], m *pb.AddRequest) (*pb.Count, error) {
-			tx.State.Value += m.Delta
 			if m.Delta < 0 {
-				return nil, actors.Reject("negative", "%s only counts up, not by %d", tx.Actor(), m.Delta)
+				return nil, actors.Reject("negative", "%s only counts up", tx.Actor())
 			}
+			tx.State.Value += m.Delta
 			return &pb.Count{Value: tx.State.Value}, nil
 		}),
 		actors.Read(get, func(v actors.View[*pb.Counter], _ *pb.GetRequest) (*pb.Count, error) {
@@ -65,7 +65,8 @@ func (c *inMemory) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 	return effects.Reply, nil
 }
 
-func Example() {
+// The engine activates actors and runs their handlers. This client does the same in memory.
+func ExampleActivation() {
 	client := &inMemory{behavior: counter(), actors: make(map[actors.ActorID]*actors.Activation)}
 	ctx := context.Background()
 
@@ -82,7 +83,7 @@ func Example() {
 	// Output:
 	// 3
 	// 7
-	// rejected (negative): counter/page-42 only counts up, not by -1
+	// rejected (negative): counter/page-42 only counts up
 	// 7 <nil>
 }
 
@@ -114,7 +115,7 @@ func ExampleTx() {
 	// true false 0
 }
 
-// A journal of any length: a turn reads and ships only the entries it touches.
+// A journal of any length: a turn reads and replicates only the entries it touches.
 func ExampleBucket() {
 	lines := actors.NewBucket[*pb.Count]("lines")
 	add := actors.NewCommand[*pb.AddRequest, *pb.Count]("journal", "Add")
@@ -132,15 +133,15 @@ func ExampleBucket() {
 	method, _ := journal.Method("Add")
 	for delta := range byte(3) {
 		effects, _ := live.Command(actors.Input{Method: method, Payload: []byte{8, 10 + delta}})
-		fmt.Println("shipped:", len(effects.Buckets))
+		fmt.Println("written:", len(effects.Buckets))
 	}
 	// Output:
 	// journal: 1:10
-	// shipped: 1
+	// written: 1
 	// journal: 2:11 1:10
-	// shipped: 1
+	// written: 1
 	// journal: 3:12 2:11 1:10
-	// shipped: 1
+	// written: 1
 }
 
 // From version 2 on the counter counts in halves.

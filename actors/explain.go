@@ -13,34 +13,34 @@ import (
 // jsonSpace is JSON's white space.
 const jsonSpace = " \t\r\n"
 
-// explainJSON returns a human-readable error for data that is not a request of m. protojson,
-// which returned err, does not report the path and the message around a fault, so explainJSON
-// reads the document again, along the descriptors, up to the first fault.
+// explainJSON returns a human-readable error for data that is not a request of m. protojson, which
+// returned err, does not name the field's path or its message. So explainJSON reads the document
+// again, along the descriptors, up to the first mistake.
 func explainJSON(m *Method, data []byte, err error) *Error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
 	x := explainer{method: m, data: data, dec: dec}
 	e := x.root()
 	if e == nil {
-		// A fault of syntax or value, such as a number out of range: err has the position.
+		// A syntax error or a bad value, such as a number out of range. err has its position.
 		e = invalidf("%s: the request is not valid: %s. %s", m, plainText(err), Describe(m))
 	}
-	e.Message = cut(validText(e.Message), faultTextBytesMax)
+	e.Message = cut(validText(e.Message), explanationBytesMax)
 	e.Err = err
 	return e
 }
 
-// faultTextBytesMax limits the text about a fault, which quotes the caller.
-const faultTextBytesMax = 2048
+// explanationBytesMax limits an explanation, because it quotes the caller's input.
+const explanationBytesMax = 2048
 
-// explainer reads a document. Its methods return nil if they find no fault, and also if the
-// rest cannot be read because of a syntax error.
+// explainer reads a document. Its methods return nil if they find no mistake, and also if the rest
+// cannot be read because of a syntax error.
 type explainer struct {
 	method *Method
 	data   []byte
 	dec    *json.Decoder
 	depth  int
-	// stuck: the rest of the document cannot be read.
+	// stuck is set if the rest of the document cannot be read.
 	stuck bool
 }
 
@@ -51,13 +51,13 @@ func (x *explainer) root() *Error {
 		return nil
 	}
 	if kind != "an object" {
-		return x.fault(at, "the request is %s, not an object. %s", kind, DescribeMessage(md))
+		return x.errorAt(at, "the request is %s, not an object. %s", kind, DescribeMessage(md))
 	}
 	if e := x.message("", md); e != nil || x.stuck {
 		return e
 	}
 	if at := x.next(); at < len(x.data) {
-		return x.fault(at, "extra data after the request; send one JSON object")
+		return x.errorAt(at, "extra data after the request; send one JSON object")
 	}
 	return nil
 }
@@ -168,8 +168,8 @@ func (x *explainer) value(path string, fd protoreflect.FieldDescriptor) *Error {
 		for i := range names {
 			names[i] = string(ed.Values().Get(i).Name())
 		}
-		return x.fault(at, "%s has no value %q%s %s is one of %s",
-			path, cut(text, KindBytesMax), suggestion(text, names), ed.Name(), someOf(names, ", "))
+		return x.errorAt(at, "%s has no value %q%s %s is one of %s",
+			path, cut(text, KindBytesMax), suggestion(text, names), ed.Name(), joinLimited(names, ", "))
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (x *explainer) unknownField(at int, path, name string, md protoreflect.Mess
 	if path != "" {
 		subject += ": " + path
 	}
-	return invalidf("%s has no field %q (%s)%s %s", subject, cut(name, KindBytesMax), x.place(at),
+	return invalidf("%s has no field %q (%s)%s %s", subject, cut(name, KindBytesMax), x.position(at),
 		suggestion(name, names), DescribeMessage(md))
 }
 
@@ -204,15 +204,15 @@ func (x *explainer) wrongType(at int, path, want, got string, fd protoreflect.Fi
 		x.stuck = true
 		return nil
 	}
-	return x.fault(at, "%s is of type %s, not %s. %s", path, want, got, DescribeMessage(fd.ContainingMessage()))
+	return x.errorAt(at, "%s is of type %s, not %s. %s", path, want, got, DescribeMessage(fd.ContainingMessage()))
 }
 
-func (x *explainer) fault(at int, format string, args ...any) *Error {
-	return invalidf("%s (%s): %s", x.method, x.place(at), fmt.Sprintf(format, args...))
+func (x *explainer) errorAt(at int, format string, args ...any) *Error {
+	return invalidf("%s (%s): %s", x.method, x.position(at), fmt.Sprintf(format, args...))
 }
 
-// place returns an offset as "line 1:2", counted from 1, with columns in characters.
-func (x *explainer) place(at int) string {
+// position returns an offset as "line 1:2", counted from 1, with columns in characters.
+func (x *explainer) position(at int) string {
 	before := x.data[:min(at, len(x.data))]
 	line := bytes.Count(before, []byte{'\n'}) + 1
 	column := len([]rune(string(before[bytes.LastIndexByte(before, '\n')+1:]))) + 1

@@ -5,8 +5,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// On sets the handler of a command. S, the state, is a pointer to a generated message. An actor
-// without any changes yet has the empty one.
+// On sets the handler of a command. S, the state, is a pointer to a generated message. A new actor
+// has the empty message as its state.
 //
 // Changes to tx.State take effect when the handler returns a nil error. A nil reply means the
 // empty message. The handler may keep parts of the request in the state, and return parts of
@@ -20,15 +20,15 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 				return Effects{}, err
 			}
 			m.setKey(req, a.id.Key)
-			tx := &Tx[S]{State: a.state.(S), turn: turn{actor: a.id, now: in.Now, seed: in.Seed, live: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired}}
+			tx := &Tx[S]{State: a.state.(S), turn: turn{actor: a.id, now: in.Now, seed: in.Seed, activation: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired}}
 			defer func() {
 				tx.end()
 				if tx.failed() && recover() != nil {
-					effects, err = a.settle(m, &tx.turn, nil, nil, nil)
+					effects, err = a.finishCommand(m, &tx.turn, nil, nil, nil)
 				}
 			}()
 			rep, err := handle(tx, req)
-			return a.settle(m, &tx.turn, tx.State, rep, err)
+			return a.finishCommand(m, &tx.turn, tx.State, rep, err)
 		}
 		b.add(m, state)
 	})
@@ -46,18 +46,18 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 				return Effects{}, err
 			}
 			m.setKey(req, a.id.Key)
-			read := &reading{live: a}
+			read := &bucketReader{activation: a}
 			defer func() {
 				read.ended = true
 				if read.err != nil && recover() != nil {
-					effects, err = a.answer(m, nil, read.err)
+					effects, err = a.finishQuery(m, nil, read.err)
 				}
 			}()
 			rep, err := handle(View[S]{State: a.state.(S), actor: a.id, now: in.Now, read: read}, req)
 			if read.err != nil {
 				err = read.err
 			}
-			return a.answer(m, rep, err)
+			return a.finishQuery(m, rep, err)
 		}
 		b.add(m, state)
 	})

@@ -6,11 +6,10 @@ import (
 )
 
 const (
-	// KindBytesMax is the longest name of a kind or method. These are part of every log entry
-	// and row.
+	// KindBytesMax limits the name of a kind or method, which is part of every log entry and row.
 	KindBytesMax = 63
-	// KeyBytesMax is the longest key of an actor, in bytes. It is part of every row's key on
-	// disk; use a digest for longer names.
+	// KeyBytesMax limits the key of an actor. It is part of every row's key on disk; use a digest
+	// for longer names.
 	KeyBytesMax = 512
 	// SystemKind is the kind of the ring's own actor. A node with a user's behavior of this
 	// kind does not start.

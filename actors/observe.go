@@ -4,7 +4,7 @@ package actors
 type Execution struct {
 	Actor ActorID
 	Input Input
-	// Before is the encoded state that the handler got.
+	// Before is the encoded state at the start of the handler.
 	Before  []byte
 	Effects Effects
 	Err     error

@@ -18,7 +18,7 @@ const (
 	// EffectsBytesMax is the default of [MaxEffects]: 1 MiB. All effects are replicated before
 	// the turn is acknowledged.
 	EffectsBytesMax = 1 << 20
-	// effectBytes is what an effect counts in addition to its payload.
+	// effectBytes is the overhead that each effect adds to its payload, for MaxEffects.
 	effectBytes = 32
 )
 
@@ -27,16 +27,16 @@ const (
 type Turn interface{ inTurn() *turn }
 
 // Reader gives access to buckets: a Tx or a View. Only these implement it.
-type Reader interface{ reading() *reading }
+type Reader interface{ bucketReader() *bucketReader }
 
-// pending are the effects of a turn so far, except for its state. If the turn fails, they are
-// discarded.
-type pending struct {
+// pendingEffects are the effects of a turn so far, except for its state. If the turn fails, they
+// are discarded.
+type pendingEffects struct {
 	writes map[entry]write
 	sends  []*messages.Send
 	events []*messages.Emitted
 	tasks  []*messages.Work
-	timers map[string]*messages.Timer // nil: canceled
+	timers map[string]*messages.Timer // nil for a canceled timer
 	// moreTimers is the number of timers that the turn adds, less those that it removes.
 	// lastName is the number in the last generated timer name.
 	moreTimers, lastName int
@@ -45,7 +45,7 @@ type pending struct {
 	deleted bool
 	// err is the first impossible effect. It fails the turn, whatever the handler returns.
 	err error
-	// refused is err if the engine returned it.
+	// refused equals err if the engine refused the effect. The caller then gets its code.
 	refused *Error
 }
 
@@ -53,41 +53,41 @@ type pending struct {
 type entry struct{ bucket, key string }
 
 type write struct {
-	value []byte
-	gone  bool
+	value   []byte
+	deleted bool
 }
 
 // pending returns the turn's effects, which the first one allocates.
-func (t *turn) pending() *pending {
+func (t *turn) pending() *pendingEffects {
 	if t.effects == nil {
-		t.effects = &pending{}
+		t.effects = &pendingEffects{}
 	}
 	return t.effects
 }
 
-// count adds to the size of the turn's effects. It fails the turn as soon as the limit is
-// exceeded, so that an endless loop in a handler does not fill the memory.
-func (t *turn) count(bytes int) *pending {
+// addEffect adds an effect to the size of the turn's effects. It fails the turn as soon as the
+// limit is exceeded, so that an endless loop in a handler does not fill the memory.
+func (t *turn) addEffect(bytes int) *pendingEffects {
 	p := t.pending()
 	p.bytes += bytes + effectBytes
-	if limit := t.live.behavior.effectsBytesMax; p.bytes > limit {
+	if limit := t.activation.behavior.effectsBytesMax; p.bytes > limit {
 		t.fail("the turn's sends, timers, bucket writes, events and tasks have %d bytes, more than the %d that actors.MaxEffects allows", p.bytes, limit)
 	}
 	return p
 }
 
-// ask is count for sends, events and tasks, which have a limit on their number too.
-func (t *turn) ask(bytes int) *pending {
-	p := t.count(bytes)
+// addMessage is addEffect for sends, events and tasks, whose number is limited, too.
+func (t *turn) addMessage(bytes int) *pendingEffects {
+	p := t.addEffect(bytes)
 	if len(p.sends)+len(p.events)+len(p.tasks) >= SendsMax {
 		t.fail("the turn has too many sends, events and tasks; the limit is %d. Split it into several turns, each of which sends the next to its own actor", SendsMax)
 	}
 	return p
 }
 
-// problem returns why the effects of a finished turn cannot be committed.
-func (t *turn) problem(m *Method) error {
-	p, a := t.effects, t.live
+// checkEffects returns an error if the effects of a finished turn cannot be committed.
+func (t *turn) checkEffects(m *Method) error {
+	p, a := t.effects, t.activation
 	if p == nil {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (t *turn) problem(m *Method) error {
 	return nil
 }
 
-// into moves the effects into e, and applies them to the activation.
-func (p *pending) into(a *Activation, e *Effects) {
+// moveTo moves the effects into e, and applies them to the activation.
+func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works = p.sends, p.events, p.tasks
 	if p.deleted {
 		return
@@ -119,7 +119,7 @@ func (p *pending) into(a *Activation, e *Effects) {
 	}
 	for k, w := range p.writes {
 		a.recent[k] = w
-		e.Buckets = append(e.Buckets, &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.gone})
+		e.Buckets = append(e.Buckets, &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.deleted})
 	}
 	slices.SortFunc(e.Buckets, func(x, y *messages.BucketWrite) int {
 		if c := strings.Compare(x.GetBucket(), y.GetBucket()); c != 0 {
@@ -142,7 +142,7 @@ func (t *turn) Emit(event proto.Message) {
 	if err != nil {
 		t.fail("Emit of a %s that does not encode: %s", name, plainText(err))
 	}
-	p := t.ask(len(payload))
+	p := t.addMessage(len(payload))
 	p.events = append(p.events, &messages.Emitted{Type: string(name), Payload: payload})
 }
 
@@ -172,37 +172,37 @@ func (t *turn) CorrelationID() string {
 // if [Activation.Deletable] returns nil.
 func (a *Activation) Delete() Effects {
 	e := Effects{Deleted: true}
-	a.deleted(&e)
+	a.reset(&e)
 	if a.broken {
 		a.broken, a.running = false, false
 	}
 	return e
 }
 
-// deleted resets the activation to an actor without any changes.
-func (a *Activation) deleted(e *Effects) {
-	gone := make(map[string]*messages.Timer, len(a.timers))
+// reset makes the activation that of a new actor, and records the deletion in e.
+func (a *Activation) reset(e *Effects) {
+	canceled := make(map[string]*messages.Timer, len(a.timers))
 	for name := range a.timers {
-		gone[name] = nil
+		canceled[name] = nil
 	}
-	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(gone)
+	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(canceled)
 	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false
-	a.forget()
+	a.dropRecent()
 	a.cleared = true
 }
 
-// Taken confirms that the Buckets port includes the effects of all turns so far, so the
+// Taken confirms that the [Buckets] store includes the effects of all turns so far, so the
 // activation need not keep them.
 func (a *Activation) Taken() {
-	a.forget()
+	a.dropRecent()
 	a.cleared = false
 }
 
-// recentKept is the size from which the map of recent writes is replaced: clearing a map does
-// not free its memory.
+// recentKept is the size above which the map of recent writes is replaced: clearing a map does not
+// free its memory.
 const recentKept = 64
 
-func (a *Activation) forget() {
+func (a *Activation) dropRecent() {
 	if len(a.recent) > recentKept {
 		a.recent = nil
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// MissedRunsMax is the largest limit of [AtMost].
+	// MissedRunsMax is the largest number of missed runs that [AtMost] accepts.
 	MissedRunsMax = 1000
-	// cronGrace is how late [Skip] lets a run of a cron expression be. It outlasts a failover and
+	// cronGrace is how late a cron run may be before [Skip] drops it. It outlasts a failover and
 	// the retries of a failing handler.
 	cronGrace = time.Minute
 	// never is the time of a run after the year 2262.
@@ -22,8 +22,8 @@ const (
 //
 //	Report.Schedule(tx, &pb.ReportRequest{}, actors.Cron("0 9 * * MON-FRI", "Europe/Berlin"), actors.Named("report"))
 //
-// [In] or [At] set when the schedule begins, and [Tx.Cancel] ends it. An invalid expression or
-// zone fails the turn, so check input of users with [cron.Parse]. For daylight saving time, see
+// [In] or [At] set when the schedule begins, and [Tx.Cancel] ends it. An invalid expression or zone
+// fails the turn, so check user input with [cron.Parse]. For daylight saving time, see
 // [cron.Schedule.Next].
 func Cron(expression, zone string) SendOption {
 	schedule, err := cron.Parse(expression, zone)
@@ -48,17 +48,17 @@ func (t *turn) Due() time.Time {
 	if t.fired == nil {
 		return time.Time{}
 	}
-	return time.Unix(0, t.live.firing.due).UTC()
+	return time.Unix(0, t.activation.firing.due).UTC()
 }
 
 func repeats(timer *messages.Timer) bool { return timer.GetEvery() > 0 || timer.GetCron() != "" }
 
-// firing is the decision about a due timer.
+// firing is what happens to a timer that is due.
 type firing struct {
 	// due is the time that the timer fires for. skip means that its handler does not run.
 	due  int64
 	skip bool
-	// next is the timer afterwards; nil: it ends.
+	// next is the timer afterwards, or nil if it ends.
 	next *messages.Timer
 }
 
@@ -99,7 +99,7 @@ type series struct {
 	cron         *cron.Schedule
 }
 
-// after returns the first time after t, which is not before the first one.
+// after returns the first time of the series after t. t must not be before first.
 func (s series) after(t int64) int64 {
 	var next int64
 	if s.cron != nil {

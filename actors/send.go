@@ -16,7 +16,7 @@ import (
 )
 
 // SendOption is an option of a send: [ReplyTo], [IfRejected] or [CorrelationID]; or of a timer:
-// [In], [At], [Every], [Named] or [OnDowntime].
+// [In], [At], [Every], [Cron], [Named] or [OnDowntime].
 type SendOption interface{ send(s *sendSpec) }
 
 type sendOption func(s *sendSpec)
@@ -25,8 +25,8 @@ func (o sendOption) send(s *sendSpec) { o(s) }
 
 // sendSpec is the result of the options of one send.
 type sendSpec struct {
-	compensation *messages.Compensation
-	compensates  string // its kind
+	compensation     *messages.Compensation
+	compensationKind string
 	// replyKind and replyTo name the command that takes the reply, replyType its request.
 	replyKind, replyTo string
 	replyType          protoreflect.MessageDescriptor
@@ -51,8 +51,8 @@ func specOf(options []SendOption) *sendSpec {
 	return spec
 }
 
-// onlyTimed returns the first option given that only timers have, or "".
-func (s *sendSpec) onlyTimed() string {
+// timerOnlyOption returns the name of an option in s that only timers accept, or "".
+func (s *sendSpec) timerOnlyOption() string {
 	switch {
 	case s.name != "":
 		return "Named"
@@ -62,8 +62,8 @@ func (s *sendSpec) onlyTimed() string {
 	return ""
 }
 
-// notTimed returns the first option given that timers do not have, or "".
-func (s *sendSpec) notTimed() string {
+// sendOnlyOption returns the name of an option in s that timers do not accept, or "".
+func (s *sendSpec) sendOnlyOption() string {
 	switch {
 	case s.compensation != nil:
 		return "IfRejected"
@@ -76,17 +76,17 @@ func (s *sendSpec) notTimed() string {
 }
 
 // Send sends the command to the actor with this key, as an effect of the turn. If the turn is
-// committed, the command takes effect there exactly once, whatever fails in between; if the
-// turn fails, it is never sent. Send returns at once. [ReplyTo] has the receiver's reply
-// delivered to a command of the sender, and [IfRejected] a rejection. Commands from one actor
-// to another arrive in the order in which they were sent.
+// committed, the command takes effect there exactly once, whatever fails in between; if the turn
+// fails, it is never sent. Send returns at once. [ReplyTo] delivers the receiver's reply to a
+// command of the sender, and [IfRejected] handles a rejection. Commands from one actor to another
+// arrive in the order in which they were sent.
 //
-// If the receiver's handler fails or panics, the command is retried with growing pauses. With
+// If the receiver's handler fails or panics, the command is retried with increasing delays. With
 // [IfRejected], it ends as rejected after eight failures, with the rejection code "failed".
 // Otherwise it is kept until it succeeds or an operator discards it.
 //
 // An invalid send ends the handler at once and fails the turn: a bad key, more than [SendsMax]
-// sends in one turn, a command that no behavior of the node defines, options that do not fit.
+// sends in one turn, a command that no behavior of the node defines, or conflicting options.
 //
 // For a timer, use [Command.Schedule]. Send with [In], [At] or [Every] and the actor's own key
 // does the same.
@@ -94,20 +94,19 @@ func (c Command[Req, Rep]) Send(tx Turn, key string, msg Req, options ...SendOpt
 	send[Req, Rep](inTurn(tx, "Send"), method{c.kind, c.name, false}, key, msg, specOf(options))
 }
 
-// Send sends the query to the actor with this key, as an effect of the turn, and has the reply
-// delivered to the command that [ReplyTo] names, which is required. Like a command, it runs on
-// the receiver's master, in order with the commands that the same actor sent, and is answered
-// exactly once.
+// Send sends the query to the actor with this key, as an effect of the turn. [ReplyTo] is required
+// and names the command that receives the reply. Like a command, the query runs on the receiver's
+// master, in order with the commands that the same actor sent, and is answered exactly once.
 //
 //	Balance.Send(tx, "bob", &pb.BalanceRequest{}, actors.ReplyTo(BalanceKnown))
 func (q Query[Req, Rep]) Send(tx Turn, key string, msg Req, options ...SendOption) {
 	send[Req, Rep](inTurn(tx, "Send"), method{q.kind, q.name, true}, key, msg, specOf(options))
 }
 
-// Schedule sets a timer of the turn's own actor, as an effect of the turn: the command runs
-// when it is due, exactly once and not earlier, whatever fails in between. [In], [At], [Every] or
-// [Cron] say when; [Named] allows it to be replaced and canceled, [OnDowntime] decides about
-// missed firings.
+// Schedule sets a timer of the turn's own actor, as an effect of the turn: the command runs when it
+// is due, exactly once and not earlier, whatever fails in between. [In], [At], [Every] or [Cron]
+// say when; [Named] lets you replace and cancel it; [OnDowntime] sets the policy for missed
+// firings.
 //
 //	Expire.Schedule(tx, &pb.ExpireRequest{}, actors.In(30*time.Second), actors.Named("lease"))
 //
@@ -127,12 +126,12 @@ type method struct {
 }
 
 func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *sendSpec) {
-	problem := t.checkSend(to, key, s)
-	if problem == nil && s.replyTo != "" {
-		problem = t.checkReply(messageType[Rep]().Descriptor(), s)
+	err := t.checkSend(to, key, s)
+	if err == nil && s.replyTo != "" {
+		err = t.checkReply(messageType[Rep]().Descriptor(), s)
 	}
-	if problem != nil {
-		t.fail("send of %s.%s: %w", to.kind, to.name, problem)
+	if err != nil {
+		t.fail("send of %s.%s: %w", to.kind, to.name, err)
 	}
 	payload, err := encode(msg)
 	if err != nil {
@@ -145,7 +144,7 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 	if s.replyTo != "" || s.correlationID != "" {
 		t.requireUpgrade()
 	}
-	p := t.ask(len(payload) + len(key) + len(s.compensation.GetPayload()) + len(s.correlationID))
+	p := t.addMessage(len(payload) + len(key) + len(s.compensation.GetPayload()) + len(s.correlationID))
 	p.sends = append(p.sends, &messages.Send{
 		Kind: to.kind, Key: key, Method: to.name, Payload: payload,
 		IfRejected: s.compensation, ReplyTo: s.replyTo, CorrelationId: s.correlationID,
@@ -154,16 +153,16 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 
 // requireUpgrade fails the turn while nodes of the previous release may read its effects.
 func (t *turn) requireUpgrade() {
-	if t.live.replies != nil {
-		if e := t.live.replies(); e != nil {
+	if t.activation.checkUpgrade != nil {
+		if e := t.activation.checkUpgrade(); e != nil {
 			t.refuse(e)
 		}
 	}
 }
 
-// checkSend returns why a send is invalid. The turn's error contains the text.
+// checkSend returns an error if a send is invalid.
 func (t *turn) checkSend(to method, key string, s *sendSpec) error {
-	if err := t.unknown(to); err != nil {
+	if err := t.checkMethod(to); err != nil {
 		return err
 	}
 	receiver := ActorID{to.kind, key}
@@ -176,21 +175,21 @@ func (t *turn) checkSend(to method, key string, s *sendSpec) error {
 		return fmt.Errorf("a timer belongs to the actor that sets it, and this one is from %s for %s; send a command now, and let the receiver set the timer", t.actor, receiver)
 	case s.cron != nil && s.every > 0:
 		return errors.New("a timer repeats by Cron or by Every, not both")
-	case s.timed && s.notTimed() != "":
-		return fmt.Errorf("a timer has no %s: its handler runs at the same actor", s.notTimed())
-	case !s.timed && s.onlyTimed() != "":
-		return fmt.Errorf("%s is for timers; add actors.In, actors.At or actors.Every", s.onlyTimed())
+	case s.timed && s.sendOnlyOption() != "":
+		return fmt.Errorf("a timer has no %s: its handler runs at the same actor", s.sendOnlyOption())
+	case !s.timed && s.timerOnlyOption() != "":
+		return fmt.Errorf("%s is for timers; add actors.In, actors.At or actors.Every", s.timerOnlyOption())
 	case to.query && s.replyTo == "":
 		return errors.New("a query has no effect without its reply; name the command that takes it with actors.ReplyTo")
-	case s.compensation != nil && s.compensates != t.actor.Kind:
-		return fmt.Errorf("IfRejected goes to the sender, a %s, and names a command of kind %s", t.actor.Kind, s.compensates)
+	case s.compensation != nil && s.compensationKind != t.actor.Kind:
+		return fmt.Errorf("IfRejected goes to the sender, a %s, and names a command of kind %s", t.actor.Kind, s.compensationKind)
 	case s.compensation != nil:
-		return t.unknown(method{s.compensates, s.compensation.GetMethod(), false})
+		return t.checkMethod(method{s.compensationKind, s.compensation.GetMethod(), false})
 	}
 	return nil
 }
 
-// checkReply returns why the reply, a message of this type, cannot go where ReplyTo says.
+// checkReply returns an error if the command of ReplyTo cannot take a reply of this type.
 func (t *turn) checkReply(reply protoreflect.MessageDescriptor, s *sendSpec) error {
 	switch {
 	case s.replyKind != t.actor.Kind:
@@ -198,19 +197,19 @@ func (t *turn) checkReply(reply protoreflect.MessageDescriptor, s *sendSpec) err
 	case s.replyType != reply:
 		return fmt.Errorf("the reply is a %s, and ReplyTo names %s.%s, which takes a %s", reply.FullName(), s.replyKind, s.replyTo, s.replyType.FullName())
 	}
-	return t.unknown(method{s.replyKind, s.replyTo, false})
+	return t.checkMethod(method{s.replyKind, s.replyTo, false})
 }
 
-// unknown returns why no actor can take a command or query, as far as this behavior can tell:
-// of other kinds it only knows what valid names look like.
-func (t *turn) unknown(to method) error {
-	if b := t.live.behavior; to.kind == b.kind {
+// checkMethod returns an error if no actor can handle a command or query, as far as this node can
+// tell.
+func (t *turn) checkMethod(to method) error {
+	if b := t.activation.behavior; to.kind == b.kind {
 		m := b.byName[to.name]
 		switch {
 		case m == nil:
 			return fmt.Errorf("the behavior of %s has no handler for %s.%s; add one with actors.%s", t.actor, to.kind, to.name, to.option())
 		case m.Query != to.query:
-			return fmt.Errorf("%s is a %s of this behavior, and its token says %s", m, methodSort(m.Query), methodSort(to.query))
+			return fmt.Errorf("%s is a %s of this behavior, and its token says %s", m, methodType(m.Query), methodType(to.query))
 		}
 		return nil
 	}
@@ -222,7 +221,7 @@ func (t *turn) unknown(to method) error {
 	case !validMethod(to.name):
 		return fmt.Errorf("%q is not a method's name", to.name)
 	}
-	return t.live.undefined(to)
+	return t.activation.checkReceiver(to)
 }
 
 // option is the option of Define that adds the method's handler.
@@ -233,43 +232,43 @@ func (m method) option() string {
 	return "On"
 }
 
-func methodSort(query bool) string {
+func methodType(query bool) string {
 	if query {
 		return "query"
 	}
 	return "command"
 }
 
-// Among sets the behaviors of the activation's node, by kind. From then on, a send to a method
-// that its kind does not have fails the turn. With all, there are no other kinds, and a send to
-// one fails the turn too.
+// Among sets the behaviors of the activation's node, by kind. From then on, a send to a method that
+// its kind does not have fails the turn. If all is set, no other kinds exist, and a send to one
+// fails the turn too.
 func (a *Activation) Among(behaviors map[string]*Behavior, all bool) {
-	a.among, a.amongAll = behaviors, all
+	a.receivers, a.receiversComplete = behaviors, all
 }
 
-// Elsewhere sets the function that knows which kinds other nodes serve. Sends to these kinds
+// Elsewhere sets the function that reports whether other nodes serve a kind. Sends to these kinds
 // are allowed too.
-func (a *Activation) Elsewhere(serves func(kind string) bool) { a.elsewhere = serves }
+func (a *Activation) Elsewhere(serves func(kind string) bool) { a.servedElsewhere = serves }
 
 // Replies sets the function that decides whether a turn may use [ReplyTo], [CorrelationID],
 // [Cron] and [AtMost] now. It returns nil, or the error that the turn fails with.
 // Without it, they are allowed.
-func (a *Activation) Replies(allowed func() *Error) { a.replies = allowed }
+func (a *Activation) Replies(allowed func() *Error) { a.checkUpgrade = allowed }
 
-// undefined returns why no actor of another kind can take a method on this node.
-func (a *Activation) undefined(to method) error {
-	if a.among == nil {
+// checkReceiver returns an error if the method of another kind is known not to exist.
+func (a *Activation) checkReceiver(to method) error {
+	if a.receivers == nil {
 		return nil
 	}
-	b := a.among[to.kind]
-	if b == nil && (!a.amongAll || a.elsewhere != nil && a.elsewhere(to.kind)) {
+	b := a.receivers[to.kind]
+	if b == nil && (!a.receiversComplete || a.servedElsewhere != nil && a.servedElsewhere(to.kind)) {
 		return nil
 	}
 	if b == nil {
-		return fmt.Errorf("no behavior of kind %s is defined; give it to every node, beside that of %s%s", to.kind, a.behavior.kind, suggestion(to.kind, slices.Sorted(maps.Keys(a.among))))
+		return fmt.Errorf("no behavior of kind %s is defined; run it on every node that runs %s%s", to.kind, a.behavior.kind, suggestion(to.kind, slices.Sorted(maps.Keys(a.receivers))))
 	}
 	if m := b.byName[to.name]; m == nil || m.Query != to.query {
-		return fmt.Errorf("the behavior of kind %s has no %s %s; add one with actors.%s", to.kind, methodSort(to.query), to.name, to.option())
+		return fmt.Errorf("the behavior of kind %s has no %s %s; add one with actors.%s", to.kind, methodType(to.query), to.name, to.option())
 	}
 	return nil
 }
@@ -282,16 +281,16 @@ func textOf(err error) string {
 	return err.Error()
 }
 
-// ReplyTo names the command that the sender gets with the receiver's reply as its request,
-// exactly once, like the send itself. It is a command of the sender's own kind, and its request
-// has the type of the reply; otherwise the turn fails.
+// ReplyTo delivers the receiver's reply to the sender, as the request of command c. The delivery
+// takes effect exactly once, like the send itself. c must belong to the sender's kind, and its
+// request must have the type of the reply; otherwise the turn fails.
 //
 //	Reserve.Send(tx, "tea", request, actors.ReplyTo(Reserved), actors.IfRejected(SoldOut, order))
 //
-// In the turn of that command, [Tx.From] is the actor that replied, and [Tx.CorrelationID] the
-// ID that was given to the send. Exactly one of reply and rejection comes back. Without
-// IfRejected, a sender hears nothing of a rejection.
-// If the sender was deleted in between, the command finds an empty state.
+// In the turn of that command, [Tx.From] is the actor that replied, and [Tx.CorrelationID] the ID
+// that was given to the send. Exactly one of reply and rejection comes back. Without IfRejected,
+// the sender is not notified of a rejection. If the sender was deleted in between, the command
+// finds an empty state.
 //
 // A cluster that is being upgraded from a version without replies allows them once the upgrade
 // is finalized; until then, the turn fails.
@@ -310,17 +309,16 @@ func IfRejected[Req, Rep proto.Message](c Command[Req, Rep], msg Req) SendOption
 		if err != nil {
 			s.err = fmt.Errorf("the message of IfRejected(%s) does not encode: %s", c, plainText(err))
 		}
-		s.compensation, s.compensates = &messages.Compensation{Method: c.name, Payload: payload}, c.kind
+		s.compensation, s.compensationKind = &messages.Compensation{Method: c.name, Payload: payload}, c.kind
 	})
 }
 
-// CorrelationIDBytesMax is the longest [CorrelationID], which is stored with the send and with the
-// reply.
+// CorrelationIDBytesMax limits a [CorrelationID], which is stored with the send and with the reply.
 const CorrelationIDBytesMax = 128
 
-// CorrelationID gives a send an ID of 1 to 128 bytes, which [Tx.CorrelationID] returns in the
-// turn of the receiver and in that of the reply or rejection. With it, a sender tells apart the
-// replies to several requests. It needs the same version of the cluster as [ReplyTo].
+// CorrelationID gives a send an ID of 1 to 128 bytes, which [Tx.CorrelationID] returns in the turn
+// of the receiver and in that of the reply or rejection. With it, a sender matches replies to its
+// requests. It needs the same version of the cluster as [ReplyTo].
 func CorrelationID(id string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.correlationID = id

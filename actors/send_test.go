@@ -257,7 +257,7 @@ func TestSendsToUndefinedMethods(t *testing.T) {
 	for _, test := range []struct{ kind, method, want string }{
 		{"shed", "Do", ""},
 		{"attic", "Do", ""}, // only other nodes serve it
-		{"shet", "Do", `no behavior of kind shet is defined; give it to every node, beside that of crate. Did you mean "shed"?`},
+		{"shet", "Do", `no behavior of kind shet is defined; run it on every node that runs crate. Did you mean "shed"?`},
 		{"shed", "Undo", "the behavior of kind shed has no command Undo"},
 	} {
 		_, _, err := c.run(actors.Input{}, func(tx crateTx) error {

@@ -35,7 +35,7 @@ type ServiceMethod struct {
 	// Path is the HTTP path, such as "/shop.CartService/AddItem".
 	Path            string
 	Query, Internal bool
-	// KeyField is the request field with the actor's key; nil: only the header has it.
+	// KeyField is the request field with the actor's key, or nil if only the header has it.
 	KeyField protoreflect.FieldDescriptor
 }
 

@@ -17,14 +17,14 @@ const (
 	// TimersMax is the default of [MaxTimers]: 1,000. All timers of an actor are loaded with
 	// it. For more, keep the times in a bucket, and set one timer for the first.
 	TimersMax = 1000
-	// TimerNameBytesMax is the longest name of a timer, which is part of its row's key on disk.
+	// TimerNameBytesMax limits the name of a timer, which is part of its row's key on disk.
 	TimerNameBytesMax = 128
 	// timerPeriodMin is the shortest period.
 	timerPeriodMin = time.Millisecond
 )
 
-// DowntimePolicy decides about missed firings of a periodic timer: there was no master, or its
-// actor was busy.
+// DowntimePolicy says what a periodic timer does about firings that it missed, because there was no
+// master or its actor was busy.
 type DowntimePolicy struct {
 	policy  messages.TimerPolicy
 	limited bool
@@ -41,8 +41,7 @@ var (
 	All = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_ALL}
 )
 
-// In sets when a timer is due, from now on, by the same clock as [Tx.Now]. See
-// [Command.Schedule].
+// In makes a timer due d after [Tx.Now]. See [Command.Schedule].
 func In(d time.Duration) SendOption {
 	return sendOption(func(s *sendSpec) { s.timed, s.after, s.at = true, max(d, 0), time.Time{} })
 }
@@ -106,7 +105,7 @@ func (t *turn) hasTimer(name string) bool {
 			return timer != nil
 		}
 	}
-	timer, set := t.live.timers[name]
+	timer, set := t.activation.timers[name]
 	if t.fired != nil && t.fired.GetName() == name && !repeats(timer) {
 		return false
 	}
@@ -143,14 +142,14 @@ func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
 	}
 	if s.cron != nil {
 		if !s.at.IsZero() || s.after > 0 {
-			timer.Due-- // a given beginning may be a run itself
+			timer.Due-- // the start itself may match the expression
 		}
 		timer.Due, timer.Cron, timer.Zone = series{cron: s.cron}.after(timer.GetDue()), s.cron.Expression(), s.cron.Zone().String()
 	}
 	if s.cron != nil || timer.GetMissedMax() > 0 {
 		t.requireUpgrade()
 	}
-	t.count(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
+	t.addEffect(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
 	t.putTimer(name, timer)
 }
 
@@ -174,7 +173,7 @@ func (t *turn) freeName() string {
 	for {
 		p.lastName++
 		name := "~" + strconv.Itoa(p.lastName)
-		if t.live.timers[name] == nil {
+		if t.activation.timers[name] == nil {
 			return name
 		}
 	}
@@ -182,15 +181,14 @@ func (t *turn) freeName() string {
 
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
-	n := len(t.live.timers) + t.effects.moreTimers
-	if t.fired != nil && !repeats(t.live.timers[t.fired.GetName()]) {
+	n := len(t.activation.timers) + t.effects.moreTimers
+	if t.fired != nil && !repeats(t.activation.timers[t.fired.GetName()]) {
 		n-- // it fired, which moreTimers does not include
 	}
 	return n
 }
 
-// changeTimers applies changes of timers to the activation and returns them in the form of the
-// log.
+// changeTimers applies changes of timers to the activation and returns them as the log stores them.
 func (a *Activation) changeTimers(changes map[string]*messages.Timer) []*messages.TimerChange {
 	if len(changes) == 0 {
 		return nil
@@ -214,8 +212,8 @@ func (a *Activation) changeTimers(changes map[string]*messages.Timer) []*message
 	return list
 }
 
-// fire decides about a due timer. If run is false, its handler does not run, and the effects
-// are complete.
+// fire applies the policy of a due timer. If run is false, its handler does not run, and the
+// effects are complete.
 func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	name := in.Fired.GetName()
 	timer := a.timers[name]
@@ -231,9 +229,9 @@ func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	return Effects{}, true, nil
 }
 
-// firedChange removes the timer that caused the turn or sets its next firing, unless the
+// advanceFiredTimer removes the timer that caused the turn or sets its next firing, unless the
 // handler changed that timer itself.
-func (t *turn) firedChange() {
+func (t *turn) advanceFiredTimer() {
 	if t.fired == nil {
 		return
 	}
@@ -242,5 +240,5 @@ func (t *turn) firedChange() {
 			return
 		}
 	}
-	t.putTimer(t.fired.GetName(), t.live.firing.next)
+	t.putTimer(t.fired.GetName(), t.activation.firing.next)
 }

@@ -14,13 +14,13 @@ type Command[Req, Rep proto.Message] struct{ kind, name string }
 // [Read].
 type Query[Req, Rep proto.Message] struct{ kind, name string }
 
-// NewCommand makes the token of a command. kind is the behavior's name, name the method's. Req
+// NewCommand returns the token of a command. kind is the behavior's name, name the method's. Req
 // and Rep are pointers to generated messages. [Define] checks the names.
 func NewCommand[Req, Rep proto.Message](kind, name string) Command[Req, Rep] {
 	return Command[Req, Rep]{kind: kind, name: name}
 }
 
-// NewQuery makes the token of a query, like [NewCommand].
+// NewQuery returns the token of a query, like [NewCommand].
 func NewQuery[Req, Rep proto.Message](kind, name string) Query[Req, Rep] {
 	return Query[Req, Rep]{kind: kind, name: name}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// StartSpan starts a span within the trace of the current turn or query. Spans that start before
-// it ends are below it.
+// StartSpan starts a span within the trace of the current turn or query. Spans that start before it
+// ends are its children.
 //
 //	span := actors.StartSpan(tx, "parse")
 //	defer span.End()
@@ -15,19 +15,19 @@ import (
 // Most requests are not traced. Then, and in tests and simulations, StartSpan returns nil, whose
 // methods do nothing.
 func StartSpan(tx Reader, name string) *Span {
-	live := readingOf(tx).live
-	if live.span == nil {
+	activation := readerOf(tx).activation
+	if activation.span == nil {
 		return nil
 	}
-	s := &Span{live: live, above: live.span, span: live.span.Child(name)}
-	live.span = s.span
+	s := &Span{activation: activation, parent: activation.span, span: activation.span.Child(name)}
+	activation.span = s.span
 	return s
 }
 
 // Span is a part of a handler, in the trace of its request.
 type Span struct {
-	live        *Activation
-	above, span TraceSpan
+	activation   *Activation
+	parent, span TraceSpan
 }
 
 // Set adds an attribute. The value is a string, a number or a bool; others are formatted.
@@ -43,16 +43,15 @@ func (s *Span) End() {
 		return
 	}
 	s.span.End()
-	if s.live.span == s.span {
-		s.live.span = s.above
+	if s.activation.span == s.span {
+		s.activation.span = s.parent
 	}
 }
 
 // Tracer records the traces of requests, for the engine. Its methods may be called from any
 // goroutine and do not block.
 type Tracer interface {
-	// StartSpan starts a span below that of the caller. It returns nil if the trace is not
-	// recorded.
+	// StartSpan starts a child of the caller's span. It returns nil if the trace is not recorded.
 	StartSpan(caller *messages.TraceContext, kind SpanKind, name string, attributes ...any) TraceSpan
 }
 
@@ -63,7 +62,7 @@ type TraceSpan interface {
 	Context() *messages.TraceContext
 	// Into returns a context with the span, for tracing libraries.
 	Into(ctx context.Context) context.Context
-	// Child starts a span below this one.
+	// Child starts a child of this span.
 	Child(name string) TraceSpan
 	// Phase starts a child that ends with the next phase, or with the span itself.
 	Phase(name string) TraceSpan

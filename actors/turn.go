@@ -28,15 +28,16 @@ type View[S proto.Message] struct {
 
 	actor ActorID
 	now   time.Time
-	read  *reading
+	read  *bucketReader
 }
 
-func (v View[S]) reading() *reading { return v.read }
+func (v View[S]) bucketReader() *bucketReader { return v.read }
 
 // Actor is the actor that the query reads.
 func (v View[S]) Actor() ActorID { return v.actor }
 
-// Now is the time of the query, in UTC, by the partition's time as the answering node knows it.
+// Now is the time of the query, in UTC. It is the partition's time, as far as the answering node
+// knows it.
 func (v View[S]) Now() time.Time { return wallTime(v.now) }
 
 // turn is the part of a Tx that does not depend on the state's type.
@@ -45,23 +46,23 @@ type turn struct {
 	now   time.Time
 	seed  uint64
 	// rand is created on first use.
-	rand  *rand.Rand
-	ended bool
-	// live is the activation, from the actor that sent the command, and fired the timer that is
-	// due. effects is nil until the handler requests one.
-	live    *Activation
-	from    ActorID
-	fired   *messages.Fired
-	effects *pending
-	read    reading
+	rand       *rand.Rand
+	ended      bool
+	activation *Activation
+	// from is the actor that sent the command, and fired the timer that is due, if any.
+	from  ActorID
+	fired *messages.Fired
+	// effects is nil until the handler requests one.
+	effects *pendingEffects
+	read    bucketReader
 	// correlation is the CorrelationID of the send that this turn handles.
 	correlation string
 }
 
 func (t *turn) inTurn() *turn { return t }
 
-func (t *turn) reading() *reading {
-	t.read.live, t.read.turn = t.live, t
+func (t *turn) bucketReader() *bucketReader {
+	t.read.activation, t.read.turn = t.activation, t
 	return &t.read
 }
 
@@ -103,7 +104,7 @@ const randStream = 0x7475726e // "turn"
 
 func (t *turn) check(method string) {
 	switch {
-	case t.live == nil:
+	case t.activation == nil:
 		panic(fmt.Sprintf("actors: Tx.%s was called on a Tx that did not come from the engine; in tests, use actorstest", method))
 	case t.ended:
 		panic(fmt.Sprintf("actors: Tx.%s was called after the turn on %s had ended; a handler must not keep its Tx", method, t.actor))
@@ -117,14 +118,14 @@ func (tx *Tx[S]) end() {
 	tx.ended = true
 }
 
-// stopped is the panic that ends a handler after an impossible effect or a failed read. The
-// turn recovers it.
-type stopped struct{ err error }
+// abort is the panic that ends a handler after an impossible effect or a failed read. The turn
+// recovers it.
+type abort struct{ err error }
 
 // Error is visible only to a handler that recovers from the panic.
-func (s stopped) Error() string { return "actors: the turn has failed: " + s.err.Error() }
+func (a abort) Error() string { return "actors: the turn has failed: " + a.err.Error() }
 
-func (s stopped) Unwrap() error { return s.err }
+func (a abort) Unwrap() error { return a.err }
 
 // fail ends the handler and fails the turn, even if the handler recovers.
 func (t *turn) fail(format string, args ...any) {
@@ -132,7 +133,7 @@ func (t *turn) fail(format string, args ...any) {
 	if p.err == nil {
 		p.err = fmt.Errorf(format, args...)
 	}
-	panic(stopped{p.err})
+	panic(abort{p.err})
 }
 
 // refuse is fail with an error of the engine, which the caller gets with its code.
@@ -140,7 +141,7 @@ func (t *turn) refuse(e *Error) {
 	if p := t.pending(); p.err == nil {
 		p.err, p.refused = e, e
 	}
-	panic(stopped{e})
+	panic(abort{e})
 }
 
 // failed reports whether fail or refuse was called.

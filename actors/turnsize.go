@@ -13,8 +13,8 @@ import (
 // [MaxValue] and [MaxEffects] cannot raise this limit.
 const TurnBytesMax = 15 << 20
 
-// measureFrom is the estimated size from which a turn's effects are measured exactly. Below it,
-// the error of the estimate does not matter.
+// measureFrom is the estimated size at which a turn's effects are measured exactly. Below it, the
+// error of the estimate does not matter.
 const measureFrom = TurnBytesMax / 16
 
 // Warnings returns human-readable problems with the behavior's options. A node logs them when
@@ -33,10 +33,10 @@ func (b *Behavior) Warnings() []string {
 	return list
 }
 
-// tooLarge returns the error of a turn that does not fit into a log entry, or nil.
-func (a *Activation) tooLarge(m *Method, state, reply int, p *pending) error {
+// checkSize returns an error if a turn does not fit into a log entry.
+func (a *Activation) checkSize(m *Method, state, reply int, p *pendingEffects) error {
 	if p != nil && p.deleted {
-		return a.undeletable(m.Name, reply+p.asked())
+		return a.checkDeletionSize(m.Name, reply+p.messagesSize())
 	}
 	effects := p.size()
 	if state+reply+effects <= TurnBytesMax {
@@ -46,13 +46,12 @@ func (a *Activation) tooLarge(m *Method, state, reply int, p *pending) error {
 		m.Name, a.id, state+reply+effects, state, reply, effects, TurnBytesMax)
 }
 
-// Deletable returns why [Activation.Delete] is not possible, or nil: the deletion may not fit
-// into a log entry.
-func (a *Activation) Deletable() error { return a.undeletable("the deletion", 0) }
+// Deletable returns an error if the effects of [Activation.Delete] would not fit into a log entry.
+func (a *Activation) Deletable() error { return a.checkDeletionSize("the deletion", 0) }
 
-// undeletable returns the error of a deletion that does not fit into a log entry, or nil. The
-// entry names each timer of the actor. more is the size of the turn's other effects, in bytes.
-func (a *Activation) undeletable(name string, more int) error {
+// checkDeletionSize returns an error if a deletion does not fit into a log entry. The entry names
+// each timer of the actor. more is the size of the turn's other effects, in bytes.
+func (a *Activation) checkDeletionSize(name string, more int) error {
 	const canceled = 16 // tags, lengths and the time of one timer
 	timers := len(a.timers) * (TimerNameBytesMax + canceled)
 	if timers+more <= TurnBytesMax {
@@ -69,11 +68,11 @@ func (a *Activation) undeletable(name string, more int) error {
 		name, a.id, timers+more, timers, len(a.timers), TurnBytesMax)
 }
 
-// frame is the maximum size of the tags, lengths and numbers of one effect.
-const frame = 32
+// encodingBytesMax is the maximum size of the tags, lengths and numbers of one effect.
+const encodingBytesMax = 32
 
 // size is the maximum size of the effects in the log, in bytes. Small ones are estimated.
-func (p *pending) size() int {
+func (p *pendingEffects) size() int {
 	if p == nil {
 		return 0
 	}
@@ -82,22 +81,25 @@ func (p *pending) size() int {
 	}
 	n := 0
 	for k, w := range p.writes {
-		n += len(k.bucket) + len(k.key) + len(w.value) + frame
+		n += len(k.bucket) + len(k.key) + len(w.value) + encodingBytesMax
 	}
 	for name, timer := range p.timers {
-		n += len(name) + proto.Size(timer) + frame
+		n += len(name) + proto.Size(timer) + encodingBytesMax
 	}
-	return n + p.asked()
+	return n + p.messagesSize()
 }
 
-// asked is the part of size that remains if the turn deletes its actor.
-func (p *pending) asked() int { return sizeOf(p.sends) + sizeOf(p.events) + sizeOf(p.tasks) }
+// messagesSize is the size of the sends, events and tasks, which remain if the turn deletes its
+// actor.
+func (p *pendingEffects) messagesSize() int {
+	return sizeOf(p.sends) + sizeOf(p.events) + sizeOf(p.tasks)
+}
 
 func sizeOf[M *messages.Send | *messages.Emitted | *messages.Work](list []M) int {
 	n := 0
 	for _, m := range list {
 		if m, ok := any(m).(proto.Message); ok {
-			n += proto.Size(m) + frame
+			n += proto.Size(m) + encodingBytesMax
 		}
 	}
 	return n

@@ -10,9 +10,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// StateBytesWarn is the size of a state, in bytes, from which the engine logs a warning. Each
-// turn that uses a state encodes and compares it, which takes some tenths of a millisecond at
-// this size.
+// StateBytesWarn is the size of a state, in bytes, at which the engine logs a warning. Each turn
+// that uses a state encodes and compares it, which takes some tenths of a millisecond at this size.
 const StateBytesWarn = 64 << 10
 
 // MaxEffects limits the sends, timers, bucket writes, events and tasks of a turn together, in
@@ -107,7 +106,7 @@ func addHook[S proto.Message](b *Behavior, hook *func(a *Activation), name strin
 		if !ok {
 			return // another Go type for the same message
 		}
-		read := &reading{live: a}
+		read := &bucketReader{activation: a}
 		defer func() { read.ended = true }()
 		f(View[S]{State: state, actor: a.id, read: read})
 	}
@@ -124,11 +123,11 @@ func (a *Activation) hook(f func(a *Activation)) {
 	f(a)
 }
 
-// Upgrade sets the function that converts a state from the previous version to this one, in
-// place. It runs when an actor is activated whose state an older behavior wrote, once for each
-// version in between, in order. The result is stored with the actor's next successful command.
-// Fields that this contract does not know stay in the message's unknown fields. If the upgrade
-// fails, all requests to the actor fail and nothing is changed.
+// Upgrade sets the function that converts a state from the previous version to this one, in place.
+// It runs when an actor is activated whose state an older behavior wrote, once for each version in
+// between, in order. The result is stored with the actor's next successful command. Fields that
+// this version does not know stay in the message's unknown fields. If the upgrade fails, all
+// requests to the actor fail and nothing is changed.
 //
 //	actors.Version(3),
 //	actors.Upgrade(3, func(s *pb.Account) error { s.Currency = "EUR"; return nil }),
@@ -206,8 +205,8 @@ func (a *Activation) upgrade(from uint64) (err error) {
 	return nil
 }
 
-// Internal marks commands that clients cannot call, only sends of actors, timers and the
-// results of tasks. A client gets an error with [CodeInvalid], and nothing runs.
+// Internal marks commands that only sends, timers and task results can run, not clients. A client
+// gets an error with [CodeInvalid], and nothing runs.
 //
 //	actors.Internal(Credit, Refund, Expire)
 func Internal(commands ...interface {
