@@ -32,8 +32,8 @@ type InvokeRequest struct {
 	Method string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
 	// The request message of the method, in protobuf's binary form.
 	Payload []byte `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`
-	// At most 256 bytes. All commands with the same key to the same actor run at most once
-	// together, on whichever nodes they arrive.
+	// At most 256 bytes. Of all commands to an actor with the same key, at most one runs, whichever
+	// nodes receive them.
 	IdempotencyKey string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// Identifies a request that was numbered by the caller; idempotency_key is then empty.
 	Session  []byte `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"`

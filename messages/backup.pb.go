@@ -1211,8 +1211,8 @@ func (x *CopyReports) GetReachable() []string {
 	return nil
 }
 
-// RecoverCopy makes a replica the only voter of its partition. It takes effect only if
-// the replica is unchanged since the operator's plan.
+// RecoverCopy makes a replica the only voter of its group. It takes effect only if the replica is
+// unchanged since the operator's plan.
 type RecoverCopy struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`

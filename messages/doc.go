@@ -1,8 +1,7 @@
-// Package messages holds what Ringmaster's roles say to each other and what they
-// write to disk, as protobuf contracts and the code generated from them. It has
-// no logic.
+// Package messages is part of the engine: it defines the protobuf messages that nodes exchange
+// and store. It has no logic.
 //
-// log.proto is the contract with the disk, wire.proto the one between nodes and
-// with clients, ring.proto that of the ring's own behavior. Regenerate with
-// `make generate`; buf checks that no change breaks what was written before.
+// log.proto defines what is stored on disk, wire.proto the messages between nodes and with
+// clients, and ring.proto the methods of the ring's own behavior. Regenerate the code with `make
+// generate`. buf checks that no change breaks stored data.
 package messages

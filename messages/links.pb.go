@@ -183,7 +183,7 @@ type LinkHello struct {
 	NodeId    string `protobuf:"bytes,4,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	Name      string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	Boot      uint64 `protobuf:"varint,6,opt,name=boot,proto3" json:"boot,omitempty"`
-	// Version of the program, for humans.
+	// Human-readable version of the program.
 	Version string `protobuf:"bytes,7,opt,name=version,proto3" json:"version,omitempty"`
 	// 16 random bytes, drawn when the process opened its links. They distinguish two
 	// processes with the same node ID.
@@ -338,7 +338,7 @@ func (x *LinkHello) GetBehaviors() []*KindVersion {
 type LinkRefusal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Code  LinkRefusalCode        `protobuf:"varint,1,opt,name=code,proto3,enum=ringmaster.LinkRefusalCode" json:"code,omitempty"`
-	// The problem and the next step, for humans.
+	// A human-readable description of the problem and the next step.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -673,7 +673,7 @@ func (x *GossipHello) GetStarted() int64 {
 type GossipVerdict struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Code  GossipVerdictCode      `protobuf:"varint,1,opt,name=code,proto3,enum=ringmaster.GossipVerdictCode" json:"code,omitempty"`
-	// The problem and the next step, for humans.
+	// A human-readable description of the problem and the next step.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	// With a welcome: another process that was recently alive under the dialer's node ID.
 	// If it still is, one data directory is a copy of the other.

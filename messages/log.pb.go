@@ -34,7 +34,7 @@ const (
 	TimerPolicy_TIMER_POLICY_FIRE_ONCE_UNSPECIFIED TimerPolicy = 0
 	// Missed firings are skipped; the timer continues at its next time.
 	TimerPolicy_TIMER_POLICY_SKIP TimerPolicy = 1
-	// Every missed firing is made up for.
+	// Every missed firing is run late.
 	TimerPolicy_TIMER_POLICY_ALL TimerPolicy = 2
 )
 
@@ -346,8 +346,8 @@ type Entry struct {
 	// The raft term in which the effects were computed. An entry with another term in the
 	// log is ignored.
 	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
-	// The master's clock when the entry was created, nanoseconds since 1970. It never
-	// decreases within a partition's log.
+	// The master's clock when the entry was created, nanoseconds since 1970. It never decreases
+	// within a group's log.
 	Time  int64   `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
 	Turns []*Turn `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`
 	// What the turns, or a step of a build, change in indexes, in order. Written from level 2
@@ -2478,8 +2478,8 @@ func (x *Answer) GetMethod() string {
 	return ""
 }
 
-// AppliedRow names the last entry that the rows of a partition include. It is written in
-// the same batch as the rows.
+// AppliedRow names the last entry that the rows of a group include. It is written in the same
+// batch as the rows.
 type AppliedRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -2497,10 +2497,10 @@ type AppliedRow struct {
 	// The newest ID of a task, and the newest number of a send to each partition.
 	LastWork  uint64       `protobuf:"varint,10,opt,name=last_work,json=lastWork,proto3" json:"last_work,omitempty"`
 	LastSends []*Delivered `protobuf:"bytes,11,rep,name=last_sends,json=lastSends,proto3" json:"last_sends,omitempty"`
-	// The newest version of each behavior that has written rows. A node with only an older
-	// version does not serve as master of this partition.
+	// The newest version of each behavior that has written rows. A node with only an older version
+	// does not serve as master of this group.
 	Kinds []*KindVersion `protobuf:"bytes,12,rep,name=kinds,proto3" json:"kinds,omitempty"`
-	// The current generation of the partition's rows. Each replica counts its own.
+	// The current generation of the group's rows. Each replica counts its own.
 	Generation uint32 `protobuf:"varint,13,opt,name=generation,proto3" json:"generation,omitempty"`
 	// The number of stored events, and the position of the newest deleted one.
 	Events          uint64 `protobuf:"varint,14,opt,name=events,proto3" json:"events,omitempty"`
@@ -3134,8 +3134,8 @@ func (x *IncomingRow) GetGeneration() uint32 {
 	return 0
 }
 
-// TombstoneRow records that replicas of a partition were removed from this node. None
-// with an ID up to this one is created here again.
+// TombstoneRow records that replicas of a group were removed from this node. None with an ID up
+// to this one is created here again.
 type TombstoneRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ReplicaId     uint64                 `protobuf:"varint,1,opt,name=replica_id,json=replicaId,proto3" json:"replica_id,omitempty"`
@@ -3180,7 +3180,7 @@ func (x *TombstoneRow) GetReplicaId() uint64 {
 	return 0
 }
 
-// ChangeContext accompanies each change of a partition's configuration.
+// ChangeContext accompanies each change of a group's configuration.
 type ChangeContext struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The nodes of the replicas that the change adds.
@@ -3299,7 +3299,7 @@ type Identity struct {
 	Boot uint64 `protobuf:"varint,4,opt,name=boot,proto3" json:"boot,omitempty"`
 	// The store's own ID: a copied directory keeps it, an empty one gets a new one.
 	StoreId string `protobuf:"bytes,5,opt,name=store_id,json=storeId,proto3" json:"store_id,omitempty"`
-	// The bootstrap plan that this node accepted; a node accepts one in its life.
+	// The bootstrap plan that this node accepted; a node holds at most one at a time.
 	Plan *BootstrapPlan `protobuf:"bytes,6,opt,name=plan,proto3" json:"plan,omitempty"`
 	// Why this data must not be used any longer: it is an outdated copy, or the node was
 	// removed. Empty: it may be used.
@@ -3614,7 +3614,7 @@ type Table struct {
 	// Nodes that were removed. They can only return as new nodes.
 	Former []*FormerMember `protobuf:"bytes,9,rep,name=former,proto3" json:"former,omitempty"`
 	// The feature level in use: every member has supported it (see Member.level). It never
-	// falls.
+	// decreases.
 	Level uint32 `protobuf:"varint,10,opt,name=level,proto3" json:"level,omitempty"`
 	// A plan that an operator approved, until it is applied.
 	Approved *ApprovedPlan `protobuf:"bytes,11,opt,name=approved,proto3" json:"approved,omitempty"`
@@ -3628,8 +3628,8 @@ type Table struct {
 	RestoreAborted bool `protobuf:"varint,20,opt,name=restore_aborted,json=restoreAborted,proto3" json:"restore_aborted,omitempty"`
 	// The progress of the upgrade to a newer feature level.
 	Upgrade *Upgrade `protobuf:"bytes,14,opt,name=upgrade,proto3" json:"upgrade,omitempty"`
-	// Members that never had a replica, by node ID, sorted. Nobody relies on promises of
-	// theirs, so they may be forgotten when they are silent.
+	// Members that never had a replica, by node ID, sorted. They have never voted or stored an
+	// entry, so they may be forgotten when they are silent.
 	Blank         []string `protobuf:"bytes,21,rep,name=blank,proto3" json:"blank,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3841,7 +3841,7 @@ type Standing struct {
 	State  StandingState          `protobuf:"varint,2,opt,name=state,proto3,enum=ringmaster.StandingState" json:"state,omitempty"`
 	// Nanoseconds since 1970, by the ring owner's clock.
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
-	// For humans.
+	// Human-readable.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The node that took the name of this dead member, whose disk is lost. Older programs do
 	// not set it.
@@ -4202,11 +4202,11 @@ type Assignment struct {
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The first one is the preferred master.
 	Replicas []*ReplicaAddress `protobuf:"bytes,2,rep,name=replicas,proto3" json:"replicas,omitempty"`
-	// The destination of a move, the preferred master first; empty: the partition is not
-	// moving. Replicas in both lists keep their ID. The partition's master changes its
-	// group step by step; then target becomes replicas.
+	// The destination of a move, the preferred master first; empty: the partition is not moving.
+	// Replicas in both lists keep their ID. The group's master changes the configuration step by
+	// step; then target becomes replicas.
 	Target []*ReplicaAddress `protobuf:"bytes,3,rep,name=target,proto3" json:"target,omitempty"`
-	// The reason of the move, for humans.
+	// The human-readable reason for the move.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// When the move was decided, nanoseconds since 1970.
 	Since int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`

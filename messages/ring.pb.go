@@ -115,8 +115,7 @@ func (*GetTableRequest) Descriptor() ([]byte, []int) {
 	return file_ring_proto_rawDescGZIP(), []int{1}
 }
 
-// MoveRequest changes the targets of partitions. It is rejected unless epoch is the
-// current one.
+// MoveRequest changes the targets of groups. It is rejected unless epoch is the current one.
 type MoveRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Epoch uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
@@ -178,8 +177,8 @@ func (x *MoveRequest) GetNextReplicaId() uint64 {
 	return 0
 }
 
-// SettleRequest ends moves that have reached their targets: target becomes replicas. A
-// partition with another target is left unchanged.
+// SettleRequest ends moves that have reached their targets: target becomes replicas. A group with
+// another target is left unchanged.
 type SettleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// replicas: the group's configuration.

@@ -321,7 +321,7 @@ type AskFailing struct {
 	Kind string   `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	Key  string   `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
 	Ids  []string `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
-	// The most work to list.
+	// The maximum number of items to list.
 	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

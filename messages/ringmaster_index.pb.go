@@ -152,7 +152,7 @@ func (x *IndexChange) GetOffset() uint32 {
 type IndexRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// For humans. Only the fields identify the index.
+	// A human-readable name. Only the fields identify the index.
 	Name   string        `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Fields []*IndexField `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
 	// The index covers all actors. Until then, it covers the keys up to built_to.

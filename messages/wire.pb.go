@@ -1751,7 +1751,7 @@ type Reply struct {
 	Code      Code                   `protobuf:"varint,2,opt,name=code,proto3,enum=ringmaster.Code" json:"code,omitempty"`
 	Payload   []byte                 `protobuf:"bytes,3,opt,name=payload,proto3" json:"payload,omitempty"`
 	Rejection *Rejection             `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
-	// The problem and the next step, for humans.
+	// A human-readable description of the problem and the next step.
 	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
 	// The receipt: the entry with the effects.
 	Partition uint64 `protobuf:"varint,6,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -2124,8 +2124,8 @@ func (x *Route) GetNodeId() string {
 	return ""
 }
 
-// RaftBatch carries the raft messages of many partitions from one node to another, in the
-// encoding of actors/replica.
+// RaftBatch carries the raft messages of many groups from one node to another, in the encoding of
+// actors/replica.
 type RaftBatch struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Frames []byte                 `protobuf:"bytes,1,opt,name=frames,proto3" json:"frames,omitempty"`
@@ -2208,8 +2208,7 @@ func (x *RaftBatch) GetDiskFull() bool {
 	return false
 }
 
-// SnapshotChunk carries a part of a partition's rows to a slave that is too far behind
-// the log.
+// SnapshotChunk carries a part of a group's rows to a slave that is too far behind the log.
 type SnapshotChunk struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Partition   uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -2651,7 +2650,7 @@ type ReplicaReport struct {
 	// On the master only: turns and queries since it became master.
 	Turns uint64 `protobuf:"varint,19,opt,name=turns,proto3" json:"turns,omitempty"`
 	Reads uint64 `protobuf:"varint,20,opt,name=reads,proto3" json:"reads,omitempty"`
-	// Approximate size of the partition's rows and log in the store, in bytes.
+	// Approximate size of the group's rows and log in the store, in bytes.
 	Bytes uint64 `protobuf:"varint,21,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	// On the master only: the epoch of the table that it follows.
 	TableEpoch uint64 `protobuf:"varint,22,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
@@ -3013,7 +3012,7 @@ type CopyProgress struct {
 	// Sent bytes and estimated total of the current snapshot; 0 and 0: there is none.
 	SnapshotSent  uint64 `protobuf:"varint,4,opt,name=snapshot_sent,json=snapshotSent,proto3" json:"snapshot_sent,omitempty"`
 	SnapshotTotal uint64 `protobuf:"varint,5,opt,name=snapshot_total,json=snapshotTotal,proto3" json:"snapshot_total,omitempty"`
-	// The current step, for humans.
+	// A human-readable description of the current step.
 	Step          string `protobuf:"bytes,6,opt,name=step,proto3" json:"step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3091,8 +3090,8 @@ func (x *CopyProgress) GetStep() string {
 	return ""
 }
 
-// ReplicaCheck is sent by a replica that the table no longer lists. It asks the other
-// replicas of its partition whether it may be removed.
+// ReplicaCheck is sent by a replica that the table no longer lists. It asks the other replicas of
+// its group whether it may be removed.
 type ReplicaCheck struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -3481,11 +3480,11 @@ type OwnerView struct {
 	Owner  bool   `protobuf:"varint,3,opt,name=owner,proto3" json:"owner,omitempty"`
 	// The epoch of the table that the view is based on.
 	Epoch uint64 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// Why no moves start now, for humans; empty: they do.
+	// A human-readable reason why no moves start now; empty: they do.
 	Waits string `protobuf:"bytes,5,opt,name=waits,proto3" json:"waits,omitempty"`
 	// Current and pending moves.
 	Moves []*OwnerMove `protobuf:"bytes,6,rep,name=moves,proto3" json:"moves,omitempty"`
-	// Placement rules that cannot be met with these members, for humans.
+	// Human-readable descriptions of the placement rules that these members cannot satisfy.
 	Wishes  []string       `protobuf:"bytes,7,rep,name=wishes,proto3" json:"wishes,omitempty"`
 	Members []*OwnerMember `protobuf:"bytes,8,rep,name=members,proto3" json:"members,omitempty"`
 	// With OwnerAsk.plan: the targets of the partitions that should move. The ID identifies
@@ -3912,7 +3911,7 @@ type OwnerMove struct {
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	From      []*ReplicaAddress      `protobuf:"bytes,2,rep,name=from,proto3" json:"from,omitempty"`
 	To        []*ReplicaAddress      `protobuf:"bytes,3,rep,name=to,proto3" json:"to,omitempty"`
-	// The reason and the current step, for humans.
+	// The human-readable reason and current step.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Step   string `protobuf:"bytes,5,opt,name=step,proto3" json:"step,omitempty"`
 	// When it started, nanoseconds since 1970; 0: it is queued.
@@ -4299,7 +4298,7 @@ func (x *TableRequest) GetEpoch() uint64 {
 	return 0
 }
 
-// TransferMastership asks the master of a partition to transfer its mastership.
+// TransferMastership asks the master of a group to transfer its mastership.
 type TransferMastership struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -4404,7 +4403,7 @@ type BootstrapAnswer struct {
 	// The cluster of the node; empty: none.
 	ClusterId string `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Accepted  bool   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
-	// Why it was refused, with the next step, for humans.
+	// A human-readable reason for the refusal, with the next step.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Cluster ID of the plan.
 	Plan string `protobuf:"bytes,5,opt,name=plan,proto3" json:"plan,omitempty"`
