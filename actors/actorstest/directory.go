@@ -39,8 +39,8 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	return page, nil
 }
 
-func (s *subject) listed() *messages.ListedActor {
-	return &messages.ListedActor{Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version}
+func (a *actorRecord) listed() *messages.ListedActor {
+	return &messages.ListedActor{Key: a.id.Key, Version: a.version, StateBytes: uint64(len(a.stored.State)), BehaviorVersion: a.stored.Version}
 }
 
 // CountActors counts the actors of a kind whose keys start with prefix.
@@ -80,11 +80,11 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	if err := actors.ValidateKey(id.Key); err != nil {
 		return err
 	}
-	s := w.subject(id)
+	s := w.record(id)
 	if w.running != nil {
 		return actors.FromReply(refusal(messages.Code_CODE_INVALID, "%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
 	}
-	s.stored, s.version, s.shelf, s.live = actors.Stored{}, 0, shelf{}, nil
+	s.stored, s.version, s.shelf, s.live = actors.Stored{}, 0, memoryBuckets{}, nil
 	return nil
 }
 
@@ -115,7 +115,7 @@ func (w *World) WatchEvents(ctx context.Context, kind, key string, from actors.P
 			yield(actors.Event{}, err)
 			return
 		}
-		first, err := w.behind(from)
+		first, err := w.indexAfter(from)
 		if err != nil {
 			yield(actors.Event{}, err)
 			return
@@ -132,8 +132,8 @@ func (w *World) WatchEvents(ctx context.Context, kind, key string, from actors.P
 	}
 }
 
-// behind is the index of the first event after a position.
-func (w *World) behind(from actors.Position) (int, error) {
+// indexAfter returns the index of the first event after a position.
+func (w *World) indexAfter(from actors.Position) (int, error) {
 	switch from {
 	case actors.FromStart, "":
 		return 0, nil

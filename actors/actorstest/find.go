@@ -18,7 +18,7 @@ func (w *World) find(q actors.ListQuery) (*actors.ListPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	x, found := matching.Index, map[string]*subject{}
+	x, found := matching.Index, map[string]*actorRecord{}
 	for id, s := range w.subjects {
 		if id.Kind != q.Kind || s.version == 0 {
 			continue

@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// deliveriesMax is how much Settle, Advance and RunTasks do before they fail the test: no
+// deliveriesMax is how many steps Settle, Advance and RunTasks take before they fail the test: no
 // behavior that terminates needs that many steps.
 const deliveriesMax = 200_000
 

@@ -23,10 +23,10 @@ type Task struct {
 }
 
 // Decode reads the request.
-func (k *Task) Decode(into proto.Message) error { return proto.Unmarshal(k.Payload, into) }
+func (t *Task) Decode(into proto.Message) error { return proto.Unmarshal(t.Payload, into) }
 
 // String returns the actor and the task: order/7 Charge.
-func (k *Task) String() string { return fmt.Sprintf("%s %s", k.Actor, k.Name) }
+func (t *Task) String() string { return fmt.Sprintf("%s %s", t.Actor, t.Name) }
 
 // Tasks returns the pending tasks, oldest first.
 func (w *World) Tasks() []*Task { return slices.Clone(w.tasks) }
@@ -106,7 +106,7 @@ func (w *World) end(k *Task, reply []byte, err error) {
 		if r == nil {
 			r = w.run(s, actors.Input{Method: m, Payload: payload})
 		}
-		if lasting(r) {
+		if isDurable(r) {
 			return
 		}
 		w.t.Logf("the command that takes the result of the task %s failed: %s", k, r.GetMessage())

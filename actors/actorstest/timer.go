@@ -77,8 +77,8 @@ func (w *World) fireUntil(end time.Time, onTime bool) {
 }
 
 // earliest returns the timer that is due next, of all actors.
-func (w *World) earliest() (*subject, *messages.TimerChange) {
-	var of *subject
+func (w *World) earliest() (*actorRecord, *messages.TimerChange) {
+	var of *actorRecord
 	var next *messages.TimerChange
 	for _, s := range w.sorted() {
 		for _, c := range s.stored.Timers {
@@ -92,7 +92,7 @@ func (w *World) earliest() (*subject, *messages.TimerChange) {
 
 // fire runs a timer's handler. It retries a handler that fails, without pauses, and then discards
 // the firing. A node would keep it for an operator.
-func (w *World) fire(s *subject, c *messages.TimerChange) {
+func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 	fired := &messages.Fired{Name: c.GetName(), Due: c.GetTimer().GetDue()}
 	for failures := 0; ; failures++ {
 		fired.GiveUp = failures >= failuresMax
@@ -100,7 +100,7 @@ func (w *World) fire(s *subject, c *messages.TimerChange) {
 		if reply == nil || fired.GetGiveUp() {
 			reply = w.run(s, actors.Input{Method: m, Payload: c.GetTimer().GetPayload(), Fired: fired})
 		}
-		if lasting(reply) {
+		if isDurable(reply) {
 			if fired.GetGiveUp() {
 				w.t.Logf("timer %q of %s is discarded; a cluster would keep it for 'ringmaster failing'", c.GetName(), s.id)
 			}
@@ -115,8 +115,8 @@ func (w *World) fire(s *subject, c *messages.TimerChange) {
 }
 
 // setTimers applies changes to the stored timers, which are sorted by name.
-func (s *subject) setTimers(changes []*messages.TimerChange) {
-	timers := slices.Clone(s.stored.Timers) // an activation may use the old slice
+func (a *actorRecord) setTimers(changes []*messages.TimerChange) {
+	timers := slices.Clone(a.stored.Timers) // an activation may use the old slice
 	for _, c := range changes {
 		timers = slices.DeleteFunc(timers, func(old *messages.TimerChange) bool { return old.GetName() == c.GetName() })
 		if c.GetTimer() != nil {
@@ -124,5 +124,5 @@ func (s *subject) setTimers(changes []*messages.TimerChange) {
 		}
 	}
 	slices.SortFunc(timers, func(a, b *messages.TimerChange) int { return cmp.Compare(a.GetName(), b.GetName()) })
-	s.stored.Timers = timers
+	a.stored.Timers = timers
 }

@@ -58,14 +58,14 @@ func (w *World) invoke(ctx context.Context, inv actors.Invocation) *messages.Rep
 		return known.reply
 	}
 	reply := w.run(s, actors.Input{Method: m, Payload: inv.Payload})
-	if lasting(reply) {
+	if isDurable(reply) {
 		w.answers[key] = answer{inv.Method, string(inv.Payload), reply}
 	}
 	return reply
 }
 
-// lasting reports whether a command took effect or was rejected.
-func lasting(r *messages.Reply) bool {
+// isDurable reports whether a command took effect or was rejected.
+func isDurable(r *messages.Reply) bool {
 	return r.GetCode() == messages.Code_CODE_OK || r.GetCode() == messages.Code_CODE_REJECTED
 }
 
@@ -74,7 +74,7 @@ func refusal(code messages.Code, format string, args ...any) *messages.Reply {
 }
 
 // method returns the actor and its method, or the error reply.
-func (w *World) method(id actors.ActorID, name string) (*subject, *actors.Method, *messages.Reply) {
+func (w *World) method(id actors.ActorID, name string) (*actorRecord, *actors.Method, *messages.Reply) {
 	b := w.behaviors[id.Kind]
 	if b == nil {
 		return nil, nil, refusal(messages.Code_CODE_NOT_FOUND, "no behavior of kind %q on this node", id.Kind)
@@ -86,11 +86,11 @@ func (w *World) method(id actors.ActorID, name string) (*subject, *actors.Method
 	if err := actors.ValidateKey(id.Key); err != nil {
 		return nil, nil, actors.ToReply(err)
 	}
-	return w.subject(id), m, nil
+	return w.record(id), m, nil
 }
 
 // run runs one turn or query of an actor and applies its effects.
-func (w *World) run(s *subject, in actors.Input) *messages.Reply {
+func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if w.running != nil {
 		return refusal(messages.Code_CODE_INVALID, "%s was called by a handler of %s: a handler must not wait for another actor; use Send with actors.ReplyTo", s.id, w.running.id)
 	}
@@ -99,7 +99,7 @@ func (w *World) run(s *subject, in actors.Input) *messages.Reply {
 	if err != nil {
 		return actors.ToReply(err)
 	}
-	w.take(s, effects)
+	w.apply(s, effects)
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version}
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
@@ -108,7 +108,7 @@ func (w *World) run(s *subject, in actors.Input) *messages.Reply {
 }
 
 // handle runs the handler. After a panic, it drops the activation.
-func (w *World) handle(s *subject, in actors.Input) (effects actors.Effects, err error) {
+func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects, err error) {
 	if s.live == nil {
 		if s.live, err = s.behavior.Activate(s.id, s.stored, &s.shelf); err != nil {
 			return actors.Effects{}, err
@@ -153,10 +153,10 @@ func handlerStack(stack string) string {
 	return stack
 }
 
-// take applies the effects of a turn.
-func (w *World) take(s *subject, e actors.Effects) {
+// apply applies the effects of a turn.
+func (w *World) apply(s *actorRecord, e actors.Effects) {
 	if e.Deleted {
-		s.stored, s.version, s.shelf = actors.Stored{}, 0, shelf{}
+		s.stored, s.version, s.shelf = actors.Stored{}, 0, memoryBuckets{}
 	}
 	if e.Changed {
 		s.stored.State, s.stored.Version = e.State, s.behavior.Version()

@@ -21,7 +21,7 @@ var Start = time.Date(2029, time.July, 2, 12, 0, 0, 0, time.UTC)
 type World struct {
 	t         testing.TB
 	behaviors map[string]*actors.Behavior
-	subjects  map[actors.ActorID]*subject
+	subjects  map[actors.ActorID]*actorRecord
 	now       time.Time
 	rand      *rand.Rand
 	// complete: there are no other behaviors; see Complete.
@@ -29,7 +29,7 @@ type World struct {
 	// foreign are the kinds without a behavior that got sends.
 	foreign map[string]bool
 	// running is the actor whose handler runs.
-	running *subject
+	running *actorRecord
 
 	sends  []*Send
 	tasks  []*Task
@@ -40,14 +40,14 @@ type World struct {
 	answers map[answerKey]answer
 }
 
-// subject is one actor: its stored data, and its activation while it is in memory.
-type subject struct {
+// actorRecord is one actor: its stored data, and its activation while it is in memory.
+type actorRecord struct {
 	id       actors.ActorID
 	behavior *actors.Behavior
 	stored   actors.Stored
 	// version is the number of turns that changed the state.
 	version uint64
-	shelf   shelf
+	shelf   memoryBuckets
 	live    *actors.Activation
 }
 
@@ -57,7 +57,7 @@ func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 	t.Helper()
 	w := &World{
 		t: t, now: Start, behaviors: map[string]*actors.Behavior{},
-		subjects: map[actors.ActorID]*subject{}, answers: map[answerKey]answer{}, foreign: map[string]bool{},
+		subjects: map[actors.ActorID]*actorRecord{}, answers: map[answerKey]answer{}, foreign: map[string]bool{},
 	}
 	for _, b := range behaviors {
 		if w.behaviors[b.Kind()] != nil {
@@ -117,7 +117,7 @@ func (w *World) Restart() {
 // nil means the empty state. It does not change buckets and timers.
 func (w *World) Put(id actors.ActorID, state proto.Message, version uint64) {
 	w.t.Helper()
-	s := w.subject(id)
+	s := w.record(id)
 	if s == nil {
 		w.t.Fatalf("actorstest: Put %s: no behavior of kind %q was given to New", id, id.Kind)
 		return
@@ -144,8 +144,8 @@ func State[S proto.Message](w *World, id actors.ActorID) S {
 	return state.(S)
 }
 
-// subject returns an actor, which may be new, or nil if its kind is unknown.
-func (w *World) subject(id actors.ActorID) *subject {
+// record returns an actor, which may be new, or nil if its kind is unknown.
+func (w *World) record(id actors.ActorID) *actorRecord {
 	if s := w.subjects[id]; s != nil {
 		return s
 	}
@@ -153,14 +153,14 @@ func (w *World) subject(id actors.ActorID) *subject {
 	if b == nil {
 		return nil
 	}
-	s := &subject{id: id, behavior: b}
+	s := &actorRecord{id: id, behavior: b}
 	w.subjects[id] = s
 	return s
 }
 
 // sorted are all actors, by kind and key.
-func (w *World) sorted() []*subject {
-	return slices.SortedFunc(maps.Values(w.subjects), func(a, b *subject) int {
+func (w *World) sorted() []*actorRecord {
+	return slices.SortedFunc(maps.Values(w.subjects), func(a, b *actorRecord) int {
 		return cmp.Or(cmp.Compare(a.id.Kind, b.id.Kind), cmp.Compare(a.id.Key, b.id.Key))
 	})
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// yieldRetries is how many retry intervals a proposer waits after yielding to a node with
-// a lower ID.
+// yieldRetries is how many retry intervals a proposer waits after withdrawing its plan. That
+// gives the competing proposer time to repeat its offers.
 const yieldRetries = 5
 
-// stuckTries is the number of unsuccessful attempts after which the log reports the
-// cause: 20, about ten seconds.
+// stuckTries is the number of unsuccessful attempts between two warnings: about ten seconds, far
+// longer than a normal bootstrap.
 const stuckTries = 20
 
 // bootstrap is the actor. It has one of four states: it belongs to a cluster (clusterID
@@ -29,9 +29,9 @@ type bootstrap struct {
 	ctx  actor.Context
 	self string
 	// shared survives a restart of the actor.
-	shared *shared
-	life   uint64
-	now    int64
+	shared      *shared
+	incarnation uint64
+	now         int64
 
 	clusterID string
 	plan      *messages.BootstrapPlan
@@ -57,8 +57,8 @@ type bootstrap struct {
 
 // shared is common to all incarnations of the actor.
 type shared struct {
-	// lives counts the incarnations. The result of an earlier one's write is ignored.
-	lives uint64
+	// incarnations counts the actor's starts. The result of an earlier one's write is ignored.
+	incarnations uint64
 	// pending counts the writes of all incarnations. The content of the disk is known
 	// only when there is none.
 	pending int
@@ -69,9 +69,9 @@ func Producer(cfg Config) actor.Producer {
 	cfg = cfg.withDefaults()
 	common := &shared{}
 	return func() actor.Actor {
-		common.lives++
+		common.incarnations++
 		return &bootstrap{
-			cfg: cfg, self: cfg.Self.GetNodeId(), shared: common, life: common.lives, writing: true,
+			cfg: cfg, self: cfg.Self.GetNodeId(), shared: common, incarnation: common.incarnations, writing: true,
 			seen: map[string]*MemberSeen{}, accepted: map[string]bool{}, reported: map[string]string{},
 		}
 	}

@@ -1,32 +1,3 @@
-// Package bootstrap forms a new cluster, exactly once, by agreement of its first nodes. A
-// second cluster cannot form among nodes that already have one.
-//
-// Each first node is started with the number N of nodes to wait for (--expect). The nodes
-// find each other by gossip. The one with the lowest ID proposes a plan for the N lowest,
-// and offers it to each of them. A node stores the plan before it accepts. When all N
-// have accepted, the proposer forms the cluster: it first stores this decision, then
-// informs the others.
-//
-// This is safe for the following reasons:
-//
-//  1. A node holds at most one plan at a time, on disk. So of two plans that share a
-//     node, at most one can be held by all of its members.
-//  2. Only a plan's proposer decides. It forms the cluster after all members have
-//     confirmed that they hold the plan, and from then on never withdraws it. The
-//     decision is on its disk before any other node learns of it.
-//  3. Only the proposer may withdraw a plan: when a node with a lower ID also proposes
-//     one, when a member already belongs to a cluster, or when it was restarted with
-//     another N. It deletes the plan from its disk first. Cluster IDs are never reused,
-//     so if a proposer does not know a plan, the plan was withdrawn, and the other
-//     members delete it too.
-//  4. A node that belongs to a cluster accepts no plan. A node becomes a member only when
-//     its plan is completed, or when it joins an existing cluster without holding a plan.
-//
-// Messages may be lost, repeated and delayed. Offers and questions are repeated, and each
-// answer names its plan. A node that crashed continues from its disk. If it holds a plan,
-// it asks the other members for the outcome.
-//
-// The actor has no clock or timer: time arrives as call.Tick.
 package bootstrap
 
 import (

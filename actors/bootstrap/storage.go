@@ -17,8 +17,8 @@ const (
 
 // stored carries the result of a write into the mailbox.
 type stored struct {
-	life   uint64
-	change change
+	incarnation uint64
+	change      change
 	// plan is the plan that was accepted, withdrawn or formed.
 	plan *messages.BootstrapPlan
 	// clusterID is the joined cluster.
@@ -51,7 +51,7 @@ func (b *bootstrap) join(clusterID string) {
 func (b *bootstrap) write(s stored) func(error) {
 	b.writing = true
 	b.shared.pending++
-	s.life = b.life
+	s.incarnation = b.incarnation
 	root, self := b.ctx.ActorSystem().Root, b.ctx.Self()
 	return func(err error) {
 		s.err = err
@@ -64,7 +64,7 @@ func (b *bootstrap) write(s stored) func(error) {
 func (b *bootstrap) onStored(s *stored) {
 	b.shared.pending--
 	fault.Here(b.cfg.Faults, "bootstrap.stored")
-	if s.life != b.life {
+	if s.incarnation != b.incarnation {
 		b.load()
 		return
 	}

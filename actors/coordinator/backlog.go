@@ -69,6 +69,7 @@ func (b *backlog) expire(end func(*call.Request) bool) {
 
 // weight is the size of a request for Limits.MaxHeldBytes.
 func weight(r *call.Request) int {
+	// A rough allowance for the request's own structs, so that empty requests count too.
 	const overhead = 256
 	return overhead + len(r.Call.GetPayload()) + len(r.Call.GetKey())
 }

@@ -23,7 +23,7 @@ func (c *coordinator) onMaster(m *call.MasterChanged) {
 		c.reportTarget()
 	}
 	if target := c.route.target; target != "" {
-		c.requeue(func(r *call.Request) bool { return r.Trail.Node != target && !r.Trail.Copy })
+		c.requeue(func(r *call.Request) bool { return r.Trail.Node != target && !r.Trail.AtReplica })
 	}
 	c.pausedUntil = 0
 	c.sendQueued()
@@ -61,7 +61,7 @@ func (c *coordinator) requeue(pick func(*call.Request) bool) {
 func (c *coordinator) endAttempt(r *call.Request, next func(*call.Request)) {
 	c.untrack(r)
 	c.markUncertain(r)
-	if r.Trail.Copy {
+	if r.Trail.AtReplica {
 		c.tryNextReplica(r)
 	} else {
 		next(r)

@@ -14,9 +14,9 @@ import (
 // Name returns the name of a partition's coordinator, the same on every node.
 func Name(partition uint64) string { return "coordinator/" + strconv.FormatUint(partition, 10) }
 
-// ReplicaName returns the name of a partition's replica, which receives requests as
-// *call.Request when this node is the master.
-func ReplicaName(partition uint64) string { return "replica/" + strconv.FormatUint(partition, 10) }
+// ReplicaName returns the name of a group's replica, which receives requests as *call.Request
+// when this node is the master.
+func ReplicaName(group uint64) string { return "replica/" + strconv.FormatUint(group, 10) }
 
 // CallsName is the inbox for requests that another node forwards. It takes
 // *messages.Call, passes it to this node's replica of the partition, and answers the

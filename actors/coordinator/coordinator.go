@@ -183,9 +183,9 @@ func (c *coordinator) full(node string) bool {
 
 // enqueue adds a request to the backlog.
 func (c *coordinator) enqueue(r *call.Request) {
-	r.Trail.Node, r.Trail.Copy = "", false
-	if r.Trail.Held == 0 {
-		r.Trail.Held = c.now
+	r.Trail.Node, r.Trail.AtReplica = "", false
+	if r.Trail.QueuedAt == 0 {
+		r.Trail.QueuedAt = c.now
 	}
 	c.startSpan(r, actors.SpanInternal, "queue")
 	c.backlog.add(r)
@@ -201,10 +201,10 @@ func (c *coordinator) send(r *call.Request, node string) {
 		if r.Call.GetTrace() != nil { // the attributes need memory, also when nothing is traced
 			c.startSpan(r, actors.SpanClient, "forward", "node", node, "attempt", int(r.Trail.Attempt))
 		}
-		r.Trail.AskAgain = c.now + replyTimeout(r)
+		r.Trail.ResendAt = c.now + replyTimeout(r)
 		c.inFlight.addRemote(r)
 		forward := forwardedCall(r, c.now)
-		if !r.Trail.Copy && !r.Call.GetRelay() && c.route.relays(node) {
+		if !r.Trail.AtReplica && !r.Call.GetRelay() && c.route.relays(node) {
 			forward.Relay, forward.Elsewhere = true, true
 		}
 		if c.probe == r.Trail.Number {

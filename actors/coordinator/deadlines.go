@@ -37,21 +37,21 @@ func (c *coordinator) onTick(m *call.Tick) {
 // setTimes sets the times of requests that arrived before the first tick.
 func (c *coordinator) setTimes() {
 	c.backlog.expire(func(r *call.Request) bool {
-		r.Trail.Held = c.now
+		r.Trail.QueuedAt = c.now
 		c.setDeadline(r)
 		return false
 	})
 }
 
-// expireQueued answers a queued request that waited too long. A request that may have run
-// stays until its deadline, because only another attempt can tell. If the caller can make
-// that attempt at another node, it gets its request back early.
+// expireQueued answers a queued request that waited too long. A request that may have run stays
+// until its deadline, because only another attempt can find out. If the caller can make that
+// attempt at another node, it gets its request back early.
 func (c *coordinator) expireQueued(r *call.Request) bool {
 	hold := c.cfg.Limits.HoldFor
 	if r.Call.GetElsewhere() {
 		hold = c.cfg.Limits.HoldBriefly
 	}
-	long := c.now-r.Trail.Held >= int64(hold)
+	long := c.now-r.Trail.QueuedAt >= int64(hold)
 	switch {
 	case r.Answered():
 	case r.Trail.Unsure && (c.now >= r.Deadline || long && r.Call.GetElsewhere()):
@@ -88,27 +88,27 @@ func (c *coordinator) expireInFlight() {
 }
 
 // replyTimeout is how long an attempt at another node may go unanswered before the request is
-// sent again. A link that breaks and reconnects immediately reports nothing, but loses
-// the calls and replies it carried. The time doubles with each attempt, since more
-// requests do not help an overloaded node.
+// sent again. A link that breaks and reconnects immediately reports nothing, but loses the calls
+// and replies it carried. The time doubles with each unanswered attempt, up to eight times, since
+// more requests do not help an overloaded node.
 func replyTimeout(r *call.Request) int64 {
 	wait := int64(r.Call.GetQuestion().GetWatch().GetWaitMs()) * 1e6
-	return wait + replyTimeoutMin<<min(r.Trail.Silences, 8)
+	return wait + replyTimeoutMin<<min(r.Trail.Unanswered, 8)
 }
 
 // resendOverdue sends overdue requests again. They keep their numbers, so a duplicate has no
 // effect.
 func (c *coordinator) resendOverdue() {
 	lost := c.inFlight.byNumber(func(r *call.Request) bool {
-		if c.now < r.Trail.AskAgain {
-			c.inFlight.due = min(c.inFlight.due, r.Trail.AskAgain)
+		if c.now < r.Trail.ResendAt {
+			c.inFlight.due = min(c.inFlight.due, r.Trail.ResendAt)
 			return false
 		}
 		return true
 	})
 	for _, r := range lost {
 		fault.Reached(c.cfg.Faults, "an answer was long in coming, and its request sent again")
-		r.Trail.Silences++
+		r.Trail.Unanswered++
 		c.endAttempt(r, c.sendToMaster)
 	}
 }
@@ -120,8 +120,8 @@ func (c *coordinator) setDeadline(r *call.Request) {
 	r.Deadline = min(r.Deadline, c.now+int64(c.cfg.Limits.TimeoutMax))
 }
 
-// timeout is how long the caller waits. A watch that sets no timeout gets the time for
-// which it waits for events in addition.
+// timeout is how long the caller waits. For a watch that sets no timeout, its wait for events is
+// added to the default.
 func (c *coordinator) timeout(r *call.Request) time.Duration {
 	d := c.cfg.Limits.Timeout
 	if ms := r.Call.GetTimeoutMs(); ms != 0 {

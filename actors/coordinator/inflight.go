@@ -40,7 +40,7 @@ func (f *inFlight) addLocal(r *call.Request) {
 }
 
 func (f *inFlight) addRemote(r *call.Request) {
-	f.due = min(f.due, r.Deadline, r.Trail.AskAgain)
+	f.due = min(f.due, r.Deadline, r.Trail.ResendAt)
 	f.remote[r.Trail.Number] = r
 }
 
@@ -89,8 +89,8 @@ func (f *inFlight) byNumber(pick func(*call.Request) bool) []*call.Request {
 	return found
 }
 
-// The ID of a forwarded call combines the request's number and the attempt. So a late
-// reply to an earlier attempt can be recognized.
+// attemptBits is the part of a forwarded call's ID that counts the attempt. The rest is the
+// request's number. This identifies a late reply to an earlier attempt.
 const attemptBits = 16
 
 func forwardID(r *call.Request) uint64 {
@@ -98,8 +98,9 @@ func forwardID(r *call.Request) uint64 {
 }
 
 // firstNumber is where an incarnation starts to count its requests. A reply to an earlier
-// incarnation may still arrive, after a paused master or a slow link, and must not answer
-// a new request. So each incarnation has its own range.
+// incarnation may still arrive, after a paused master or a slow link, and must not answer a new
+// request. So each incarnation starts at a random point. The top two bits stay free, which leaves
+// room to count.
 func firstNumber(session []byte) uint64 {
 	return xxhash.Sum64(session) >> (attemptBits + 2)
 }

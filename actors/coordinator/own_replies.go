@@ -10,14 +10,15 @@ import (
 
 // Retry hints for clients, in milliseconds.
 const (
-	// retrySoonMillis is about the duration of an election.
+	// retrySoonMillis is for a partition that is probably electing a master.
 	retrySoonMillis = 250
 	// retryLaterMillis is for a partition that needs an operator.
 	retryLaterMillis = 1000
-	retryBusyMillis  = 100
+	// retryBusyMillis is for an overloaded partition, whose queues drain quickly.
+	retryBusyMillis = 100
 )
 
-// prefix is the prefix of every message.
+// prefix starts every message of the coordinator.
 func (c *coordinator) prefix() string {
 	return fmt.Sprintf("partition %d: ", c.cfg.Partition)
 }
@@ -98,7 +99,7 @@ func (c *coordinator) stoppedReply(r *call.Request) *messages.Reply {
 	return reply
 }
 
-// advice is the advice after an unknown outcome.
+// advice tells the caller what to do after an unknown outcome.
 func advice(r *call.Request) string {
 	if r.Trail.Own {
 		return "read the actor to find out. Calls with an idempotency key can be retried safely"

@@ -10,10 +10,12 @@ const (
 	// deadlineSlack is how much earlier a deadline may end at another node, in
 	// nanoseconds: two ticks.
 	deadlineSlack = int64(100e6)
-	// replyTimeoutMin is how long a node may take to answer before the request is sent again,
-	// in nanoseconds. With it, a lost reply costs less than 2 s.
+	// replyTimeoutMin is how long a node may take to answer before the request is sent again, in
+	// nanoseconds. It is long enough for a loaded master, and a lost reply still costs less than
+	// 2 s.
 	replyTimeoutMin = int64(1500e6)
-	// renumberMax bounds the attempts of a request whose sessions keep expiring.
+	// renumberMax bounds the attempts of a request whose sessions keep expiring. One renumbering
+	// normally suffices; the limit only ends a loop.
 	renumberMax = 16
 )
 
@@ -78,7 +80,7 @@ func (c *coordinator) onRedirected(r *call.Request, reply *messages.Reply) {
 
 // confirmMaster learns from an answer which node is the master.
 func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
-	if r.Trail.Copy {
+	if r.Trail.AtReplica {
 		return // any replica may answer this one
 	}
 	switch reply.GetCode() {
@@ -99,7 +101,7 @@ func (c *coordinator) untrack(r *call.Request) {
 
 // retryOrFail handles a reply that may not be final, with another attempt or an answer.
 func (c *coordinator) retryOrFail(r *call.Request, reply *messages.Reply) {
-	if r.Trail.Copy && reply.GetCode() != messages.Code_CODE_OVERLOADED {
+	if r.Trail.AtReplica && reply.GetCode() != messages.Code_CODE_OVERLOADED {
 		// A replica could not answer; this says nothing about the master.
 		c.tryNextReplica(r)
 		return

@@ -2,17 +2,19 @@ package coordinator
 
 import "slices"
 
-// Waiting times, in ticks.
+// Waiting times, in ticks of 50 ms by default.
 const (
-	// patienceTicks is how long a node with a replica waits for it to report the master
-	// before it probes other nodes.
-	patienceTicks = 8
-	// downTicks is how long the target may be unreachable before another node is probed.
+	// electionWaitTicks is how long a node with a replica waits for it to report the master
+	// before it probes other nodes. Probes are useless while the election runs.
+	electionWaitTicks = 8
+	// downTicks is how long the target may be unreachable before another node is probed. It lets
+	// a link reconnect first.
 	downTicks = 2
-	// probeTicks is how long a probe may go unanswered before another node is probed.
+	// probeTicks is how long a probe may go unanswered before another node is probed. There is
+	// only one probe at a time, so a silent node must not hold it for long.
 	probeTicks = 10
-	// backoffTicksMax caps the wait after refusals without new information: 1, 2, 4, 4,
-	// ... ticks.
+	// backoffTicksMax caps the wait after refusals without new information: 1, 2, 4, 4, ...
+	// ticks. It is short because it delays the first request after an election.
 	backoffTicksMax = 4
 )
 
@@ -49,153 +51,153 @@ type route struct {
 func newRoute(self string) route { return route{self: self, down: make(map[string]bool)} }
 
 // open reports whether requests can reach the target.
-func (t *route) open() bool { return t.target != "" && (t.reachable(t.target) || t.via != "") }
+func (r *route) open() bool { return r.target != "" && (r.reachable(r.target) || r.via != "") }
 
 // nextHop is the node to which requests for the target are sent.
-func (t *route) nextHop() string {
-	if t.via != "" && !t.reachable(t.target) {
-		return t.via
+func (r *route) nextHop() string {
+	if r.via != "" && !r.reachable(r.target) {
+		return r.via
 	}
-	return t.target
+	return r.target
 }
 
 // relays reports whether a node has to relay a request to the master, because only the
 // link between this node and the master is broken.
-func (t *route) relays(node string) bool {
-	return t.target != "" && t.target != node && !t.reachable(t.target)
+func (r *route) relays(node string) bool {
+	return r.target != "" && r.target != node && !r.reachable(r.target)
 }
 
-func (t *route) reachable(node string) bool { return node == t.self || !t.down[node] }
+func (r *route) reachable(node string) bool { return node == r.self || !r.down[node] }
 
 // believe processes a belief. It reports whether the target changed, or may be tried
 // again after a refusal.
-func (t *route) believe(node string, term, tick uint64) bool {
-	if term < t.term {
+func (r *route) believe(node string, term, tick uint64) bool {
+	if term < r.term {
 		return false
 	}
-	fresh := term > t.term || node != t.believed
-	t.believed, t.term = node, term
-	if !fresh && node == t.target {
+	fresh := term > r.term || node != r.believed
+	r.believed, r.term = node, term
+	if !fresh && node == r.target {
 		return false
 	}
-	t.refused, t.misses = t.refused[:0], 0
-	if node != t.target {
-		t.target, t.via = node, ""
+	r.refused, r.misses = r.refused[:0], 0
+	if node != r.target {
+		r.target, r.via = node, ""
 	}
 	switch {
 	case node == "":
-		t.wait(tick, patienceTicks)
-	case !t.reachable(node):
-		t.wait(tick, downTicks)
+		r.wait(tick, electionWaitTicks)
+	case !r.reachable(node):
+		r.wait(tick, downTicks)
 	}
 	return true
 }
 
 // refuse processes a refusal. It names the master that the node believes in (or none) and
 // the node's term (or 0).
-func (t *route) refuse(from, hint string, term, tick uint64) {
-	if !slices.Contains(t.refused, from) {
-		t.refused = append(t.refused, from)
+func (r *route) refuse(from, hint string, term, tick uint64) {
+	if !slices.Contains(r.refused, from) {
+		r.refused = append(r.refused, from)
 	}
-	if t.via == from {
-		t.via = ""
+	if r.via == from {
+		r.via = ""
 	}
-	if t.target != from && t.open() {
+	if r.target != from && r.open() {
 		return // requests go to another node already
 	}
-	if t.target == from {
-		t.target = ""
+	if r.target == from {
+		r.target = ""
 	}
-	outdated := term != 0 && term < t.term
-	if hint != "" && !outdated && !slices.Contains(t.refused, hint) {
-		if t.reachable(hint) {
-			t.target = hint
+	outdated := term != 0 && term < r.term
+	if hint != "" && !outdated && !slices.Contains(r.refused, hint) {
+		if r.reachable(hint) {
+			r.target = hint
 			return
 		}
-		if t.target == "" {
-			t.target = hint // unreachable, but its name is known
+		if r.target == "" {
+			r.target = hint // unreachable, but its name is known
 		}
 	}
-	t.wait(tick, min(uint64(1)<<min(t.misses, 8), backoffTicksMax))
-	t.misses++
+	r.wait(tick, min(uint64(1)<<min(r.misses, 8), backoffTicksMax))
+	r.misses++
 }
 
 // confirmMaster processes an answer by the master, directly or through a relay, in a term (or
 // 0). It reports whether the route changed.
-func (t *route) confirmMaster(node, master string, term uint64) bool {
-	t.misses, t.refused = 0, t.refused[:0]
-	if t.open() || term != 0 && term < t.term {
+func (r *route) confirmMaster(node, master string, term uint64) bool {
+	r.misses, r.refused = 0, r.refused[:0]
+	if r.open() || term != 0 && term < r.term {
 		return false
 	}
-	if t.target, t.via = node, ""; master != "" && master != node {
-		t.target, t.via = master, node
+	if r.target, r.via = node, ""; master != "" && master != node {
+		r.target, r.via = master, node
 	}
 	return true
 }
 
 // clearTarget handles a target that cannot take requests for now.
-func (t *route) clearTarget(tick uint64) {
-	t.target, t.via = "", ""
-	t.wait(tick, patienceTicks)
+func (r *route) clearTarget(tick uint64) {
+	r.target, r.via = "", ""
+	r.wait(tick, electionWaitTicks)
 }
 
 // peer handles a node that became reachable or unreachable.
-func (t *route) peer(node string, up bool, tick uint64) {
+func (r *route) peer(node string, up bool, tick uint64) {
 	if up {
-		delete(t.down, node)
-		if node == t.target {
-			t.via = ""
+		delete(r.down, node)
+		if node == r.target {
+			r.via = ""
 		}
-		if t.target == "" {
-			t.tryAt = tick
+		if r.target == "" {
+			r.tryAt = tick
 		}
 		return
 	}
-	t.down[node] = true
-	if node == t.via {
-		t.via = ""
+	r.down[node] = true
+	if node == r.via {
+		r.via = ""
 	}
-	if node == t.target {
-		t.wait(tick, downTicks)
+	if node == r.target {
+		r.wait(tick, downTicks)
 	}
 }
 
 // setReplicas sets the nodes that hold a replica according to the table.
-func (t *route) setReplicas(replicas []string, tick uint64) {
-	if slices.Equal(t.replicas, replicas) {
+func (r *route) setReplicas(replicas []string, tick uint64) {
+	if slices.Equal(r.replicas, replicas) {
 		return
 	}
-	t.replicas = replicas
-	if t.target != "" {
+	r.replicas = replicas
+	if r.target != "" {
 		return
 	}
-	t.tryAt = tick
-	if slices.Contains(replicas, t.self) {
-		t.wait(tick, patienceTicks)
+	r.tryAt = tick
+	if slices.Contains(replicas, r.self) {
+		r.wait(tick, electionWaitTicks)
 	}
 }
 
-func (t *route) wait(tick, ticks uint64) { t.tryAt = tick + ticks }
+func (r *route) wait(tick, ticks uint64) { r.tryAt = tick + ticks }
 
 // nextProbe selects the node to probe while the target is unreachable: the believed master
 // first, then the holders of replicas in turn. Empty: it is too early, or there is none.
-func (t *route) nextProbe(tick uint64) string {
-	if tick < t.tryAt {
+func (r *route) nextProbe(tick uint64) string {
+	if tick < r.tryAt {
 		return ""
 	}
-	t.refused = t.refused[:0]
-	if t.believed != "" && t.reachable(t.believed) && t.misses%2 == 1 {
-		return t.believed
+	r.refused = r.refused[:0]
+	if r.believed != "" && r.reachable(r.believed) && r.misses%2 == 1 {
+		return r.believed
 	}
-	for range t.replicas {
-		node := t.replicas[t.guess%len(t.replicas)]
-		t.guess++
-		if node != t.self && t.reachable(node) {
+	for range r.replicas {
+		node := r.replicas[r.guess%len(r.replicas)]
+		r.guess++
+		if node != r.self && r.reachable(node) {
 			return node
 		}
 	}
-	if t.believed != "" && t.reachable(t.believed) {
-		return t.believed
+	if r.believed != "" && r.reachable(r.believed) {
+		return r.believed
 	}
 	return ""
 }

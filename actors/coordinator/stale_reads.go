@@ -7,7 +7,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// replicasTriedMax is the number of replicas that are tried before the master.
+// replicasTriedMax is the number of replicas that are tried before the master. If two can't
+// answer, the others probably lag as well.
 const replicasTriedMax = 2
 
 // acceptsStale reports whether a call may be answered from a slightly old state. The outcome
@@ -20,15 +21,15 @@ func acceptsStale(c *messages.Call) bool {
 // on this node, then to the others in turn. It returns false if the request has to go to
 // the master.
 func (c *coordinator) sendStaleRead(r *call.Request) bool {
-	if !acceptsStale(r.Call) || c.now == 0 || r.Trail.Copies >= replicasTriedMax {
+	if !acceptsStale(r.Call) || c.now == 0 || r.Trail.ReplicasTried >= replicasTriedMax {
 		return false
 	}
 	node := c.selectReplica(r)
 	if node == "" || c.full(node) {
 		return false
 	}
-	r.Trail.Copies++
-	r.Trail.Copy = true
+	r.Trail.ReplicasTried++
+	r.Trail.AtReplica = true
 	c.observe(Event{Kind: Copied, Request: r.Call.GetId(), Node: node})
 	c.send(r, node)
 	return true
@@ -36,7 +37,7 @@ func (c *coordinator) sendStaleRead(r *call.Request) bool {
 
 // selectReplica selects a replica; empty: there is none.
 func (c *coordinator) selectReplica(r *call.Request) string {
-	if r.Trail.Copies == 0 && slices.Contains(c.route.replicas, c.cfg.Self) {
+	if r.Trail.ReplicasTried == 0 && slices.Contains(c.route.replicas, c.cfg.Self) {
 		return c.cfg.Self
 	}
 	for range c.route.replicas {
@@ -55,6 +56,6 @@ func (c *coordinator) tryNextReplica(r *call.Request) {
 	if c.sendStaleRead(r) {
 		return
 	}
-	r.Trail.Copy = false
+	r.Trail.AtReplica = false
 	c.sendToMaster(r)
 }

@@ -1,5 +1,6 @@
-// Package cron computes the times of cron expressions in named time zones. Timers use it through
-// actors.Cron. Call it directly to check input of users, or to show the next runs.
+// Package cron is part of the engine: it computes the times of cron expressions in named time
+// zones. Timers use it through actors.Cron. Call it directly to check user input, or to show the
+// next runs.
 package cron
 
 import (
@@ -120,9 +121,9 @@ func (s *Schedule) Zone() *time.Location { return s.zone }
 
 // Next returns the first run after a time, in the schedule's zone.
 //
-// When clocks change, an expression that matches every hour keeps its pace. Any other runs once
-// for a time that occurs twice, at the first occurrence, and once for all times that the clocks
-// skip, at the moment of the change.
+// When clocks change, an expression that matches every hour keeps its interval. Any other runs
+// once for a time that occurs twice, at the first occurrence, and once for all times that the
+// clocks skip, at the moment of the change.
 func (s *Schedule) Next(after time.Time) time.Time {
 	const allHours = 1<<24 - 1
 	fixedHours := s.wall.Hour&allHours != allHours
@@ -134,7 +135,7 @@ func (s *Schedule) Next(after time.Time) time.Time {
 		}
 		first := from.Add(offset(from))
 		if fixedHours && !start.IsZero() {
-			// Continue where the clocks stood before the change.
+			// Continue from the wall time just before the change.
 			if stood := start.Add(offset(start.Add(-time.Second))); stood.After(first) || from.Equal(start) {
 				first = stood
 			}

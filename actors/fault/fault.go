@@ -1,5 +1,5 @@
-// Package fault lets simulations and chaos runs inject faults and defects at named places
-// in the code. It has no effect in production.
+// Package fault is part of the engine: it lets simulations and chaos runs inject faults and
+// defects at named places in the code. It has no effect in production.
 //
 //   - A fault point, fault.Here(p, "replica.beforeSend"), marks a place where a node may
 //     crash or pause. Use fault.Fails before a step that can fail.

@@ -7,7 +7,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// backlogOf sums up what the masters report, each group once; nil if none reports anything.
+// backlogOf adds up the backlogs that the masters report, counting each group once; nil if none
+// reports anything.
 func backlogOf(table *messages.Table, masters map[uint64]Master) *messages.Backlog {
 	var sum *messages.Backlog
 	for _, a := range table.GetAssignments() {

@@ -1,11 +1,3 @@
-// Package health computes the health of a cluster: which partitions lack replicas, how
-// many nodes can be lost, and whether a node has all its replicas.
-//
-// It is pure: the ring owner passes the table and the members' reports. Whatever nobody
-// reports counts as lost, so the result never promises too much.
-//
-// There is one result for all partitions. The status command, GET /readyz, --wait and the
-// metrics all show it, and simulations compare it with the disks.
 package health
 
 import (
@@ -30,40 +22,40 @@ type Input struct {
 	TrustTable bool
 }
 
-// listed limits the partitions in a result.
-const listed = 4096
+// listedMax limits the partitions in a result, so that it fits into a message.
+const listedMax = 4096
 
 // Judge assesses the health of a cluster.
 func Judge(in *Input) *messages.ClusterHealth {
 	v := &messages.ClusterHealth{Epoch: in.Table.GetEpoch(), CanLose: int32(len(in.Table.GetMembers()))}
-	j := &assessment{Input: in, member: map[string]*messages.MemberHealth{}, holds: map[string]int{}, links: brokenLinksOf(in)}
+	as := &assessment{Input: in, member: map[string]*messages.MemberHealth{}, replicas: map[string]int{}, links: brokenLinksOf(in)}
 	for _, m := range in.Table.GetMembers() {
 		id := m.GetNodeId()
 		h := &messages.MemberHealth{
-			NodeId: id, Silent: in.Reports[id] == nil, Fresh: in.Fresh[id], Unreachable: j.links.of(id),
+			NodeId: id, Silent: in.Reports[id] == nil, Fresh: in.Fresh[id], Unreachable: as.links.of(id),
 			Replaced: Replaced(in.Table, id),
 		}
-		j.member[id] = h
+		as.member[id] = h
 		v.Members = append(v.Members, h)
 	}
 	for _, a := range in.Table.GetAssignments() {
 		for _, r := range a.GetReplicas() {
-			j.holds[r.GetNodeId()]++
+			as.replicas[r.GetNodeId()]++
 		}
 	}
 	masters := Masters(in.Reports)
-	v.Removable, v.Backlog = j.removable(masters), backlogOf(in.Table, masters)
-	wanted, takes := min(int(in.Table.GetReplicationFactor()), j.capacity()), j.receivers()
+	v.Removable, v.Backlog = as.removable(masters), backlogOf(in.Table, masters)
+	wanted, takes := min(int(in.Table.GetReplicationFactor()), as.capacity()), as.receivers()
 	lost := ring.Lost(in.Table)
 	for _, a := range in.Table.GetAssignments() {
-		p := j.partition(a, masters[a.GetPartition()], wanted)
+		p := as.partition(a, masters[a.GetPartition()], wanted)
 		v.CanLose = min(v.CanLose, p.GetCanLose())
 		// No member waits for a replica of a lost partition: there is nothing to copy.
 		if p.GetCurrent() < p.GetWanted() && !slices.Contains(lost, a.GetPartition()) {
-			j.countExpected(a, takes)
+			as.countExpected(a, takes)
 		}
 		if p.GetCurrent() != p.GetWanted() || p.GetMaster() == "" || len(p.GetLacking()) > 0 || p.GetBlocked() != "" {
-			if len(v.GetPartitions()) < listed {
+			if len(v.GetPartitions()) < listedMax {
 				v.Partitions = append(v.Partitions, p)
 			}
 		}
@@ -75,9 +67,9 @@ func Judge(in *Input) *messages.ClusterHealth {
 type assessment struct {
 	*Input
 	member map[string]*messages.MemberHealth
-	// holds counts the replicas of each node in the table.
-	holds map[string]int
-	links brokenLinks
+	// replicas counts the replicas of each node in the table.
+	replicas map[string]int
+	links    brokenLinks
 }
 
 // Master is the newest reported master of a partition.
@@ -103,28 +95,28 @@ func Masters(reports map[string]*messages.NodeReport) map[uint64]Master {
 }
 
 // receivers returns the members that may receive replicas.
-func (j *assessment) receivers() map[string]bool {
+func (as *assessment) receivers() map[string]bool {
 	takes := map[string]bool{}
-	for _, m := range j.Table.GetMembers() {
+	for _, m := range as.Table.GetMembers() {
 		id := m.GetNodeId()
-		switch ring.MemberState(j.Table, id).GetState() {
+		switch ring.MemberState(as.Table, id).GetState() {
 		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED:
-			takes[id] = j.Reports[id] != nil
+			takes[id] = as.Reports[id] != nil
 		}
 	}
 	return takes
 }
 
 // capacity counts the members that hold replicas or may receive some.
-func (j *assessment) capacity() int {
-	n, takes := 0, j.receivers()
-	for _, m := range j.Table.GetMembers() {
+func (as *assessment) capacity() int {
+	n, takes := 0, as.receivers()
+	for _, m := range as.Table.GetMembers() {
 		id := m.GetNodeId()
-		switch ring.MemberState(j.Table, id).GetState() {
+		switch ring.MemberState(as.Table, id).GetState() {
 		case messages.StandingState_STANDING_STATE_DEAD, messages.StandingState_STANDING_STATE_LEAVING:
 			continue
 		}
-		if takes[id] || j.holds[id] > 0 {
+		if takes[id] || as.replicas[id] > 0 {
 			n++
 		}
 	}
@@ -132,7 +124,7 @@ func (j *assessment) capacity() int {
 }
 
 // partition assesses one partition by its master's report.
-func (j *assessment) partition(a *messages.Assignment, m Master, wanted int) *messages.PartitionHealth {
+func (as *assessment) partition(a *messages.Assignment, m Master, wanted int) *messages.PartitionHealth {
 	p := &messages.PartitionHealth{Partition: a.GetPartition(), Master: m.Node, Wanted: uint32(wanted), CanLose: -1, Blocked: Blocked(m.Report)}
 	nodes := map[uint64]string{}
 	for _, r := range slices.Concat(a.GetTarget(), a.GetReplicas()) {
@@ -140,20 +132,20 @@ func (j *assessment) partition(a *messages.Assignment, m Master, wanted int) *me
 	}
 	if m.Report == nil {
 		for _, r := range a.GetReplicas() {
-			if j.Reports[r.GetNodeId()] == nil {
+			if as.Reports[r.GetNodeId()] == nil {
 				p.Lacking = append(p.Lacking, r.GetNodeId())
 			}
 		}
-		j.countMissing(a, nil, nil) // nobody reports the other replicas
+		as.countMissing(a, nil, nil) // nobody reports the other replicas
 		return p
 	}
 	current := currentOf(m.Report)
-	if j.TrustTable {
+	if as.TrustTable {
 		current = m.Report.GetVoters()
 	}
 	current = slices.DeleteFunc(slices.Clone(current), func(id uint64) bool {
 		node := nodes[id]
-		return !j.TrustTable && node != "" && node != m.Node && (j.Reports[node] == nil || j.links.between(node, m.Node))
+		return !as.TrustTable && node != "" && node != m.Node && (as.Reports[node] == nil || as.links.between(node, m.Node))
 	})
 	halves := [][]uint64{m.Report.GetVoters()}
 	if len(m.Report.GetOutgoing()) > 0 {
@@ -163,9 +155,9 @@ func (j *assessment) partition(a *messages.Assignment, m Master, wanted int) *me
 	for _, half := range halves {
 		p.CanLose = min(p.CanLose, int32(common(half, current)-len(half)/2-1))
 	}
-	if p.GetCanLose() > 0 && len(j.links) > 0 {
+	if p.GetCanLose() > 0 && len(as.links) > 0 {
 		p.CanLose = 0
-		if j.survivesAnyLoss(halves, current, nodes) {
+		if as.survivesAnyLoss(halves, current, nodes) {
 			p.CanLose = 1 // higher numbers are not computed
 		}
 	}
@@ -176,7 +168,7 @@ func (j *assessment) partition(a *messages.Assignment, m Master, wanted int) *me
 			p.Lacking = append(p.Lacking, nodes[id])
 		}
 	}
-	j.countMissing(a, m.Report.GetVoters(), current)
+	as.countMissing(a, m.Report.GetVoters(), current)
 	return p
 }
 
@@ -200,14 +192,14 @@ func common(a, b []uint64) int {
 }
 
 // survivesAnyLoss reports whether after the loss of any one node another one can be elected: it
-// has to reach a majority itself, without help of the lost node.
-func (j *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes map[uint64]string) bool {
+// has to reach a majority itself, without the lost node's help.
+func (as *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes map[uint64]string) bool {
 	for _, lost := range current {
 		elected := slices.ContainsFunc(current, func(next uint64) bool {
 			return next != lost && !slices.ContainsFunc(halves, func(half []uint64) bool {
 				votes := 0
 				for _, id := range half {
-					if id != lost && slices.Contains(current, id) && (id == next || !j.links.between(nodes[id], nodes[next])) {
+					if id != lost && slices.Contains(current, id) && (id == next || !as.links.between(nodes[id], nodes[next])) {
 						votes++
 					}
 				}
@@ -223,11 +215,11 @@ func (j *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes 
 
 // countMissing counts for each member the replicas that it should have and that are not current
 // voters. Replicas that it is about to lose or receive do not count.
-func (j *assessment) countMissing(a *messages.Assignment, voters, current []uint64) {
+func (as *assessment) countMissing(a *messages.Assignment, voters, current []uint64) {
 	for _, r := range a.GetReplicas() {
 		stays := len(a.GetTarget()) == 0 || slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool { return t.GetReplicaId() == r.GetReplicaId() })
 		has := slices.Contains(voters, r.GetReplicaId()) && slices.Contains(current, r.GetReplicaId())
-		if h := j.member[r.GetNodeId()]; h != nil && stays && !has {
+		if h := as.member[r.GetNodeId()]; h != nil && stays && !has {
 			h.Missing++
 		}
 	}
@@ -235,20 +227,20 @@ func (j *assessment) countMissing(a *messages.Assignment, voters, current []uint
 
 // countExpected records which members will receive a replica that a partition lacks: the
 // destinations of its move, or the nodes of the plan, or any member without replicas.
-func (j *assessment) countExpected(a *messages.Assignment, takes map[string]bool) {
+func (as *assessment) countExpected(a *messages.Assignment, takes map[string]bool) {
 	on := func(list []*messages.ReplicaAddress, id string) bool {
 		return slices.ContainsFunc(list, func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == id })
 	}
 	var planned []string
-	if a.GetPartition() < uint64(len(j.Plan)) {
-		planned = j.Plan[a.GetPartition()]
+	if a.GetPartition() < uint64(len(as.Plan)) {
+		planned = as.Plan[a.GetPartition()]
 	}
 	for id, may := range takes {
 		if !may || on(a.GetReplicas(), id) {
 			continue
 		}
-		if on(a.GetTarget(), id) || len(a.GetTarget()) == 0 && slices.Contains(planned, id) || j.holds[id] == 0 {
-			j.member[id].Coming++
+		if on(a.GetTarget(), id) || len(a.GetTarget()) == 0 && slices.Contains(planned, id) || as.replicas[id] == 0 {
+			as.member[id].Coming++
 		}
 	}
 }
@@ -256,8 +248,8 @@ func (j *assessment) countExpected(a *messages.Assignment, takes map[string]bool
 // removable returns the former members whose data nobody needs. Groups follow the table
 // with a delay: while one has a voter that the table does not list, it is unknown where
 // that voter is.
-func (j *assessment) removable(masters map[uint64]Master) []string {
-	for _, a := range j.Table.GetAssignments() {
+func (as *assessment) removable(masters map[uint64]Master) []string {
+	for _, a := range as.Table.GetAssignments() {
 		m := masters[a.GetPartition()]
 		if m.Report == nil {
 			return nil
@@ -269,8 +261,8 @@ func (j *assessment) removable(masters map[uint64]Master) []string {
 		}
 	}
 	var ids []string
-	for _, f := range j.Table.GetFormer() {
-		if ring.MemberByID(j.Table, f.GetNodeId()) == nil {
+	for _, f := range as.Table.GetFormer() {
+		if ring.MemberByID(as.Table, f.GetNodeId()) == nil {
 			ids = append(ids, f.GetNodeId())
 		}
 	}
@@ -284,8 +276,8 @@ func Replaced(table *messages.Table, id string) bool {
 	return state.GetState() == messages.StandingState_STANDING_STATE_DEAD && (state.GetReplacedBy() != "" || renamedBySuccessor(table, id))
 }
 
-// renamedBySuccessor recognizes a replaced member in a table without Standing.replaced_by.
-// Older programs only append the end of its ID to its name.
+// renamedBySuccessor recognizes a replaced member in a table without Standing.replaced_by. Older
+// programs only append the last six characters of its ID to its name.
 func renamedBySuccessor(table *messages.Table, id string) bool {
 	name, renamed := strings.CutSuffix(ring.MemberByID(table, id).GetName(), "-"+id[max(0, len(id)-6):])
 	return renamed && ring.MemberByName(table, name) != nil

@@ -1,6 +1,6 @@
 package loop
 
-// Stay is returned by EnterUser for LeaveUser.
+// Stay is the token that EnterUser returns and LeaveUser takes.
 type Stay struct{ owner uint64 }
 
 // Guest describes user code. Its functions may be called from any goroutine, and after the
@@ -17,8 +17,8 @@ func (l *Loop) EnterUserAs(who *Guest) Stay {
 	return l.EnterUser()
 }
 
-// Blocked informs the user code that entered last that it blocks the loop, and returns its
-// name, if it has one.
+// Blocked calls Blocks of the Guest that entered last, and returns its name; empty: there is
+// none.
 func (l *Loop) Blocked() string {
 	who := l.guest.Load()
 	if who == nil {

@@ -1,28 +1,3 @@
-// Package loop runs all actors of a node on one goroutine, in passes.
-//
-// Loop is a protoactor dispatcher: it queues mailboxes that have messages, and drains
-// them one after the other. A pass ends when no mailbox is left, or after a limited
-// number of them. Then the end-of-pass hooks run. They process what all actors produced
-// in this pass, together: one write to the disk, one frame for each peer.
-//
-// It guarantees:
-//
-//  1. Two actors of a node never run at the same time, so they can share data of the
-//     node without locks.
-//  2. The hooks see everything that the pass produced.
-//  3. Each tick, and each handler that blocked the loop, is followed by the engine's
-//     own actors, before any user code.
-//
-// In production one goroutine calls Run. A simulation calls Drain and chooses the order
-// of the mailboxes.
-//
-// Short handlers run on the loop as well, because passing each turn to another goroutine and
-// back costs more than a typical handler. If a handler blocks, the caller of HandOff
-// starts another goroutine with Run, where the loop continues; the blocked goroutine ends
-// with its handler. So a slow handler delays only its own actor. Many such handlers in a
-// row could still delay the engine's heartbeats. Actors that run user code are therefore
-// scheduled through User. After each hand-off, and whenever Urge is called, they wait
-// until the engine's mailboxes are empty and a pass has ended.
 package loop
 
 import (
@@ -222,6 +197,8 @@ func (l *Loop) take(pick func(n int) int) job {
 	if l.head == len(l.queue) {
 		l.queue, l.head = l.queue[:0], 0
 	} else if l.head >= 4096 && l.head*2 >= len(l.queue) {
+		// A queue that never empties would grow forever. Compacting only when half of it is
+		// unused, and never a short one, keeps the cost per mailbox constant.
 		n := copy(l.queue, l.queue[l.head:])
 		clear(l.queue[n:])
 		l.queue, l.head = l.queue[:n], 0

@@ -15,8 +15,8 @@ type directed struct {
 	absent    func()
 }
 
-func (t *root) onDirected(ctx actor.Context, m *directed) {
-	pid, ok := t.PID(replica.Name(t.groupOf(m.partition)))
+func (r *root) onDirected(ctx actor.Context, m *directed) {
+	pid, ok := r.PID(replica.Name(r.groupOf(m.partition)))
 	if !ok {
 		m.absent()
 		return
@@ -24,7 +24,7 @@ func (t *root) onDirected(ctx actor.Context, m *directed) {
 	ctx.Send(pid, m.message)
 }
 
-// noReplica is the problem with a partition without a replica on this node.
+// noReplica is reported for a partition that has no replica on this node.
 const noReplica = "this node has no replica of it"
 
 // Hold pauses the master of a partition for a backup, if it is on this node. The hold's

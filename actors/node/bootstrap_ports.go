@@ -13,18 +13,18 @@ import (
 
 // ports implements bootstrap.Ports.
 type ports struct {
-	t    *root
+	root *root
 	self *actor.PID
 }
 
-func (p ports) Identity() *messages.Identity { return p.t.cfg.Identities.Identity() }
+func (p ports) Identity() *messages.Identity { return p.root.cfg.Identities.Identity() }
 
 func (p ports) Accept(plan *messages.BootstrapPlan, done func(error)) {
-	p.t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = proto.CloneOf(plan) }, done)
+	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = proto.CloneOf(plan) }, done)
 }
 
 func (p ports) Release(done func(error)) {
-	p.t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = nil }, done)
+	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = nil }, done)
 }
 
 func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
@@ -33,12 +33,12 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 		done(nil)
 		return
 	}
-	ops, err := FormWrite(plan, p.t.self())
+	ops, err := FormWrite(plan, p.root.self())
 	if err != nil {
 		done(err)
 		return
 	}
-	p.t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) {
+	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) {
 		id.ClusterId, id.Plan = plan.GetClusterId(), proto.CloneOf(plan)
 		if ring.SharesLogs(plan.GetTable()) {
 			id.Level = max(id.GetLevel(), ring.Level2) // older programs would misread the rows
@@ -47,14 +47,15 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 }
 
 func (p ports) Join(clusterID string, done func(error)) {
-	p.t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.ClusterId = clusterID }, p.then(clusterID, done))
+	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.ClusterId = clusterID }, p.then(clusterID, done))
 }
 
-// then informs the root that the node belongs to a cluster, before it calls done.
+// then returns a callback that tells the root that the node belongs to a cluster, before it calls
+// done.
 func (p ports) then(clusterID string, done func(error)) func(error) {
 	return func(err error) {
 		if err == nil {
-			p.t.n.root.Send(p.self, &formed{clusterID})
+			p.root.n.root.Send(p.self, &formed{clusterID})
 		}
 		done(err)
 	}
@@ -62,7 +63,7 @@ func (p ports) then(clusterID string, done func(error)) func(error) {
 
 func (p ports) NewClusterID() string {
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], p.t.rng.Uint64())
-	binary.BigEndian.PutUint64(b[8:], p.t.rng.Uint64())
+	binary.BigEndian.PutUint64(b[:8], p.root.rng.Uint64())
+	binary.BigEndian.PutUint64(b[8:], p.root.rng.Uint64())
 	return hex.EncodeToString(b[:])
 }

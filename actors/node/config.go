@@ -46,15 +46,15 @@ type Config struct {
 	VersionOf func(node, kind string) uint64
 	// Clock returns the wall clock, nanoseconds since 1970. Called from any goroutine.
 	Clock func() int64
-	// Steady returns a monotonic time in nanoseconds, which starts anywhere above 0. It
-	// is used for deadlines and for detecting silent nodes; Clock is used for dates and
-	// timers. Nil: Clock, which must not jump then. Called from any goroutine.
+	// Steady returns a monotonic time in nanoseconds. Its origin is arbitrary, but it is never 0.
+	// It is used for deadlines and for detecting silent nodes; Clock is used for dates and
+	// timers. Nil: Clock is used, and must not jump. Called from any goroutine.
 	Steady func() int64
 	// ClusterTime is the clock for the time of partitions; see replica.Config. Nil:
 	// Clock. Called from any goroutine.
 	ClusterTime func() (now int64, known bool)
-	// After calls f once, from any goroutine, after about d. Nil: a loaded partition does
-	// not batch its writes by waiting; see replica.Limits.
+	// After calls f once, from any goroutine, after about d. Nil: a loaded master does not delay
+	// writes to batch them; see replica.Limits.
 	After func(d time.Duration, f func())
 	// Work runs f once, soon, outside the loop. It runs the tasks that behaviors start
 	// outside of a turn, which may take long. Nil: tasks fail.
@@ -64,20 +64,20 @@ type Config struct {
 	Background func(f func())
 	// Workers runs slow turns outside the loop; nil: the loop runs all turns.
 	Workers turns.Workers
-	// Synced returns the number of the newest synced write of the store that is durable.
-	// It never falls, not even across restarts. Called from any goroutine. Nil: the store
-	// does not number its writes, and outdated copies of it are not detected.
-	// SyncedAtStart is that number at this start.
+	// Synced returns the number of the newest synced write of the store that is durable. It never
+	// decreases, even across restarts. Called from any goroutine. Nil: the store does not number
+	// its writes, and outdated copies of it are not detected. SyncedAtStart is that number at
+	// this start.
 	Synced        func() uint64
 	SyncedAtStart uint64
 	// DiskFull reports whether the store should get no more data; see replica.Config.
 	DiskFull func() bool
-	// RejoinWait is how long the replicas of a restarting node wait at most until other
-	// members have confirmed that its data is current. Default: 1 s. Links connect much
-	// sooner, and nodes that wait for each other answer immediately. Negative: no wait.
+	// RejoinWait is the longest that the replicas of a restarting node wait for other members to
+	// confirm that its data is current. Default: 1 s. Links connect much sooner, and nodes that
+	// wait for each other answer immediately. Negative: no wait.
 	RejoinWait time.Duration
-	// Seed is the source of all of the node's random numbers. It must differ from boot to
-	// boot, because sessions are named by them.
+	// Seed is the source of all of the node's random numbers. It must differ from boot to boot,
+	// because session IDs are drawn from it.
 	Seed uint64
 	// TickInterval is the interval between calls of Tick. Default: 50 ms.
 	TickInterval time.Duration
@@ -113,9 +113,9 @@ type Config struct {
 	// Awake is called when the node leaves idle mode, and needs single ticks again; see
 	// [Node.TicksTogether]. Called on the loop; it must not block. It may be nil.
 	Awake func()
-	// Fatal is called after the store has failed: the node must stop, and must not
-	// acknowledge anything more. After an *OldCopyError it may start again with an empty
-	// store, as a new node. Called on the loop; it must not block.
+	// Fatal is called after the store has failed: the node must stop, and must not acknowledge
+	// anything more. After an *OldCopyError it may start again with an empty store, as a new
+	// node. Called on the loop; it must not block.
 	Fatal func(error)
 }
 
@@ -123,9 +123,9 @@ type Config struct {
 type Identities interface {
 	// Identity returns the durable identity. The caller does not change it.
 	Identity() *messages.Identity
-	// SubmitIdentity changes the identity and the rows in with, in one write. done is
-	// called once, from any goroutine, when the write is durable, or with the error that
-	// ended the store.
+	// SubmitIdentity changes the identity and applies the operations in with, as one write. done
+	// is called once, from any goroutine, when the write is durable, or with the error that ended
+	// the store.
 	SubmitIdentity(update func(*messages.Identity), done func(error), with ...rows.Op)
 }
 

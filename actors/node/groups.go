@@ -14,10 +14,10 @@ import (
 
 // groupOf returns the group whose replica on this node has a partition. During a split, that
 // may differ from the table. Without such a replica, it returns the partition.
-func (t *root) groupOf(partition uint64) uint64 {
-	at, found := slices.BinarySearch(t.held, partition)
-	if !found && at > 0 && lastPartition(t.rows[t.held[at-1]]) >= partition {
-		return t.held[at-1]
+func (r *root) groupOf(partition uint64) uint64 {
+	at, found := slices.BinarySearch(r.groups, partition)
+	if !found && at > 0 && lastPartition(r.rows[r.groups[at-1]]) >= partition {
+		return r.groups[at-1]
 	}
 	return partition
 }
@@ -33,12 +33,12 @@ func othersOf(table *messages.Table, group uint64) uint32 {
 
 // overlaps reports whether a replica here, or one that is being created, has a partition of a
 // group in the table.
-func (t *root) overlaps(group uint64) bool {
-	if t.rows[group] != nil {
+func (r *root) overlaps(group uint64) bool {
+	if r.rows[group] != nil {
 		return true
 	}
-	last := group + uint64(othersOf(t.table, group))
-	for _, all := range []map[uint64]*messages.ReplicaRow{t.rows, t.making} {
+	last := group + uint64(othersOf(r.table, group))
+	for _, all := range []map[uint64]*messages.ReplicaRow{r.rows, r.creating} {
 		for first, row := range all {
 			if first <= last && group <= lastPartition(row) {
 				return true
@@ -49,30 +49,30 @@ func (t *root) overlaps(group uint64) bool {
 }
 
 // onResized runs the replicas that a split created.
-func (t *root) onResized(ctx actor.Context, m *replica.Resized) {
-	t.addReplica(m.Row)
+func (r *root) onResized(ctx actor.Context, m *replica.Resized) {
+	r.addReplica(m.Row)
 	for _, row := range m.Created {
-		t.cfg.Logger.Info("replica split off", "partition", row.GetPartition(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
-		t.addReplica(row)
-		t.runReplica(ctx, row.GetPartition())
+		r.cfg.Logger.Info("replica split off", "group", row.GetPartition(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
+		r.addReplica(row)
+		r.runReplica(ctx, row.GetPartition())
 		if m.Master {
-			t.toReplica(ctx, row.GetPartition(), &replica.Campaign{})
+			r.toReplica(ctx, row.GetPartition(), &replica.Campaign{})
 		}
 	}
-	t.createMissingReplicas()
+	r.createMissingReplicas()
 }
 
 // forgetMasters handles a replica that has ended.
-func (t *root) forgetMasters(ctx actor.Context, row *messages.ReplicaRow) {
+func (r *root) forgetMasters(ctx actor.Context, row *messages.ReplicaRow) {
 	for p := row.GetPartition(); p <= lastPartition(row); p++ {
-		if now := t.masterOf(p); now.node == t.self() {
-			t.learnMaster(ctx, &call.MasterChanged{Partition: p, Term: now.term})
+		if now := r.masterOf(p); now.node == r.self() {
+			r.learnMaster(ctx, &call.MasterChanged{Partition: p, Term: now.term})
 		}
 	}
 }
 
 // perPartition returns a report for each partition of the reported groups.
-func (t *root) perPartition(reports []*messages.ReplicaReport) []*messages.ReplicaReport {
+func (r *root) perPartition(reports []*messages.ReplicaReport) []*messages.ReplicaReport {
 	var all []*messages.ReplicaReport
 	for _, group := range reports {
 		if group.GetOthers() == 0 {
@@ -82,21 +82,21 @@ func (t *root) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 		common := proto.CloneOf(group)
 		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
 		for i := range int(group.GetOthers()) + 1 {
-			r := proto.CloneOf(common)
-			if r.Partition += uint64(i); i == 0 {
-				r.Backlog = group.GetBacklog()
+			part := proto.CloneOf(common)
+			if part.Partition += uint64(i); i == 0 {
+				part.Backlog = group.GetBacklog()
 			}
 			if i < len(group.GetFigures()) {
 				f := group.GetFigures()[i]
-				r.LiveActors, r.SendsWaiting, r.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()
-				r.Turns, r.Reads, r.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
+				part.LiveActors, part.SendsWaiting, part.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()
+				part.Turns, part.Reads, part.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
 			}
 			for _, a := range group.GetTroubled() {
-				if t.partitionOf(a.GetKind(), a.GetKey()) == r.GetPartition() {
-					r.Troubled = append(r.Troubled, a)
+				if r.partitionOf(a.GetKind(), a.GetKey()) == part.GetPartition() {
+					part.Troubled = append(part.Troubled, a)
 				}
 			}
-			all = append(all, r)
+			all = append(all, part)
 		}
 	}
 	return all

@@ -11,11 +11,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// verdicts has the cluster's health as this node knows it. The ring owner computes it;
-// the node asks on demand.
-type verdicts struct {
+// clusterHealth has the cluster's health as this node knows it. The ring owner computes it; the
+// node asks on demand.
+type clusterHealth struct {
 	newest *messages.ClusterHealth
-	// at is the tick of the newest reply, asked that of the pending question; 0: none.
+	// at is the tick of the newest reply, and asked the tick of the pending request; 0: none.
 	at, asked uint64
 	waiting   []func()
 	// complete is set once this node has had all its replicas since it started.
@@ -24,29 +24,27 @@ type verdicts struct {
 	why      string
 	// missingSince is when a complete node began to lack replicas; 0: it does not.
 	missingSince uint64
-	// former is the reply of an owner of feature level 1, which does not compute the
-	// health.
-	former *messages.OwnerView
+	// legacy is the reply of an owner of feature level 1, which does not compute the health.
+	legacy *messages.OwnerView
 }
 
 const (
-	// verdictTicks is how long a result is fresh, and verdictPatience how long to wait
-	// for the owner, in ticks.
-	verdictTicks, verdictPatience = 2, 5
-	// verdictSeconds is how long the last result is used if the owner does not answer.
-	verdictSeconds = 2
-	// missingPatience is how many seconds a node that was complete may lack replicas
-	// before it is not ready. Otherwise clients would be redirected for each short
-	// interruption.
-	missingPatience = 10
+	// healthFreshTicks is how long a result is reused, so that frequent readiness probes don't
+	// each reach the owner. healthTimeoutTicks is how long a caller waits for the owner.
+	healthFreshTicks, healthTimeoutTicks = 2, 5
+	// healthStaleSeconds is how long the last result is used if the owner does not answer.
+	healthStaleSeconds = 2
+	// missingGraceSeconds is how long a node that was complete may lack replicas and still be
+	// ready. Otherwise clients would be redirected for each short interruption.
+	missingGraceSeconds = 10
 )
 
 // withHealth calls then, on the loop, when the newest health is available. If the owner
 // does not answer in time, the last result is used.
-func (t *root) withHealth(ctx actor.Context, then func()) {
-	v := &t.verdicts
-	owner := t.masterOf(ring.SystemPartition).node
-	if v.at != 0 && t.number-v.at < verdictTicks || owner == "" || t.table == nil || t.stopped != nil {
+func (r *root) withHealth(ctx actor.Context, then func()) {
+	v := &r.health
+	owner := r.masterOf(ring.SystemPartition).node
+	if v.at != 0 && r.number-v.at < healthFreshTicks || owner == "" || r.table == nil || r.stopped != nil {
 		then()
 		return
 	}
@@ -54,59 +52,59 @@ func (t *root) withHealth(ctx actor.Context, then func()) {
 	if v.asked != 0 {
 		return
 	}
-	v.asked = max(t.number, 1)
+	v.asked = max(r.number, 1)
 	if !v.complete {
-		t.startReport(ctx) // the owner needs the newest report
+		r.startReport(ctx) // the owner needs the newest report
 	}
 	ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Health: true})
 }
 
 // onHealth handles the owner's reply. Its ID is 0: it answers all pending questions.
-func (t *root) onHealth(m *messages.OwnerView) {
-	v := &t.verdicts
+func (r *root) onHealth(m *messages.OwnerView) {
+	v := &r.health
 	if m.GetOwner() {
 		switch {
 		case m.GetHealth() != nil:
-			v.newest, v.former = m.GetHealth(), nil
-			v.missing, v.why = health.Lacks(v.newest, t.self(), v.complete)
+			v.newest, v.legacy = m.GetHealth(), nil
+			v.missing, v.why = health.Lacks(v.newest, r.self(), v.complete)
 		case len(m.GetMembers()) > 0:
-			v.newest, v.former = nil, m
-			v.missing, v.why = t.lacksByMoves(m)
+			v.newest, v.legacy = nil, m
+			v.missing, v.why = r.lacksByMoves(m)
 		default:
-			t.answerHealth() // a new owner has not received all reports yet
+			r.answerHealth() // a new owner has not received all reports yet
 			return
 		}
-		v.at = max(t.number, 1)
-		t.settleComplete()
+		v.at = max(r.number, 1)
+		r.updateComplete()
 	}
-	t.answerHealth()
+	r.answerHealth()
 }
 
 // newestHealth returns the cluster's health unless it is too old; nil: there is none.
-func (t *root) newestHealth() *messages.ClusterHealth {
-	if v := &t.verdicts; v.at != 0 && t.number-v.at <= verdictSeconds*t.ticksPerSecond() {
+func (r *root) newestHealth() *messages.ClusterHealth {
+	if v := &r.health; v.at != 0 && r.number-v.at <= healthStaleSeconds*r.ticksPerSecond() {
 		return v.newest
 	}
 	return nil
 }
 
-// settleComplete lets a complete node lack replicas for a while.
-func (t *root) settleComplete() {
-	v := &t.verdicts
+// updateComplete records that the node has all its replicas, or since when it has lacked some.
+func (r *root) updateComplete() {
+	v := &r.health
 	switch {
 	case v.why == "":
 		v.complete, v.missingSince = true, 0
 	case !v.complete:
 	case v.missingSince == 0:
-		v.missingSince = max(t.number, 1)
+		v.missingSince = max(r.number, 1)
 	}
 }
 
-// lacks returns why this node is not ready with regard to its replicas.
-func (t *root) lacks() (missing int, why string) {
-	v := &t.verdicts
+// lacks returns how many replicas this node lacks, and why it is not ready.
+func (r *root) lacks() (missing int, why string) {
+	v := &r.health
 	switch {
-	case v.complete && (v.why == "" || t.number-v.missingSince < missingPatience*t.ticksPerSecond()):
+	case v.complete && (v.why == "" || r.number-v.missingSince < missingGraceSeconds*r.ticksPerSecond()):
 		return 0, ""
 	case v.complete || v.at != 0:
 		return v.missing, v.why
@@ -116,11 +114,11 @@ func (t *root) lacks() (missing int, why string) {
 
 // lacksByMoves evaluates the reply of an owner of feature level 1: replicas that are
 // moving here, or will, are missing.
-func (t *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
+func (r *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 	on := func(list []*messages.ReplicaAddress) bool {
-		return slices.ContainsFunc(list, func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == t.self() })
+		return slices.ContainsFunc(list, func(listed *messages.ReplicaAddress) bool { return listed.GetNodeId() == r.self() })
 	}
-	at := slices.IndexFunc(m.GetMembers(), func(o *messages.OwnerMember) bool { return o.GetNodeId() == t.self() })
+	at := slices.IndexFunc(m.GetMembers(), func(o *messages.OwnerMember) bool { return o.GetNodeId() == r.self() })
 	if at < 0 {
 		return 0, "not a member of the ring yet"
 	}
@@ -130,7 +128,7 @@ func (t *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 		}
 	}
 	switch {
-	case t.verdicts.complete:
+	case r.health.complete:
 		return 0, ""
 	case missing > 0:
 		return missing, health.Missing(missing)
@@ -141,14 +139,14 @@ func (t *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 }
 
 // expireHealth continues without a reply of the owner.
-func (t *root) expireHealth() {
-	if v := &t.verdicts; v.asked != 0 && t.number-v.asked >= verdictPatience {
-		t.answerHealth()
+func (r *root) expireHealth() {
+	if v := &r.health; v.asked != 0 && r.number-v.asked >= healthTimeoutTicks {
+		r.answerHealth()
 	}
 }
 
-func (t *root) answerHealth() {
-	v := &t.verdicts
+func (r *root) answerHealth() {
+	v := &r.health
 	waiting := v.waiting
 	v.waiting, v.asked = nil, 0
 	for _, then := range waiting {

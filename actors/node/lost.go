@@ -26,28 +26,28 @@ func (n *Node) refuseLost(partition uint64) *messages.Reply {
 }
 
 // createEmpty creates the first replica of a lost group, on an operator's request.
-func (t *root) createEmpty(m *recoverRequest) {
-	p, id := m.ask.GetPartition(), m.ask.GetReplicaId()
+func (r *root) createEmpty(m *recoverRequest) {
+	group, id := m.ask.GetPartition(), m.ask.GetReplicaId()
 	switch {
-	case m.ask.GetClusterId() != t.clusterID:
-		m.reply(fmt.Errorf("this node belongs to cluster %s, not to %s", t.clusterID, m.ask.GetClusterId()))
-	case !slices.Contains(ring.Lost(t.table), p) || ring.GroupOf(t.table, p) != p:
-		m.reply(fmt.Errorf("partition %d does not start a lost group in this node's table; create a new plan", p))
-	case id < t.table.GetNextReplicaId() || m.ask.GetEpoch() <= t.table.GetEpoch():
+	case m.ask.GetClusterId() != r.clusterID:
+		m.reply(fmt.Errorf("this node belongs to cluster %s, not to %s", r.clusterID, m.ask.GetClusterId()))
+	case !slices.Contains(ring.Lost(r.table), group) || ring.GroupOf(r.table, group) != group:
+		m.reply(fmt.Errorf("partition %d does not start a lost group in this node's table; create a new plan", group))
+	case id < r.table.GetNextReplicaId() || m.ask.GetEpoch() <= r.table.GetEpoch():
 		m.reply(fmt.Errorf("replica ID %d or epoch %d is not new; create a new plan", id, m.ask.GetEpoch()))
-	case t.overlaps(p) || t.checking():
-		m.reply(fmt.Errorf("this node has a replica of partition %d, or is starting; create a new plan", p))
+	case r.overlaps(group) || r.checking():
+		m.reply(fmt.Errorf("this node has a replica of group %d, or is starting; create a new plan", group))
 	default:
-		t.cfg.Logger.Warn("creating an empty replica of a group whose data is lost", "partition", p, "replica", id)
+		r.cfg.Logger.Warn("creating an empty replica of a group whose data is lost", "group", group, "replica", id)
 		row := &messages.ReplicaRow{
-			Partition: p, ReplicaId: id, Others: othersOf(t.table, p), Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: t.self()}},
+			Partition: group, ReplicaId: id, Others: othersOf(r.table, group), Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: r.self()}},
 		}
-		t.making[p] = row
+		r.creating[group] = row
 		w := replica.CreateEmpty(row, m.ask.GetEmpty(), m.ask.GetEpoch())
 		w.Done = func(error) { // a failed write ends the node
-			t.cfg.System.Root.Send(t.n.pid, &replicaCreated{row})
+			r.cfg.System.Root.Send(r.n.pid, &replicaCreated{row})
 			m.reply(nil)
 		}
-		t.host.Submit(w)
+		r.host.Submit(w)
 	}
 }

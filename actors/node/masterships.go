@@ -18,44 +18,44 @@ type routing struct {
 
 // onMaster handles news from a replica of this node about its master. It announces this
 // node's own masterships to other nodes.
-func (t *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
+func (r *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
 	a := &messages.MasterAnnounce{}
 	for p := m.Partition; p <= m.Partition+uint64(m.Others); p++ {
-		before := t.masterOf(p)
-		if t.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == t.self() && before.node != t.self() {
+		before := r.masterOf(p)
+		if r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == r.self() && before.node != r.self() {
 			a.Masters = append(a.Masters, &messages.Mastership{Partition: p, Term: m.Term})
 		}
 	}
 	if len(a.GetMasters()) > 0 {
-		for _, node := range t.others() {
+		for _, node := range r.others() {
 			ctx.Request(actor.NewPID(node, ringowner.NodeName), a)
 		}
 	}
 }
 
-func (t *root) masterOf(p uint64) mastership {
-	if p < uint64(len(t.masters)) {
-		return t.masters[p]
+func (r *root) masterOf(p uint64) mastership {
+	if p < uint64(len(r.masters)) {
+		return r.masters[p]
 	}
 	return mastership{}
 }
 
 // learnMaster stores news about a master and passes it on.
-func (t *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
-	if m.Partition >= uint64(len(t.masters)) {
+func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
+	if m.Partition >= uint64(len(r.masters)) {
 		return false
 	}
-	now := &t.masters[m.Partition]
+	now := &r.masters[m.Partition]
 	if m.Term < now.term || (m.Term == now.term && m.Node == now.node) {
 		return false
 	}
 	*now = mastership{m.Node, m.Term}
-	t.changed = true
-	if pids := *t.n.coordinators.Load(); m.Partition < uint64(len(pids)) && pids[m.Partition] != nil {
+	r.changed = true
+	if pids := *r.n.coordinators.Load(); m.Partition < uint64(len(pids)) && pids[m.Partition] != nil {
 		ctx.Send(pids[m.Partition], m)
 	}
 	if m.Partition == ring.SystemPartition {
-		if pid, ok := t.PID(ringowner.Name); ok {
+		if pid, ok := r.PID(ringowner.Name); ok {
 			ctx.Send(pid, m)
 		}
 	}
@@ -63,35 +63,35 @@ func (t *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 }
 
 // onAnnounce handles another node's announcement of its own masterships.
-func (t *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
+func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 	from := ctx.Sender()
-	if from == nil || from.GetAddress() == t.self() {
+	if from == nil || from.GetAddress() == r.self() {
 		return
 	}
-	if node := from.GetAddress(); m.GetEnding() && t.up[node] && !t.ending[node] {
-		t.ending[node] = true
-		t.toReplicas(ctx, &call.PeerEnds{Node: node})
+	if node := from.GetAddress(); m.GetEnding() && r.up[node] && !r.ending[node] {
+		r.ending[node] = true
+		r.toReplicas(ctx, &call.PeerEnds{Node: node})
 	}
 	for _, a := range m.GetMasters() {
-		known := t.masterOf(a.GetPartition())
+		known := r.masterOf(a.GetPartition())
 		if a.GetTerm() > known.term || (a.GetTerm() == known.term && known.node == "") {
-			t.learnMaster(ctx, &call.MasterChanged{Partition: a.GetPartition(), Node: from.GetAddress(), Term: a.GetTerm()})
+			r.learnMaster(ctx, &call.MasterChanged{Partition: a.GetPartition(), Node: from.GetAddress(), Term: a.GetTerm()})
 		}
 	}
 }
 
 // announceAll repeats this node's masterships to all nodes, and whether it is shutting
 // down.
-func (t *root) announceAll(ctx actor.Context) {
-	for _, node := range t.others() {
-		t.announceTo(ctx, node)
+func (r *root) announceAll(ctx actor.Context) {
+	for _, node := range r.others() {
+		r.announceTo(ctx, node)
 	}
 }
 
-func (t *root) announceTo(ctx actor.Context, node string) {
-	a := &messages.MasterAnnounce{Ending: t.draining}
-	for p, m := range t.masters {
-		if m.node == t.self() {
+func (r *root) announceTo(ctx actor.Context, node string) {
+	a := &messages.MasterAnnounce{Ending: r.draining}
+	for p, m := range r.masters {
+		if m.node == r.self() {
 			a.Masters = append(a.Masters, &messages.Mastership{Partition: uint64(p), Term: m.term})
 		}
 	}
@@ -101,19 +101,19 @@ func (t *root) announceTo(ctx actor.Context, node string) {
 }
 
 // publish updates the route if it has changed.
-func (t *root) publish() {
-	if !t.changed {
+func (r *root) publish() {
+	if !r.changed {
 		return
 	}
-	t.changed = false
+	r.changed = false
 	route := &messages.Route{
-		ClusterId: t.clusterID, Epoch: t.table.GetEpoch(), PartitionCount: t.table.GetPartitionCount(),
-		Members: t.table.GetMembers(), NodeId: t.self(),
+		ClusterId: r.clusterID, Epoch: r.table.GetEpoch(), PartitionCount: r.table.GetPartitionCount(),
+		Members: r.table.GetMembers(), NodeId: r.self(),
 	}
-	for _, m := range t.masters {
+	for _, m := range r.masters {
 		route.Masters = append(route.Masters, m.node)
 	}
-	t.n.route.Store(route)
+	r.n.route.Store(route)
 }
 
 // mastership is the last known master of a partition.

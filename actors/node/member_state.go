@@ -18,22 +18,22 @@ type memberStatus struct {
 
 // avoidsMasterships reports whether this node must not have masterships, because it is shutting
 // down or because of its member state.
-func (t *root) avoidsMasterships() bool {
-	switch ring.MemberState(t.table, t.self()).GetState() {
+func (r *root) avoidsMasterships() bool {
+	switch ring.MemberState(r.table, r.self()).GetState() {
 	case messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_LEAVING:
 		return true
 	}
-	return t.draining
+	return r.draining
 }
 
 // applyMemberState follows a change of this node's member state.
-func (t *root) applyMemberState(ctx actor.Context) {
-	if avoids := t.avoidsMasterships(); avoids != t.handingOver {
-		t.handingOver = avoids
-		t.toReplicas(ctx, &replica.Handover{Off: !avoids})
+func (r *root) applyMemberState(ctx actor.Context) {
+	if avoids := r.avoidsMasterships(); avoids != r.handingOver {
+		r.handingOver = avoids
+		r.toReplicas(ctx, &replica.Handover{Off: !avoids})
 	}
-	if why := formerReason(t.table, t.self()); why != t.former {
-		t.former = why
-		t.cfg.Logger.Warn("this node was removed from the cluster; stop it", "reason", why)
+	if why := formerReason(r.table, r.self()); why != r.former {
+		r.former = why
+		r.cfg.Logger.Warn("this node was removed from the cluster; stop it", "reason", why)
 	}
 }

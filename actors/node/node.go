@@ -67,10 +67,12 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, root: cfg.System.Root}
 	n.route.Store(&messages.Route{NodeId: cfg.Self.GetNodeId()})
 	n.coordinators.Store(&[]*actor.PID{})
-	t := newRoot(n, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
-	n.idleTicks, n.costs = t.host.RestTicks(), t.host.Costs()
-	cfg.Loop.AtPassEnd(t.host.EndOfPass)
-	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return t }, call.OnLoop(cfg.Loop)), ringowner.NodeName)
+	// The second seed is "node" in ASCII. It separates this stream from others with the same
+	// Config.Seed.
+	r := newRoot(n, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
+	n.idleTicks, n.costs = r.host.RestTicks(), r.host.Costs()
+	cfg.Loop.AtPassEnd(r.host.EndOfPass)
+	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return r }, call.OnLoop(cfg.Loop)), ringowner.NodeName)
 	if err != nil {
 		return nil, fmt.Errorf("spawn the root of the node: %w", err)
 	}
@@ -78,8 +80,8 @@ func Start(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// HandlerTimes visits every method that has run, with the number of its turns and their time
-// altogether. Any goroutine may call it.
+// HandlerTimes visits every method that has run, with the number of its turns and their total
+// time. Any goroutine may call it.
 func (n *Node) HandlerTimes(visit func(kind, method string, turns int64, total time.Duration)) {
 	n.costs.Each(func(c *turns.Cost) {
 		count, total := c.Times()
@@ -159,8 +161,8 @@ func (n *Node) Tick() {
 	}
 }
 
-// TicksTogether returns how many ticks may be passed together: more than one while
-// nothing on the node waits for the next one.
+// TicksTogether returns how many ticks the caller may deliver at once. That is more than one
+// while the node is idle.
 func (n *Node) TicksTogether() int {
 	if n.idle.Load() {
 		return int(n.idleTicks)
@@ -186,7 +188,7 @@ func (n *Node) noteCall() {
 	}
 }
 
-// Gossip is the gossip about one member: a hint, never a fact.
+// Gossip is what gossip reports about one member. It is only a hint.
 type Gossip struct {
 	Member *messages.Member
 	// ClusterID is empty while the member belongs to no cluster.

@@ -10,8 +10,8 @@ import (
 // OldCopyError means that a node cannot continue under its identity: its disk is an
 // outdated copy, or the cluster has removed the node. It can rejoin as a new node.
 type OldCopyError struct {
-	// Witness is the name of the node that detected it. Empty: it was detected at an
-	// earlier start, and Reason has the message.
+	// Witness is the name of the node that detected it. Empty: it was detected at an earlier
+	// start, and Reason has the message.
 	Witness string
 	// Boot and Synced are this start's boot number and the newest synced write on its
 	// disk. KnownBoot and KnownSynced are the numbers that the witness has.
@@ -19,7 +19,7 @@ type OldCopyError struct {
 	KnownBoot, KnownSynced uint64
 	// Former is why the node was removed from the cluster; empty: it was not.
 	Former string
-	// Reason is other evidence for an outdated disk; empty: the numbers are.
+	// Reason is other evidence for an outdated disk; empty: the numbers above are the evidence.
 	Reason string
 }
 
@@ -38,14 +38,14 @@ func (e *OldCopyError) Error() string {
 		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node", e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
 }
 
-// rejectIdentity ends this node under its identity. This is stored first. Otherwise the next
-// start, with nobody to ask, would use the disk again.
-func (t *root) rejectIdentity(why *OldCopyError) {
-	t.identityRejected = true
-	t.host.Silence()
-	why.Boot, why.Synced = t.cfg.Self.GetBoot(), t.cfg.SyncedAtStart
-	system, self := t.cfg.System, t.n.pid
-	t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Condemned = why.Error() }, func(error) {
+// rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise
+// the next start, with nobody to ask, would use the disk again.
+func (r *root) rejectIdentity(why *OldCopyError) {
+	r.identityRejected = true
+	r.host.Silence()
+	why.Boot, why.Synced = r.cfg.Self.GetBoot(), r.cfg.SyncedAtStart
+	system, self := r.cfg.System, r.n.pid
+	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Condemned = why.Error() }, func(error) {
 		system.Root.Send(self, &identityRejection{why})
 	})
 }
@@ -53,33 +53,33 @@ func (t *root) rejectIdentity(why *OldCopyError) {
 // identityRejection reports that the reason is stored, or that storing it failed.
 type identityRejection struct{ why *OldCopyError }
 
-// isAnother reports whether another process of this node had the same boot number. The
-// number is durable before a process begins, so both started on copies of one disk.
-func (t *root) isAnother(boot, life uint64) bool {
-	return boot == t.cfg.Self.GetBoot() && life != 0 && life != t.processID
+// isClone reports whether another process of this node had the same boot number. The number is
+// durable before a process begins, so both started on copies of one disk.
+func (r *root) isClone(boot, processID uint64) bool {
+	return boot == r.cfg.Self.GetBoot() && processID != 0 && processID != r.processID
 }
 
-func (t *root) secondBoot() string {
-	return fmt.Sprintf("another process of this node has already used boot %d", t.cfg.Self.GetBoot())
+func (r *root) secondBoot() string {
+	return fmt.Sprintf("another process of this node has already used boot %d", r.cfg.Self.GetBoot())
 }
 
 // checkEntry compares this node with its entry in a newer table.
-func (t *root) checkEntry(table *messages.Table) {
-	entry := ring.MemberByID(table, t.self())
-	if t.isAnother(entry.GetBoot(), entry.GetLife()) && !t.identityRejected && !t.unchecked() {
-		t.rejectIdentity(&OldCopyError{Witness: t.cfg.Self.GetName(), KnownBoot: entry.GetBoot(), Reason: t.secondBoot()})
+func (r *root) checkEntry(table *messages.Table) {
+	entry := ring.MemberByID(table, r.self())
+	if r.isClone(entry.GetBoot(), entry.GetLife()) && !r.identityRejected && !r.unchecked() {
+		r.rejectIdentity(&OldCopyError{Witness: r.cfg.Self.GetName(), KnownBoot: entry.GetBoot(), Reason: r.secondBoot()})
 	}
 }
 
 // onLostEntries handles a replica whose log lacks entries that it had confirmed to its master.
 // It returns true if the node stops.
-func (t *root) onLostEntries(partition uint64, master string, last, known uint64) bool {
-	if t.unchecked() {
+func (r *root) onLostEntries(group uint64, master string, last, known uint64) bool {
+	if r.unchecked() {
 		return false
 	}
-	if !t.identityRejected {
-		t.rejectIdentity(&OldCopyError{Witness: t.nameOf(master), Reason: fmt.Sprintf(
-			"the log of partition %d ends with entry %d, but this node had confirmed entry %d", partition, last, known)})
+	if !r.identityRejected {
+		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(master), Reason: fmt.Sprintf(
+			"the log of group %d ends with entry %d, but this node had confirmed entry %d", group, last, known)})
 	}
 	return true
 }

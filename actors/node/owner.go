@@ -13,11 +13,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ownerAsksMax limits the pending questions to the ring owner.
+// ownerAsksMax limits the pending questions to the ring owner, which pile up while it does not
+// answer.
 const ownerAsksMax = 256
 
-// ownerPatience is the timeout of a question to the ring owner, in seconds.
-const ownerPatience = 3
+// ownerTimeoutSeconds is the timeout of a question to the ring owner. It leaves time for an
+// election.
+const ownerTimeoutSeconds = 3
 
 // ownerRequest is a question to the ring owner. reply is called once, on the loop.
 type ownerRequest struct {
@@ -37,44 +39,44 @@ type ownerQuestions struct {
 	ownerAsked uint64
 }
 
-// Owner asks the ring owner for its view of the cluster, on whichever node it is. With
-// plan it also returns the moves that would balance everything. reply is called once, on
-// the loop, with an error if there is no answer within some seconds.
+// Owner asks the ring owner for its view of the cluster, on whichever node it is. With plan it
+// also returns the moves that would balance everything. reply is called once, on the loop, with
+// an error if there is no answer within a few seconds.
 func (n *Node) Owner(plan bool, reply func(*messages.OwnerView, error)) {
 	n.root.Send(n.pid, &ownerRequest{plan, reply})
 }
 
 // onRingChanged informs the owner that there is a newer table.
-func (t *root) onRingChanged(ctx actor.Context, m *ringChanged) {
-	if owner := t.masterOf(ring.SystemPartition).node; owner != "" && m.epoch > t.table.GetEpoch() {
+func (r *root) onRingChanged(ctx actor.Context, m *ringChanged) {
+	if owner := r.masterOf(ring.SystemPartition).node; owner != "" && m.epoch > r.table.GetEpoch() {
 		ctx.Send(actor.NewPID(owner, ringowner.Name), &messages.TableRequest{Epoch: m.epoch})
 	}
 }
 
-func (t *root) onOwnerRequest(ctx actor.Context, m *ownerRequest) {
-	owner := t.masterOf(ring.SystemPartition).node
+func (r *root) onOwnerRequest(ctx actor.Context, m *ownerRequest) {
+	owner := r.masterOf(ring.SystemPartition).node
 	switch {
 	case owner == "":
 		m.reply(nil, errors.New("there is no ring owner: the system partition has no master; see 'ringmaster status'"))
-	case len(t.ownerAsks) >= ownerAsksMax:
-		m.reply(nil, fmt.Errorf("too many pending requests to the ring owner (%d); retry in a second", len(t.ownerAsks)))
+	case len(r.ownerAsks) >= ownerAsksMax:
+		m.reply(nil, fmt.Errorf("too many pending requests to the ring owner (%d); retry in a second", len(r.ownerAsks)))
 	default:
-		t.ownerAsked++
-		t.ownerAsks[t.ownerAsked] = ownerAsk{m, t.number + ownerPatience*t.ticksPerSecond()}
-		ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Id: t.ownerAsked, Plan: m.plan})
+		r.ownerAsked++
+		r.ownerAsks[r.ownerAsked] = ownerAsk{m, r.number + ownerTimeoutSeconds*r.ticksPerSecond()}
+		ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Id: r.ownerAsked, Plan: m.plan})
 	}
 }
 
-func (t *root) onOwnerView(m *messages.OwnerView) {
+func (r *root) onOwnerView(m *messages.OwnerView) {
 	if m.GetId() == 0 {
-		t.onHealth(m)
+		r.onHealth(m)
 		return
 	}
-	ask, ok := t.ownerAsks[m.GetId()]
+	ask, ok := r.ownerAsks[m.GetId()]
 	if !ok {
 		return
 	}
-	delete(t.ownerAsks, m.GetId())
+	delete(r.ownerAsks, m.GetId())
 	if !m.GetOwner() {
 		ask.reply(nil, errors.New("the ring owner is changing; retry in a few seconds"))
 		return
@@ -83,11 +85,11 @@ func (t *root) onOwnerView(m *messages.OwnerView) {
 }
 
 // expireOwnerAsks ends questions that are not answered in time.
-func (t *root) expireOwnerAsks() {
-	for _, id := range slices.Sorted(maps.Keys(t.ownerAsks)) {
-		if ask := t.ownerAsks[id]; t.number >= ask.expires {
-			delete(t.ownerAsks, id)
-			ask.reply(nil, fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", t.nameOf(t.masterOf(ring.SystemPartition).node), ownerPatience))
+func (r *root) expireOwnerAsks() {
+	for _, id := range slices.Sorted(maps.Keys(r.ownerAsks)) {
+		if ask := r.ownerAsks[id]; r.number >= ask.expires {
+			delete(r.ownerAsks, id)
+			ask.reply(nil, fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", r.nameOf(r.masterOf(ring.SystemPartition).node), ownerTimeoutSeconds))
 		}
 	}
 }

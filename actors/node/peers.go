@@ -18,54 +18,54 @@ type peers struct {
 	gossip map[string]*Gossip
 }
 
-func (t *root) nameOf(node string) string {
-	if name := ring.NameOf(t.table, node); name != node {
+func (r *root) nameOf(node string) string {
+	if name := ring.NameOf(r.table, node); name != node {
 		return name
 	}
-	if g := t.gossip[node]; g != nil {
+	if g := r.gossip[node]; g != nil {
 		return g.Member.GetName()
 	}
 	return node
 }
 
-func (t *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
-	t.up[m.Node] = m.Up
-	delete(t.ending, m.Node)
-	t.toReplicas(ctx, m)
-	t.toCoordinators(ctx, m)
+func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
+	r.up[m.Node] = m.Up
+	delete(r.ending, m.Node)
+	r.toReplicas(ctx, m)
+	r.toCoordinators(ctx, m)
 	if m.Up {
-		t.announceTo(ctx, m.Node)
-		t.requestRecord(ctx, m.Node)
+		r.announceTo(ctx, m.Node)
+		r.requestRecord(ctx, m.Node)
 	}
 }
 
-func (t *root) onGossip(ctx actor.Context, g *Gossip) {
-	t.gossip[g.Member.GetNodeId()] = g
-	if pid, ok := t.PID(bootstrap.Name); ok {
+func (r *root) onGossip(ctx actor.Context, g *Gossip) {
+	r.gossip[g.Member.GetNodeId()] = g
+	if pid, ok := r.PID(bootstrap.Name); ok {
 		ctx.Send(pid, &bootstrap.MemberSeen{Member: g.Member, ClusterID: g.ClusterID, Expect: g.Expect, Gone: g.Gone})
 	}
 }
 
 // others returns the nodes to inform about this one, sorted.
-func (t *root) others() []string {
+func (r *root) others() []string {
 	set := map[string]bool{}
-	for _, m := range t.table.GetMembers() {
+	for _, m := range r.table.GetMembers() {
 		set[m.GetNodeId()] = true
 	}
-	for id, g := range t.gossip {
-		if g.ClusterID == t.clusterID && !g.Gone {
+	for id, g := range r.gossip {
+		if g.ClusterID == r.clusterID && !g.Gone {
 			set[id] = true
 		}
 	}
-	delete(set, t.self())
+	delete(set, r.self())
 	return slices.Sorted(maps.Keys(set))
 }
 
 // unreachable returns the members without a link to this node.
-func (t *root) unreachable() []string {
+func (r *root) unreachable() []string {
 	var list []string
-	for _, m := range t.table.GetMembers() {
-		if id := m.GetNodeId(); id != t.self() && !t.up[id] {
+	for _, m := range r.table.GetMembers() {
+		if id := m.GetNodeId(); id != r.self() && !r.up[id] {
 			list = append(list, id)
 		}
 	}

@@ -44,91 +44,92 @@ type rejoin struct {
 type check struct {
 	// on is set if the node asks the others.
 	on bool
-	// held is set while the replicas wait for the answers, until the given tick at the
+	// waiting is set while the replicas wait for the answers. They start at the tick until at the
 	// latest.
-	held  bool
-	until uint64
+	waiting bool
+	until   uint64
 	// answered are the members that have answered.
 	answered map[string]bool
 }
 
-func (t *root) checking() bool { return t.check.held }
+func (r *root) checking() bool { return r.check.waiting }
 
 // unchecked reports whether the check was disabled to inject a defect.
-func (t *root) unchecked() bool {
-	return fault.Planted(t.cfg.Faults, "rejoin-unchecked") || fault.Planted(t.cfg.Faults, "vote-after-wipe")
+func (r *root) unchecked() bool {
+	return fault.Planted(r.cfg.Faults, "rejoin-unchecked") || fault.Planted(r.cfg.Faults, "vote-after-wipe")
 }
 
 // beginCheck delays the replicas if there are other members to ask.
-func (t *root) beginCheck() {
-	if t.cfg.Self.GetBoot() < 2 || t.unchecked() {
+func (r *root) beginCheck() {
+	if r.cfg.Self.GetBoot() < 2 || r.unchecked() {
 		return
 	}
-	if why := t.cfg.Identities.Identity().GetCondemned(); why != "" {
-		t.identityRejected, t.check.held = true, true
-		t.host.Silence()
-		t.cfg.Fatal(&OldCopyError{Boot: t.cfg.Self.GetBoot(), Synced: t.cfg.SyncedAtStart, Reason: why})
+	if why := r.cfg.Identities.Identity().GetCondemned(); why != "" {
+		r.identityRejected, r.check.waiting = true, true
+		r.host.Silence()
+		r.cfg.Fatal(&OldCopyError{Boot: r.cfg.Self.GetBoot(), Synced: r.cfg.SyncedAtStart, Reason: why})
 		return
 	}
-	t.check = check{on: true, answered: map[string]bool{}}
-	if t.cfg.RejoinWait > 0 && len(t.otherMembers()) > 0 {
-		t.check.held = true
-		t.check.until = t.number + max(1, uint64(t.cfg.RejoinWait/t.cfg.TickInterval))
+	r.check = check{on: true, answered: map[string]bool{}}
+	if r.cfg.RejoinWait > 0 && len(r.otherMembers()) > 0 {
+		r.check.waiting = true
+		r.check.until = r.number + max(1, uint64(r.cfg.RejoinWait/r.cfg.TickInterval))
 	}
 }
 
-func (t *root) otherMembers() []string {
+func (r *root) otherMembers() []string {
 	var list []string
-	for _, m := range t.table.GetMembers() {
-		if m.GetNodeId() != t.self() {
+	for _, m := range r.table.GetMembers() {
+		if m.GetNodeId() != r.self() {
 			list = append(list, m.GetNodeId())
 		}
 	}
 	return list
 }
 
-// askEvery is the number of ticks after which an unanswered question is repeated.
-const askEvery = 4
+// askEveryTicks is how often an unanswered request for a record is repeated: 200 ms by default,
+// so that a lost message does not use up RejoinWait.
+const askEveryTicks = 4
 
-// continueCheck repeats questions, and ends the wait.
-func (t *root) continueCheck(ctx actor.Context) {
-	if !t.check.on || t.identityRejected || t.number%askEvery != 0 && !t.check.held {
+// continueCheck repeats unanswered requests, and starts the replicas when RejoinWait has passed.
+func (r *root) continueCheck(ctx actor.Context) {
+	if !r.check.on || r.identityRejected || r.number%askEveryTicks != 0 && !r.check.waiting {
 		return
 	}
-	if t.number%askEvery == 0 {
-		for _, node := range t.otherMembers() {
-			t.requestRecord(ctx, node)
+	if r.number%askEveryTicks == 0 {
+		for _, node := range r.otherMembers() {
+			r.requestRecord(ctx, node)
 		}
 	}
-	if t.check.held && t.number >= t.check.until {
-		fault.Reached(t.cfg.Faults, "a node started before enough others confirmed its data")
-		t.cfg.Logger.Warn("too few members confirmed this node's data; continuing, and asking again when they are reachable",
-			"answered", len(t.check.answered), "others", len(t.otherMembers()))
-		t.endCheck(ctx)
+	if r.check.waiting && r.number >= r.check.until {
+		fault.Reached(r.cfg.Faults, "a node started before enough others confirmed its data")
+		r.cfg.Logger.Warn("too few members confirmed this node's data; continuing, and asking again when they are reachable",
+			"answered", len(r.check.answered), "others", len(r.otherMembers()))
+		r.endCheck(ctx)
 	}
 }
 
 // requestRecord asks a reachable member that has not answered yet.
-func (t *root) requestRecord(ctx actor.Context, node string) {
-	if t.check.on && t.up[node] && !t.check.answered[node] && ring.MemberByID(t.table, node) != nil {
+func (r *root) requestRecord(ctx actor.Context, node string) {
+	if r.check.on && r.up[node] && !r.check.answered[node] && ring.MemberByID(r.table, node) != nil {
 		ctx.Request(actor.NewPID(node, ringowner.NodeName), &messages.MemoryAsk{
-			StoreId: t.cfg.Self.GetStoreId(), Boot: t.cfg.Self.GetBoot(), Life: t.processID,
+			StoreId: r.cfg.Self.GetStoreId(), Boot: r.cfg.Self.GetBoot(), Life: r.processID,
 		})
 	}
 }
 
 // endCheck starts the replicas.
-func (t *root) endCheck(ctx actor.Context) {
-	if !t.check.held {
+func (r *root) endCheck(ctx actor.Context) {
+	if !r.check.waiting {
 		return
 	}
-	t.check.held = false
-	fault.Here(t.cfg.Faults, "node.checked")
-	t.cfg.Checked()
-	for _, p := range t.held {
-		t.runReplica(ctx, p)
+	r.check.waiting = false
+	fault.Here(r.cfg.Faults, "node.checked")
+	r.cfg.Checked()
+	for _, group := range r.groups {
+		r.runReplica(ctx, group)
 	}
-	t.createMissingReplicas()
+	r.createMissingReplicas()
 }
 
 // formerReason returns why a node was removed from the cluster; empty: it was not.
@@ -145,38 +146,38 @@ func formerReason(table *messages.Table, node string) string {
 }
 
 // onRecordReply compares another node's record with this node's disk.
-func (t *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
+func (r *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
 	from := ctx.Sender()
-	if from == nil || t.unchecked() || t.identityRejected {
+	if from == nil || r.unchecked() || r.identityRejected {
 		return
 	}
-	if id := m.GetStoreId(); id != "" && id != t.cfg.Self.GetStoreId() {
+	if id := m.GetStoreId(); id != "" && id != r.cfg.Self.GetStoreId() {
 		return
 	}
-	boot := t.cfg.Self.GetBoot()
-	newer := m.GetSynced() > t.cfg.SyncedAtStart && m.GetLife() != t.processID
+	boot := r.cfg.Self.GetBoot()
+	newer := m.GetSynced() > r.cfg.SyncedAtStart && m.GetLife() != r.processID
 	if m.GetFormer() != "" || m.GetBoot() > boot || newer {
-		t.rejectIdentity(&OldCopyError{Witness: t.nameOf(from.GetAddress()), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer()})
+		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(from.GetAddress()), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer()})
 		return
 	}
-	if t.isAnother(m.GetRegisteredBoot(), m.GetRegisteredLife()) {
-		t.rejectIdentity(&OldCopyError{Witness: t.nameOf(from.GetAddress()), KnownBoot: boot, Reason: t.secondBoot()})
+	if r.isClone(m.GetRegisteredBoot(), m.GetRegisteredLife()) {
+		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(from.GetAddress()), KnownBoot: boot, Reason: r.secondBoot()})
 		return
 	}
-	if !t.check.on {
+	if !r.check.on {
 		return
 	}
-	t.check.answered[from.GetAddress()] = true
-	if t.check.held && t.enoughAnswers() {
-		t.endCheck(ctx)
+	r.check.answered[from.GetAddress()] = true
+	if r.check.waiting && r.enoughAnswers() {
+		r.endCheck(ctx)
 	}
 }
 
 // enoughAnswers reports whether every member answered. Dead members are not needed,
 // because their replicas were rebuilt elsewhere.
-func (t *root) enoughAnswers() bool {
-	return !slices.ContainsFunc(t.otherMembers(), func(node string) bool {
-		dead := ring.MemberState(t.table, node).GetState() == messages.StandingState_STANDING_STATE_DEAD
-		return !t.check.answered[node] && (t.up[node] || !dead)
+func (r *root) enoughAnswers() bool {
+	return !slices.ContainsFunc(r.otherMembers(), func(node string) bool {
+		dead := ring.MemberState(r.table, node).GetState() == messages.StandingState_STANDING_STATE_DEAD
+		return !r.check.answered[node] && (r.up[node] || !dead)
 	})
 }

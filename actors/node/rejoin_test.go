@@ -311,9 +311,9 @@ func TestFramesOfOutdatedDiskAreDropped(t *testing.T) {
 	r := newRoot(n, nil, rand.New(rand.NewPCG(1, 1)))
 	r.table = n.Table()
 	for i, frame := range []struct {
-		about              string
-		boot, life, synced uint64
-		drop               bool
+		about                   string
+		boot, processID, synced uint64
+		drop                    bool
 	}{
 		{"the first frame", 2, 20, 100, false},
 		{"the next frame", 2, 20, 110, false},
@@ -326,7 +326,7 @@ func TestFramesOfOutdatedDiskAreDropped(t *testing.T) {
 		{"a delayed frame of its last process", 2, 20, 110, true},
 		{"the next frame", 3, 31, 111, false},
 	} {
-		m := &messages.RaftBatch{Boot: frame.boot, Life: frame.life, Synced: frame.synced}
+		m := &messages.RaftBatch{Boot: frame.boot, Life: frame.processID, Synced: frame.synced}
 		if got := r.onFrame("N1", m); got != frame.drop {
 			t.Errorf("frame %d, %s: dropped %t", i, frame.about, got)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// holdings are the replicas of this node.
+// localReplicas are the replicas of this node.
 //
 // The node creates a replica when the newest table lists it here, no other replica of its
 // partitions is here, and its ID is higher than that of every replica that was removed
@@ -25,43 +25,44 @@ import (
 //
 // Both are one synced write. The node may crash before, between or after the steps: it
 // compares its rows with the table, and continues.
-type holdings struct {
-	held []uint64 // groups with a replica here, sorted
+type localReplicas struct {
+	groups []uint64 // groups with a replica here, sorted
 	// rows has the replicas on disk, by group.
 	rows map[uint64]*messages.ReplicaRow
-	// making has the replicas that are being created, leaving the IDs of those being removed.
-	making  map[uint64]*messages.ReplicaRow
-	leaving map[uint64]uint64
-	// removedIDs has the highest ID of removed replicas, by partition, as far as it has been
-	// read.
+	// creating has the replicas that are being created, and removing the IDs of those that are
+	// being removed.
+	creating map[uint64]*messages.ReplicaRow
+	removing map[uint64]uint64
+	// removedIDs has the highest ID of removed replicas, by group. It caches the store's
+	// tombstones.
 	removedIDs map[uint64]uint64
-	// failures are the reasons of replicas that failed too often.
+	// failures has the reason for each replica that failed too often.
 	failures map[uint64]string
-	// recoveries are those in progress, by partition.
+	// recoveries are those in progress, by group.
 	recoveries map[uint64]*recovery
 }
 
-func newHoldings() holdings {
-	return holdings{
-		rows: map[uint64]*messages.ReplicaRow{}, making: map[uint64]*messages.ReplicaRow{}, leaving: map[uint64]uint64{}, removedIDs: map[uint64]uint64{},
+func newLocalReplicas() localReplicas {
+	return localReplicas{
+		rows: map[uint64]*messages.ReplicaRow{}, creating: map[uint64]*messages.ReplicaRow{}, removing: map[uint64]uint64{}, removedIDs: map[uint64]uint64{},
 		failures: map[uint64]string{}, recoveries: map[uint64]*recovery{},
 	}
 }
 
 type (
-	// replicaCreated and removed report that the write which creates or removes a replica is
-	// durable.
+	// replicaCreated and replicaRemoved report that the write which creates or removes a replica
+	// is durable.
 	replicaCreated struct{ row *messages.ReplicaRow }
 	replicaRemoved struct{ row *messages.ReplicaRow }
 )
 
-// assignedID returns the ID of the replica that the table assigns to this node. Of two,
+// assignedID returns the ID of the replica that the table assigns to this node. If it lists two,
 // the newer one replaces the other.
-func (t *root) assignedID(a *messages.Assignment) (id uint64) {
+func (r *root) assignedID(a *messages.Assignment) (id uint64) {
 	for _, list := range [][]*messages.ReplicaAddress{a.GetReplicas(), a.GetTarget()} {
-		for _, r := range list {
-			if r.GetNodeId() == t.self() {
-				id = max(id, r.GetReplicaId())
+		for _, listed := range list {
+			if listed.GetNodeId() == r.self() {
+				id = max(id, listed.GetReplicaId())
 			}
 		}
 	}
@@ -69,8 +70,8 @@ func (t *root) assignedID(a *messages.Assignment) (id uint64) {
 }
 
 // isListed reports whether the table lists a replica of this node.
-func (t *root) isListed(partition, id uint64) bool {
-	return replica.Wanted(ring.AssignmentOf(t.table, partition), id)
+func (r *root) isListed(group, id uint64) bool {
+	return replica.Wanted(ring.AssignmentOf(r.table, group), id)
 }
 
 // addresses returns all replicas of an assignment, each once: the current ones, then the
@@ -98,118 +99,117 @@ func nodesOf(a *messages.Assignment) []string {
 
 // createMissingReplicas creates the missing replicas of this node. Replicas are removed on their
 // own request; see onRemovable.
-func (t *root) createMissingReplicas() {
-	if t.clusterID == "" || t.checking() || t.identityRejected {
+func (r *root) createMissingReplicas() {
+	if r.clusterID == "" || r.checking() || r.identityRejected {
 		return
 	}
-	for _, a := range ring.Groups(t.table) {
-		p, wanted := a.GetPartition(), t.assignedID(a)
-		if wanted == 0 || t.overlaps(p) {
+	for _, a := range ring.Groups(r.table) {
+		group, wanted := a.GetPartition(), r.assignedID(a)
+		if wanted == 0 || r.overlaps(group) {
 			continue
 		}
-		if buried, ok := t.highestRemovedID(p); ok && wanted > buried {
-			t.createReplica(a, wanted)
+		if removed, ok := r.highestRemovedID(group); ok && wanted > removed {
+			r.createReplica(a, wanted)
 		}
 	}
 }
 
-// highestRemovedID returns the highest ID of a partition's replicas that were removed from
-// here.
-func (t *root) highestRemovedID(p uint64) (uint64, bool) {
-	if id, known := t.removedIDs[p]; known {
+// highestRemovedID returns the highest ID of a group's replicas that were removed from here.
+func (r *root) highestRemovedID(group uint64) (uint64, bool) {
+	if id, known := r.removedIDs[group]; known {
 		return id, true
 	}
-	id, err := replica.Tombstone(t.cfg.Store, p)
+	id, err := replica.Tombstone(r.cfg.Store, group)
 	if err != nil {
-		t.cfg.Fatal(fmt.Errorf("read the removed replicas of partition %d: %w", p, err))
+		r.cfg.Fatal(fmt.Errorf("read the removed replicas of group %d: %w", group, err))
 		return 0, false
 	}
-	t.removedIDs[p] = id
+	r.removedIDs[group] = id
 	return id, true
 }
 
 // createReplica writes an empty replica, which then waits for its master.
-func (t *root) createReplica(a *messages.Assignment, id uint64) {
-	row := &messages.ReplicaRow{Partition: a.GetPartition(), ReplicaId: id, Peers: addresses(a), Others: othersOf(t.table, a.GetPartition())}
-	t.making[row.GetPartition()] = row
-	fault.Here(t.cfg.Faults, "node.makeCopy")
+func (r *root) createReplica(a *messages.Assignment, id uint64) {
+	row := &messages.ReplicaRow{Partition: a.GetPartition(), ReplicaId: id, Peers: addresses(a), Others: othersOf(r.table, a.GetPartition())}
+	r.creating[row.GetPartition()] = row
+	fault.Here(r.cfg.Faults, "node.makeCopy")
 	w := replica.CreateLearner(row)
 	w.Done = func(err error) {
 		if err != nil {
-			t.cfg.Fatal(err)
+			r.cfg.Fatal(err)
 			return
 		}
-		t.cfg.System.Root.Send(t.n.pid, &replicaCreated{row})
+		r.cfg.System.Root.Send(r.n.pid, &replicaCreated{row})
 	}
-	t.host.Submit(w)
+	r.host.Submit(w)
 }
 
-func (t *root) onCreated(ctx actor.Context, m *replicaCreated) {
-	p := m.row.GetPartition()
-	delete(t.making, p)
-	fault.Here(t.cfg.Faults, "node.copyMade")
-	t.cfg.Logger.Info("replica created", "partition", p, "replica", m.row.GetReplicaId())
-	t.addReplica(m.row)
-	t.runReplica(ctx, p)
-	t.createMissingReplicas()
+func (r *root) onCreated(ctx actor.Context, m *replicaCreated) {
+	group := m.row.GetPartition()
+	delete(r.creating, group)
+	fault.Here(r.cfg.Faults, "node.copyMade")
+	r.cfg.Logger.Info("replica created", "group", group, "replica", m.row.GetReplicaId())
+	r.addReplica(m.row)
+	r.runReplica(ctx, group)
+	r.createMissingReplicas()
 }
 
 // addReplica adds a replica to those of this node.
-func (t *root) addReplica(row *messages.ReplicaRow) {
-	p := row.GetPartition()
-	t.rows[p] = row
-	if at, found := slices.BinarySearch(t.held, p); !found {
-		t.held = slices.Insert(t.held, at, p)
+func (r *root) addReplica(row *messages.ReplicaRow) {
+	group := row.GetPartition()
+	r.rows[group] = row
+	if at, found := slices.BinarySearch(r.groups, group); !found {
+		r.groups = slices.Insert(r.groups, at, group)
 	}
 }
 
 // runReplica spawns a replica and sends it the current state of the cluster.
-func (t *root) runReplica(ctx actor.Context, p uint64) {
-	if t.spawn(ctx, replica.Name(p), t.host.Props(t.rows[p])) != nil {
-		t.updateReplica(ctx, p)
+func (r *root) runReplica(ctx actor.Context, group uint64) {
+	if r.spawn(ctx, replica.Name(group), r.host.Props(r.rows[group])) != nil {
+		r.updateReplica(ctx, group)
 	}
 }
 
 // updateReplica sends a new replica the current state of the cluster.
-func (t *root) updateReplica(ctx actor.Context, p uint64) {
-	if t.table != nil {
-		t.toReplica(ctx, p, &call.TableChanged{Table: t.table})
+func (r *root) updateReplica(ctx actor.Context, group uint64) {
+	if r.table != nil {
+		r.toReplica(ctx, group, &call.TableChanged{Table: r.table})
 	}
-	for _, node := range slices.Sorted(maps.Keys(t.up)) {
-		if !t.up[node] {
-			t.toReplica(ctx, p, &call.PeerChanged{Node: node})
+	for _, node := range slices.Sorted(maps.Keys(r.up)) {
+		if !r.up[node] {
+			r.toReplica(ctx, group, &call.PeerChanged{Node: node})
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(t.ending)) {
-		t.toReplica(ctx, p, &call.PeerEnds{Node: node})
+	for _, node := range slices.Sorted(maps.Keys(r.ending)) {
+		r.toReplica(ctx, group, &call.PeerEnds{Node: node})
 	}
-	if t.draining {
-		t.toReplica(ctx, p, &call.PeerEnds{Node: t.self()})
+	if r.draining {
+		r.toReplica(ctx, group, &call.PeerEnds{Node: r.self()})
 	}
-	if t.avoidsMasterships() {
-		t.toReplica(ctx, p, &replica.Handover{})
+	if r.avoidsMasterships() {
+		r.toReplica(ctx, group, &replica.Handover{})
 	}
 }
 
 // hasChild reports whether the supervisor has a child of this name, running or not.
-func (t *root) hasChild(name string) bool {
-	return slices.ContainsFunc(t.Statuses(), func(s supervisor.Status) bool { return s.Name == name })
+func (r *root) hasChild(name string) bool {
+	return slices.ContainsFunc(r.Statuses(), func(s supervisor.Status) bool { return s.Name == name })
 }
 
 // missingReplicaReports reports the replicas that the table assigns to this node and that do not run
 // here yet or any longer.
-func (t *root) missingReplicaReports() []*messages.ReplicaReport {
+func (r *root) missingReplicaReports() []*messages.ReplicaReport {
 	var list []*messages.ReplicaReport
-	for _, a := range ring.Groups(t.table) {
-		p, wanted := a.GetPartition(), t.assignedID(a)
+	for _, a := range ring.Groups(r.table) {
+		group, wanted := a.GetPartition(), r.assignedID(a)
 		switch {
-		case wanted == 0 || t.rows[p].GetReplicaId() >= wanted:
-		case t.rows[p] != nil:
-			list = append(list, &messages.ReplicaReport{Partition: p, Others: othersOf(t.table, p), ReplicaId: wanted, Role: RoleWaiting})
-		case t.removedIDs[p] >= wanted:
+		case wanted == 0 || r.rows[group].GetReplicaId() >= wanted:
+		case r.rows[group] != nil:
+			list = append(list, &messages.ReplicaReport{Partition: group, Others: othersOf(r.table, group), ReplicaId: wanted, Role: RoleWaiting})
+		case r.removedIDs[group] >= wanted:
 			list = append(list, &messages.ReplicaReport{
-				Partition: p, Others: othersOf(t.table, p), ReplicaId: wanted, Role: RoleRemoved,
-				Failure: fmt.Sprintf("replica %d of partition %d was removed from this node; a new one needs a new ID", wanted, p),
+				Partition: group, Others: othersOf(r.table, group), ReplicaId: wanted, Role: RoleRemoved,
+				Failure: fmt.Sprintf("replica %d of group %d was removed from this node; a new one needs a new ID", wanted, group),
 			})
 		}
 	}
@@ -223,20 +223,20 @@ const (
 	RoleStopped = "stopped"
 	// RoleRestarting: the replica will be restarted after a failure.
 	RoleRestarting = "restarting"
-	// RoleWaiting: an older replica of the partition has to be removed first.
+	// RoleWaiting: an older replica of the group has to be removed first.
 	RoleWaiting = "waiting"
 	// RoleRemoved: the replica was removed and cannot return under its ID.
 	RoleRemoved = "removed"
 )
 
-func (t *root) toReplica(ctx actor.Context, partition uint64, m any) {
-	if pid, ok := t.PID(replica.Name(partition)); ok {
+func (r *root) toReplica(ctx actor.Context, group uint64, m any) {
+	if pid, ok := r.PID(replica.Name(group)); ok {
 		ctx.Send(pid, m)
 	}
 }
 
-func (t *root) toReplicas(ctx actor.Context, m any) {
-	for _, p := range t.held {
-		t.toReplica(ctx, p, m)
+func (r *root) toReplicas(ctx actor.Context, m any) {
+	for _, group := range r.groups {
+		r.toReplica(ctx, group, m)
 	}
 }

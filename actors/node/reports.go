@@ -26,68 +26,68 @@ type reporting struct {
 // rotation selects nodes in turn: those asked for the table, and to relay a report.
 type rotation struct{ asked, relays int }
 
-// gather asks every replica for a report, and calls then, on the loop, with the reports
-// in the order of the partitions. With totals, the caller needs no figures of single partitions.
-func (t *root) gather(ctx actor.Context, totals bool, then func([]*messages.ReplicaReport)) {
-	r := &t.report
-	r.asked = append(r.asked, then)
-	totals = totals && (r.totals || r.waiting == 0) // an earlier caller may need them
-	if r.waiting > 0 && r.totals == totals && r.began+t.ticksPerSecond() > t.number {
+// gather asks every replica for a report, and calls then, on the loop, with the reports in the
+// order of the groups. With totals, the caller needs no figures of single partitions.
+func (r *root) gather(ctx actor.Context, totals bool, then func([]*messages.ReplicaReport)) {
+	g := &r.report
+	g.asked = append(g.asked, then)
+	totals = totals && (g.totals || g.waiting == 0) // an earlier caller may need them
+	if g.waiting > 0 && g.totals == totals && g.began+r.ticksPerSecond() > r.number {
 		return // a round is in progress
 	}
-	*r = reporting{round: r.round + 1, began: t.number, totals: totals, asked: r.asked}
-	r.reports = t.missingReplicaReports()
-	for _, p := range t.held {
-		id, others := t.rows[p].GetReplicaId(), t.rows[p].GetOthers()
-		if why, failed := t.failures[p]; failed {
-			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
+	*g = reporting{round: g.round + 1, began: r.number, totals: totals, asked: g.asked}
+	g.reports = r.missingReplicaReports()
+	for _, group := range r.groups {
+		id, others := r.rows[group].GetReplicaId(), r.rows[group].GetOthers()
+		if why, failed := r.failures[group]; failed {
+			g.reports = append(g.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
 			continue
 		}
-		pid, ok := t.PID(replica.Name(p))
+		pid, ok := r.PID(replica.Name(group))
 		if !ok {
-			r.reports = append(r.reports, &messages.ReplicaReport{Partition: p, Others: others, ReplicaId: id, Role: RoleRestarting})
+			g.reports = append(g.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleRestarting})
 			continue
 		}
-		r.waiting++
-		round := r.round
-		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { t.gathered(round, rep) }})
+		g.waiting++
+		round := g.round
+		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { r.gathered(round, rep) }})
 	}
-	t.gatherDone()
+	r.gatherDone()
 }
 
-func (t *root) gathered(round uint64, rep *messages.ReplicaReport) {
-	if r := &t.report; r.round == round && r.waiting > 0 {
-		r.reports = append(r.reports, rep)
-		r.waiting--
-		t.gatherDone()
+func (r *root) gathered(round uint64, rep *messages.ReplicaReport) {
+	if g := &r.report; g.round == round && g.waiting > 0 {
+		g.reports = append(g.reports, rep)
+		g.waiting--
+		r.gatherDone()
 	}
 }
 
-func (t *root) gatherDone() {
-	r := &t.report
-	if r.waiting > 0 {
+func (r *root) gatherDone() {
+	g := &r.report
+	if g.waiting > 0 {
 		return
 	}
-	slices.SortStableFunc(r.reports, func(a, b *messages.ReplicaReport) int { return int(a.GetPartition()) - int(b.GetPartition()) })
-	asked := r.asked
-	r.asked = nil
+	slices.SortStableFunc(g.reports, func(a, b *messages.ReplicaReport) int { return int(a.GetPartition()) - int(b.GetPartition()) })
+	asked := g.asked
+	g.asked = nil
 	for _, then := range asked {
-		then(r.reports)
+		then(g.reports)
 	}
 }
 
 // startReport sends this node's report to the ring owner. Without a link to the owner, it
 // asks other nodes in turn to relay the report: one broken link does not make a node
 // dead.
-func (t *root) startReport(ctx actor.Context) {
-	system, self := t.cfg.System.Root, ctx.Self()
-	t.gather(ctx, true, func(reports []*messages.ReplicaReport) {
-		report := &messages.NodeReport{Member: t.cfg.Self, Epoch: t.table.GetEpoch(), Replicas: reports, Draining: t.draining, Unreachable: t.unreachable()}
-		owner := t.masterOf(ring.SystemPartition).node
-		reached := slices.DeleteFunc(t.others(), func(node string) bool { return !t.up[node] })
-		if owner != t.self() && !t.up[owner] && len(reached) > 0 {
-			t.turns.relays++
-			system.RequestWithCustomSender(actor.NewPID(reached[t.turns.relays%len(reached)], ringowner.NodeName), report, self)
+func (r *root) startReport(ctx actor.Context) {
+	system, self := r.cfg.System.Root, ctx.Self()
+	r.gather(ctx, true, func(reports []*messages.ReplicaReport) {
+		report := &messages.NodeReport{Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable()}
+		owner := r.masterOf(ring.SystemPartition).node
+		reached := slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })
+		if owner != r.self() && !r.up[owner] && len(reached) > 0 {
+			r.rotation.relays++
+			system.RequestWithCustomSender(actor.NewPID(reached[r.rotation.relays%len(reached)], ringowner.NodeName), report, self)
 			return
 		}
 		if owner != "" {
@@ -98,10 +98,10 @@ func (t *root) startReport(ctx actor.Context) {
 
 // relayReport relays the report of a node that cannot reach the ring owner, and sends that
 // node the newest table in the owner's place.
-func (t *root) relayReport(ctx actor.Context, m *messages.NodeReport) {
-	if owner := t.masterOf(ring.SystemPartition).node; owner == t.self() || t.up[owner] {
-		fault.Reached(t.cfg.Faults, "a report was relayed to an owner that its node cannot reach")
+func (r *root) relayReport(ctx actor.Context, m *messages.NodeReport) {
+	if owner := r.masterOf(ring.SystemPartition).node; owner == r.self() || r.up[owner] {
+		fault.Reached(r.cfg.Faults, "a report was relayed to an owner that its node cannot reach")
 		ctx.Send(actor.NewPID(owner, ringowner.Name), m)
 	}
-	t.onTableRequest(ctx, &messages.TableRequest{Epoch: m.GetEpoch()})
+	r.onTableRequest(ctx, &messages.TableRequest{Epoch: m.GetEpoch()})
 }

@@ -13,42 +13,42 @@ import (
 	"github.com/ringmaster/ringmaster/actors/supervisor"
 )
 
-func (t *root) onGivenUp(ctx actor.Context, r *supervisor.Report) {
-	t.cfg.Logger.Error("actor failed too often; not restarting it", "actor", r.Name, "reason", fmt.Sprint(r.Reason))
-	for _, p := range t.held {
-		if replica.Name(p) == r.Name {
-			t.failures[p] = fmt.Sprint(r.Reason)
-			t.forgetMasters(ctx, t.rows[p])
+func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
+	r.cfg.Logger.Error("actor failed too often; not restarting it", "actor", report.Name, "reason", fmt.Sprint(report.Reason))
+	for _, group := range r.groups {
+		if replica.Name(group) == report.Name {
+			r.failures[group] = fmt.Sprint(report.Reason)
+			r.forgetMasters(ctx, r.rows[group])
 		}
 	}
 }
 
 // onSupervisorEvent passes on the supervisor's events. It records restarted children, because
 // they have no state.
-func (t *root) onSupervisorEvent(e supervisor.Event) {
+func (r *root) onSupervisorEvent(e supervisor.Event) {
 	if e.Kind == supervisor.Restarted {
-		t.restarted = append(t.restarted, e.Who)
+		r.restarted = append(r.restarted, e.Who)
 	}
-	if t.cfg.Observer.Supervisor != nil {
-		t.cfg.Observer.Supervisor(e)
+	if r.cfg.Observer.Supervisor != nil {
+		r.cfg.Observer.Supervisor(e)
 	}
 }
 
 // updateRestarted sends restarted actors the current state of the cluster.
-func (t *root) updateRestarted(ctx actor.Context) {
-	for _, who := range t.restarted {
-		pid, ok := t.PID(who)
+func (r *root) updateRestarted(ctx actor.Context) {
+	for _, who := range r.restarted {
+		pid, ok := r.PID(who)
 		if !ok {
 			continue
 		}
-		for p, m := range t.masters {
+		for p, m := range r.masters {
 			switch who {
 			case coordinator.Name(uint64(p)):
-				ctx.Send(pid, &call.TableChanged{Table: t.table})
-				t.sendUnreachable(ctx, pid, uint64(p))
+				ctx.Send(pid, &call.TableChanged{Table: r.table})
+				r.sendUnreachable(ctx, pid, uint64(p))
 				ctx.Send(pid, &call.MasterChanged{Partition: uint64(p), Node: m.node, Term: m.term})
 			case replica.Name(uint64(p)):
-				t.updateReplica(ctx, uint64(p))
+				r.updateReplica(ctx, uint64(p))
 			case ringowner.Name:
 				if p == ring.SystemPartition {
 					ctx.Send(pid, &call.MasterChanged{Node: m.node, Term: m.term})
@@ -56,5 +56,5 @@ func (t *root) updateRestarted(ctx actor.Context) {
 			}
 		}
 	}
-	t.restarted = nil
+	r.restarted = nil
 }

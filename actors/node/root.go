@@ -27,7 +27,7 @@ import (
 //	├── calls           inbox of requests that other nodes forward
 //	├── bootstrap       forms the cluster, or joins one
 //	├── ringowner       decides placement where partition 0 has its master
-//	├── replica/P       one for each group with a replica here; see holdings
+//	├── replica/P       one for each group with a replica here; see localReplicas
 //	└── coordinator/P   one for each partition in use here
 type root struct {
 	supervisor.Children
@@ -40,8 +40,8 @@ type root struct {
 	clusterID string
 	table     *messages.Table
 
-	// Each of these has the state of one file.
-	holdings
+	// Each of these holds the state of the code in one file.
+	localReplicas
 	routing
 	peers
 	rejoin
@@ -49,219 +49,219 @@ type root struct {
 	ticking
 	shutdown
 	memberStatus
-	verdicts verdicts
+	health   clusterHealth
 	report   reporting
-	turns    rotation
+	rotation rotation
 
 	restarted []string // children that restarted since the last tick
 	marked    uint32   // level for which the store was last marked; see prepare
 }
 
 func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
-	cfg, life := n.cfg, rng.Uint64()
+	cfg, processID := n.cfg, rng.Uint64()
 	cfg.Self = atLevel(cfg.Self, cfg.Identities.Identity().GetLevel())
 	if cfg.Self.GetBoot() > 1 { // no older copy of the disk can return as the first boot
-		cfg.Self.Life = life
+		cfg.Self.Life = processID
 	}
-	t := &root{
-		n: n, cfg: cfg, behaviors: behaviors, rng: rng, holdings: newHoldings(),
+	r := &root{
+		n: n, cfg: cfg, behaviors: behaviors, rng: rng, localReplicas: newLocalReplicas(),
 		peers:          peers{up: map[string]bool{}, ending: map[string]bool{}, gossip: map[string]*Gossip{}},
-		rejoin:         rejoin{processID: life, peerRecords: map[string]*peerRecord{}},
+		rejoin:         rejoin{processID: processID, peerRecords: map[string]*peerRecord{}},
 		ownerQuestions: ownerQuestions{ownerAsks: map[uint64]ownerAsk{}},
 	}
 
-	t.host = replica.NewHost(replica.Config{
+	r.host = replica.NewHost(replica.Config{
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
-		PartitionOf: t.partitionOf, Submit: n.Submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: n.Table,
+		PartitionOf: r.partitionOf, Submit: n.Submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: n.Table,
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		DiskFull: cfg.DiskFull,
-		Mark:     t.mark, Heard: t.onFrame, Forgot: t.onLostEntries, Tick: func() uint64 { return t.number },
+		Mark:     r.mark, Heard: r.onFrame, Forgot: r.onLostEntries, Tick: func() uint64 { return r.number },
 	})
-	return t
+	return r
 }
 
 // partitionOf returns the partition of an actor. A node with masterships has the table.
-func (t *root) partitionOf(kind, key string) uint64 {
-	return ring.Partition(kind, key, t.table.GetPartitionCount())
+func (r *root) partitionOf(kind, key string) uint64 {
+	return ring.Partition(kind, key, r.table.GetPartitionCount())
 }
 
 // Receive implements actor.Actor.
-func (t *root) Receive(ctx actor.Context) {
-	t.catchUp(ctx)
-	if t.Children.Handle(ctx) {
+func (r *root) Receive(ctx actor.Context) {
+	r.catchUp(ctx)
+	if r.Children.Handle(ctx) {
 		if m, ok := ctx.Message().(*actor.Terminated); ok {
-			t.continueRemoval(m.Who.GetId())
-			t.continueRecovery(m.Who.GetId())
+			r.continueRemoval(m.Who.GetId())
+			r.continueRecovery(m.Who.GetId())
 		}
-		t.continueStop(ctx)
+		r.continueStop(ctx)
 		return
 	}
 	switch m := ctx.Message().(type) {
 	case *tick:
-		t.onTick(ctx)
+		r.onTick(ctx)
 	case *call.MasterChanged:
-		t.onMaster(ctx, m)
+		r.onMaster(ctx, m)
 	case *messages.MasterAnnounce:
-		t.onAnnounce(ctx, m)
+		r.onAnnounce(ctx, m)
 	case *call.PeerChanged:
-		t.onPeer(ctx, m)
+		r.onPeer(ctx, m)
 	case *Gossip:
-		t.onGossip(ctx, m)
+		r.onGossip(ctx, m)
 	case *messages.TableUpdate:
-		t.adopt(ctx, m.GetTable())
+		r.adopt(ctx, m.GetTable())
 	case *messages.TableRequest:
-		t.onTableRequest(ctx, m)
+		r.onTableRequest(ctx, m)
 	case *messages.NodeReport:
-		t.relayReport(ctx, m)
+		r.relayReport(ctx, m)
 	case *messages.TransferMastership:
-		t.toReplica(ctx, m.GetPartition(), m)
+		r.toReplica(ctx, m.GetPartition(), m)
 	case *replica.Removable:
-		t.onRemovable(ctx, m)
+		r.onRemovable(ctx, m)
 	case *replica.Resized:
-		t.onResized(ctx, m)
+		r.onResized(ctx, m)
 	case *replicaCreated:
-		t.onCreated(ctx, m)
+		r.onCreated(ctx, m)
 	case *replicaRemoved:
-		t.onRemoved(ctx, m)
+		r.onRemoved(ctx, m)
 	case *messages.MemoryAsk:
-		t.onRecordRequest(ctx, m)
+		r.onRecordRequest(ctx, m)
 	case *messages.MemoryAnswer:
-		t.onRecordReply(ctx, m)
+		r.onRecordReply(ctx, m)
 	case *identityRejection:
-		t.cfg.Fatal(m.why)
+		r.cfg.Fatal(m.why)
 	case *prepared:
-		t.onPrepared(ctx, m)
+		r.onPrepared(ctx, m)
 	case *ringChanged:
-		t.onRingChanged(ctx, m)
+		r.onRingChanged(ctx, m)
 	case *ownerRequest:
-		t.onOwnerRequest(ctx, m)
+		r.onOwnerRequest(ctx, m)
 	case *messages.OwnerView:
-		t.onOwnerView(m)
+		r.onOwnerView(m)
 	case *routedCall:
-		t.onRoutedCall(ctx, m)
+		r.onRoutedCall(ctx, m)
 	case *formed:
-		t.onFormed(ctx, m)
+		r.onFormed(ctx, m)
 	case *supervisor.Report:
-		t.onGivenUp(ctx, m)
+		r.onGivenUp(ctx, m)
 	case *drain:
-		t.onDrain(ctx, m)
+		r.onDrain(ctx, m)
 	case *replicasRequest:
-		t.onReplicas(ctx, m)
+		r.onReplicas(ctx, m)
 	case *statusRequest:
-		t.onStatus(ctx, m)
+		r.onStatus(ctx, m)
 	case *replica.Flush:
-		t.toReplicas(ctx, m)
+		r.toReplicas(ctx, m)
 	case *directed:
-		t.onDirected(ctx, m)
-	case *copiesRequest:
-		t.onCopies(ctx, m)
+		r.onDirected(ctx, m)
+	case *recoveryReportsRequest:
+		r.onRecoveryReports(ctx, m)
 	case *recoverRequest:
-		t.onRecover(ctx, m)
+		r.onRecover(ctx, m)
 	case *recoverable:
-		t.onRecoverable(ctx, m)
+		r.onRecoverable(ctx, m)
 	case *recovered:
-		t.onRecovered(ctx, m)
+		r.onRecovered(ctx, m)
 	case *stop:
-		t.onStop(ctx, m)
+		r.onStop(ctx, m)
 	case *actor.Stopped:
-		if t.stopped != nil {
-			t.stopped()
+		if r.stopped != nil {
+			r.stopped()
 		}
 	case *actor.Started:
-		t.start(ctx)
+		r.start(ctx)
 	}
-	t.continueStop(ctx)
-	t.publish()
+	r.continueStop(ctx)
+	r.publish()
 }
 
-func (t *root) self() string { return t.cfg.Self.GetNodeId() }
+func (r *root) self() string { return r.cfg.Self.GetNodeId() }
 
-func (t *root) start(ctx actor.Context) {
-	t.now = t.cfg.Steady()
-	t.Children = supervisor.NewChildren(supervisor.Config{
-		Policy: t.cfg.Supervision, Draw: t.rng.Float64, ReportTo: ctx.Self(), Observe: t.onSupervisorEvent,
+func (r *root) start(ctx actor.Context) {
+	r.now = r.cfg.Steady()
+	r.Children = supervisor.NewChildren(supervisor.Config{
+		Policy: r.cfg.Supervision, Draw: r.rng.Float64, ReportTo: ctx.Self(), Observe: r.onSupervisorEvent,
 	})
-	t.spawn(ctx, replica.InboxName, t.host.Inbox())
-	t.spawn(ctx, coordinator.CallsName, t.props(func() actor.Actor { return &calls{t} }))
-	t.spawn(ctx, ringowner.Name, t.props(ringowner.Producer(ringowner.Config{
-		Self: t.self(), Submit: t.n.Submit, Observe: t.cfg.Observer.RingOwner, Logger: t.cfg.Logger,
-		Limits: t.cfg.OwnerLimits, Manual: t.cfg.Manual, Faults: t.cfg.Faults,
+	r.spawn(ctx, replica.InboxName, r.host.Inbox())
+	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor { return &calls{r} }))
+	r.spawn(ctx, ringowner.Name, r.props(ringowner.Producer(ringowner.Config{
+		Self: r.self(), Submit: r.n.Submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
+		Limits: r.cfg.OwnerLimits, Manual: r.cfg.Manual, Faults: r.cfg.Faults,
 	})))
-	identity := t.cfg.Identities.Identity()
+	identity := r.cfg.Identities.Identity()
 	if identity.GetClusterId() != "" {
-		t.belong(ctx, identity.GetClusterId())
+		r.startMember(ctx, identity.GetClusterId())
 	}
-	if !t.checking() {
-		t.cfg.Checked()
+	if !r.checking() {
+		r.cfg.Checked()
 	}
-	t.spawn(ctx, bootstrap.Name, t.props(bootstrap.Producer(bootstrap.Config{
-		Self: t.cfg.Self, Ports: ports{t, ctx.Self()}, Expect: t.cfg.Expect, Partitions: t.cfg.Partitions,
-		Replication: t.cfg.Replication, SharedLogs: t.cfg.SharedLogs, Faults: t.cfg.Faults, Observe: t.cfg.Observer.Bootstrap, Logger: t.cfg.Logger,
+	r.spawn(ctx, bootstrap.Name, r.props(bootstrap.Producer(bootstrap.Config{
+		Self: r.cfg.Self, Ports: ports{r, ctx.Self()}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
+		Replication: r.cfg.Replication, SharedLogs: r.cfg.SharedLogs, Faults: r.cfg.Faults, Observe: r.cfg.Observer.Bootstrap, Logger: r.cfg.Logger,
 	})))
 }
 
-func (t *root) props(produce actor.Producer) *actor.Props {
+func (r *root) props(produce actor.Producer) *actor.Props {
 	guarded := supervisor.Guard(produce, func(who *actor.PID, reason any) {
-		t.cfg.Logger.Error("actor panicked while stopping", "actor", who.GetId(), "reason", fmt.Sprint(reason))
+		r.cfg.Logger.Error("actor panicked while stopping", "actor", who.GetId(), "reason", fmt.Sprint(reason))
 	})
-	return actor.PropsFromProducer(guarded, call.OnLoop(t.cfg.Loop))
+	return actor.PropsFromProducer(guarded, call.OnLoop(r.cfg.Loop))
 }
 
-func (t *root) spawn(ctx actor.Context, name string, props *actor.Props) *actor.PID {
-	pid, err := t.Children.Spawn(ctx, name, props)
+func (r *root) spawn(ctx actor.Context, name string, props *actor.Props) *actor.PID {
+	pid, err := r.Children.Spawn(ctx, name, props)
 	if err != nil {
-		t.cfg.Logger.Error("cannot spawn actor", "actor", name, "error", err)
+		r.cfg.Logger.Error("cannot spawn actor", "actor", name, "error", err)
 		return nil
 	}
 	return pid
 }
 
-// belong starts the replicas of a cluster member, with the last table that it had.
-func (t *root) belong(ctx actor.Context, clusterID string) {
-	t.clusterID = clusterID
-	t.cfg.Clustered(clusterID)
-	table, err := t.cachedTable()
+// startMember starts the replicas of a cluster member, with the last table that it had.
+func (r *root) startMember(ctx actor.Context, clusterID string) {
+	r.clusterID = clusterID
+	r.cfg.Clustered(clusterID)
+	table, err := r.cachedTable()
 	if err != nil {
-		t.cfg.Fatal(err)
+		r.cfg.Fatal(err)
 		return
 	}
-	stored, err := rows.List(t.cfg.Store)
+	stored, err := rows.List(r.cfg.Store)
 	if err != nil {
-		t.cfg.Fatal(err)
+		r.cfg.Fatal(err)
 		return
 	}
-	if err := t.loadPeerRecords(); err != nil {
-		t.cfg.Fatal(err)
+	if err := r.loadPeerRecords(); err != nil {
+		r.cfg.Fatal(err)
 		return
 	}
 	for _, row := range stored {
-		t.addReplica(row)
+		r.addReplica(row)
 	}
-	fault.Here(t.cfg.Faults, "node.belong")
-	t.useTable(ctx, table)
-	t.beginCheck()
-	if t.checking() {
+	fault.Here(r.cfg.Faults, "node.belong")
+	r.useTable(ctx, table)
+	r.beginCheck()
+	if r.checking() {
 		return
 	}
-	for _, p := range t.held {
-		t.runReplica(ctx, p)
+	for _, group := range r.groups {
+		r.runReplica(ctx, group)
 	}
-	t.createMissingReplicas()
+	r.createMissingReplicas()
 }
 
-// mark marks the frames of this node. The number is that of a durable write, so it covers
-// every promise in the frame.
-func (t *root) mark(frame *messages.RaftBatch) {
-	if t.cfg.Synced != nil {
-		frame.Boot, frame.Life, frame.Synced = t.cfg.Self.GetBoot(), t.processID, t.cfg.Synced()
+// mark stamps a frame with this node's boot, process and newest synced write. The number is that
+// of a durable write, so it covers every promise in the frame.
+func (r *root) mark(frame *messages.RaftBatch) {
+	if r.cfg.Synced != nil {
+		frame.Boot, frame.Life, frame.Synced = r.cfg.Self.GetBoot(), r.processID, r.cfg.Synced()
 	}
 }
 
-func (t *root) onFormed(ctx actor.Context, f *formed) {
-	if t.clusterID == "" {
-		t.belong(ctx, f.clusterID)
+func (r *root) onFormed(ctx actor.Context, f *formed) {
+	if r.clusterID == "" {
+		r.startMember(ctx, f.clusterID)
 	}
 }
 

@@ -19,53 +19,53 @@ type shutdown struct {
 	ended    bool
 }
 
-func (t *root) onDrain(ctx actor.Context, m *drain) {
-	t.draining, t.drained, t.handingOver = true, m.done, true
-	t.announceAll(ctx)
-	t.toReplicas(ctx, &call.PeerEnds{Node: t.self()})
-	t.toReplicas(ctx, &replica.Handover{})
-	t.continueDrain()
+func (r *root) onDrain(ctx actor.Context, m *drain) {
+	r.draining, r.drained, r.handingOver = true, m.done, true
+	r.announceAll(ctx)
+	r.toReplicas(ctx, &call.PeerEnds{Node: r.self()})
+	r.toReplicas(ctx, &replica.Handover{})
+	r.continueDrain()
 }
 
 // continueDrain ends a drain when no other node can take a remaining mastership.
-func (t *root) continueDrain() {
-	if t.drained == nil {
+func (r *root) continueDrain() {
+	if r.drained == nil {
 		return
 	}
-	for _, p := range t.held {
-		if t.masterOf(p).node == t.self() && t.transferable(p) {
+	for _, group := range r.groups {
+		if r.masterOf(group).node == r.self() && r.transferable(group) {
 			return
 		}
 	}
-	done := t.drained
-	t.drained = nil
+	done := r.drained
+	r.drained = nil
 	done()
 }
 
-// transferable reports whether another node could take a mastership: it has a replica, stays,
-// and a majority can elect it.
-func (t *root) transferable(p uint64) bool {
-	a := ring.AssignmentOf(t.table, p)
+// transferable reports whether another node could take a group's mastership: it has a replica, it
+// is not shutting down, and a majority is reachable to elect it.
+func (r *root) transferable(group uint64) bool {
+	a := ring.AssignmentOf(r.table, group)
 	reached := 0
-	for _, r := range a.GetReplicas() {
-		if node := r.GetNodeId(); node == t.self() || t.up[node] {
+	for _, listed := range a.GetReplicas() {
+		if node := listed.GetNodeId(); node == r.self() || r.up[node] {
 			reached++
 		}
 	}
 	return reached > len(a.GetReplicas())/2 && slices.ContainsFunc(nodesOf(a), func(node string) bool {
-		return node != t.self() && t.up[node] && !t.ending[node]
+		return node != r.self() && r.up[node] && !r.ending[node]
 	})
 }
 
 // onStop ends the coordinators first, so that they answer their requests, then
 // everything.
-func (t *root) onStop(ctx actor.Context, m *stop) {
-	if t.stopped != nil {
+func (r *root) onStop(ctx actor.Context, m *stop) {
+	if r.stopped != nil {
 		return
 	}
-	t.stopped = m.done
-	t.savePeerRecords()
-	for _, pid := range *t.n.coordinators.Load() {
+	r.stopped = m.done
+	r.savePeerRecords()
+	for _, pid := range *r.n.coordinators.Load() {
 		if pid != nil {
 			ctx.Poison(pid)
 		}
@@ -73,17 +73,17 @@ func (t *root) onStop(ctx actor.Context, m *stop) {
 }
 
 // continueStop ends the tree when every coordinator has ended.
-func (t *root) continueStop(ctx actor.Context) {
-	if t.stopped == nil || t.ended {
+func (r *root) continueStop(ctx actor.Context) {
+	if r.stopped == nil || r.ended {
 		return
 	}
-	for p, pid := range *t.n.coordinators.Load() {
+	for p, pid := range *r.n.coordinators.Load() {
 		if pid != nil {
-			if _, alive := t.PID(coordinator.Name(uint64(p))); alive {
+			if _, alive := r.PID(coordinator.Name(uint64(p))); alive {
 				return
 			}
 		}
 	}
-	t.ended = true
+	r.ended = true
 	ctx.Stop(ctx.Self())
 }

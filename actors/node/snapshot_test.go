@@ -86,8 +86,8 @@ func (w *world) equal(t *testing.T) bool {
 	return true
 }
 
-// runTo runs until N1 has made n writes since its restart, and stops it there. It reports
-// whether N1 made them within some seconds.
+// runTo runs until N1 has made n writes since its restart, and stops it there. It reports whether
+// N1 made them within a few seconds.
 func (w *world) runTo(n int) bool {
 	m := w.nodes["N1"]
 	for range 60 {
@@ -394,10 +394,10 @@ func TestSnapshotContinuesAfterRestart(t *testing.T) {
 		return false
 	}
 	w.up("N1")
-	for life := range uint64(3) {
+	for processID := range uint64(3) {
 		amid := func() bool {
 			for p, n := range most {
-				if n >= 6+4*life && !ended[p] {
+				if n >= 6+4*processID && !ended[p] {
 					return true
 				}
 			}

@@ -20,32 +20,32 @@ func (n *Node) Replicas(reply func([]*messages.ReplicaReport)) {
 	n.root.Send(n.pid, &replicasRequest{reply})
 }
 
-func (t *root) onReplicas(ctx actor.Context, m *replicasRequest) {
-	t.gather(ctx, false, func(reports []*messages.ReplicaReport) { m.reply(t.perPartition(reports)) })
+func (r *root) onReplicas(ctx actor.Context, m *replicasRequest) {
+	r.gather(ctx, false, func(reports []*messages.ReplicaReport) { m.reply(r.perPartition(reports)) })
 }
 
-func (t *root) onStatus(ctx actor.Context, m *statusRequest) {
-	t.withHealth(ctx, func() { t.answerStatus(ctx, m) })
+func (r *root) onStatus(ctx actor.Context, m *statusRequest) {
+	r.withHealth(ctx, func() { r.answerStatus(ctx, m) })
 }
 
-func (t *root) answerStatus(ctx actor.Context, m *statusRequest) {
-	t.gather(ctx, false, func(reports []*messages.ReplicaReport) {
+func (r *root) answerStatus(ctx actor.Context, m *statusRequest) {
+	r.gather(ctx, false, func(reports []*messages.ReplicaReport) {
 		s := &Status{
-			ClusterID: t.clusterID, Draining: t.avoidsMasterships(), Replicas: t.perPartition(reports), Waiting: t.waiting(),
-			Standing: ring.MemberState(t.table, t.self()), Former: t.former,
-			Health: t.newestHealth(),
+			ClusterID: r.clusterID, Draining: r.avoidsMasterships(), Replicas: r.perPartition(reports), Waiting: r.waiting(),
+			Standing: ring.MemberState(r.table, r.self()), Former: r.former,
+			Health: r.newestHealth(),
 		}
-		s.BlockingDisks = t.host.BlockingDisks()
-		s.Missing, s.Lacks = t.lacks()
-		for _, pid := range *t.n.coordinators.Load() {
+		s.BlockingDisks = r.host.BlockingDisks()
+		s.Missing, s.Lacks = r.lacks()
+		for _, pid := range *r.n.coordinators.Load() {
 			if pid != nil {
 				s.Coordinators++
 			}
 		}
-		for _, ms := range t.masters {
+		for _, ms := range r.masters {
 			s.Terms = append(s.Terms, ms.term)
 		}
-		for node, up := range t.up {
+		for node, up := range r.up {
 			if up {
 				s.Reachable = append(s.Reachable, node)
 			}
@@ -56,24 +56,24 @@ func (t *root) answerStatus(ctx actor.Context, m *statusRequest) {
 }
 
 // waiting returns what a node that cannot serve yet is waiting for.
-func (t *root) waiting() string {
+func (r *root) waiting() string {
 	switch {
-	case t.checking():
+	case r.checking():
 		return "other nodes to confirm that its data is current"
-	case t.former != "":
-		return "shutdown: it was removed from the cluster (" + t.former + ")"
+	case r.former != "":
+		return "shutdown: it was removed from the cluster (" + r.former + ")"
 	}
-	if t.clusterID != "" {
+	if r.clusterID != "" {
 		return ""
 	}
-	if t.cfg.Expect == 0 {
+	if r.cfg.Expect == 0 {
 		return "a cluster to join: gossip has found no member of one"
 	}
 	seen := 1
-	for id, g := range t.gossip {
-		if id != t.self() && !g.Gone && g.ClusterID == "" {
+	for id, g := range r.gossip {
+		if id != r.self() && !g.Gone && g.ClusterID == "" {
 			seen++
 		}
 	}
-	return fmt.Sprintf("%d nodes to form a cluster; gossip has found %d", t.cfg.Expect, seen)
+	return fmt.Sprintf("%d nodes to form a cluster; gossip has found %d", r.cfg.Expect, seen)
 }

@@ -19,7 +19,7 @@ import (
 // nodes at the start.
 func tableKey() []byte { return []byte{0x01, 't'} }
 
-func (t *root) cachedTable() (*messages.Table, error) { return StoredTable(t.cfg.Store) }
+func (r *root) cachedTable() (*messages.Table, error) { return StoredTable(r.cfg.Store) }
 
 // StoredTable returns the newest table of the ring in a node's store; nil: none.
 func StoredTable(store rows.Store) (*messages.Table, error) {
@@ -35,69 +35,69 @@ func StoredTable(store rows.Store) (*messages.Table, error) {
 }
 
 // adopt stores and uses a newer table. Its members are not changed afterwards.
-func (t *root) adopt(ctx actor.Context, table *messages.Table) {
-	if table == nil || table.GetClusterId() != t.clusterID || table.GetEpoch() <= t.table.GetEpoch() {
+func (r *root) adopt(ctx actor.Context, table *messages.Table) {
+	if table == nil || table.GetClusterId() != r.clusterID || table.GetEpoch() <= r.table.GetEpoch() {
 		return
 	}
-	if fault.Fails(t.cfg.Faults, "node.missTable") {
+	if fault.Fails(r.cfg.Faults, "node.missTable") {
 		return // as if the message were lost
 	}
-	if t.checkEntry(table); t.identityRejected {
+	if r.checkEntry(table); r.identityRejected {
 		return
 	}
 	value, err := encode(table)
 	if err != nil {
-		t.cfg.Logger.Error("cannot store the ring table", "error", err)
+		r.cfg.Logger.Error("cannot store the ring table", "error", err)
 		return
 	}
-	t.cfg.Store.Submit(&rows.Write{Ops: []rows.Op{{Kind: rows.Put, Key: tableKey(), Value: value}}})
-	fault.Here(t.cfg.Faults, "node.tableKept")
-	t.useTable(ctx, table)
-	t.createMissingReplicas()
+	r.cfg.Store.Submit(&rows.Write{Ops: []rows.Op{{Kind: rows.Put, Key: tableKey(), Value: value}}})
+	fault.Here(r.cfg.Faults, "node.tableKept")
+	r.useTable(ctx, table)
+	r.createMissingReplicas()
 }
 
 // useTable makes a table the current one, and passes it on.
-func (t *root) useTable(ctx actor.Context, table *messages.Table) {
+func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	if table == nil {
 		return
 	}
-	before := t.table
-	t.table = table
+	before := r.table
+	r.table = table
 	if ring.SharesLogs(table) {
-		t.busyUntil = t.number + 2*t.ticksPerSecond()
+		r.busyUntil = r.number + 2*r.ticksPerSecond()
 	}
-	t.prepare(ctx)
-	t.n.lost.Store(new(ring.Lost(table)))
-	t.n.table.Store(table)
+	r.prepare(ctx)
+	r.n.lost.Store(new(ring.Lost(table)))
+	r.n.table.Store(table)
 	partitions := int(table.GetPartitionCount()) + 1
-	t.masters = append(t.masters, make([]mastership, max(0, partitions-len(t.masters)))...)
-	if pids := *t.n.coordinators.Load(); len(pids) < partitions {
+	r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
+	if pids := *r.n.coordinators.Load(); len(pids) < partitions {
 		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)
-		t.n.coordinators.Store(&pids)
-		t.idleCoordinators = make([]bool, partitions)
+		r.n.coordinators.Store(&pids)
+		r.idleCoordinators = make([]bool, partitions)
 	}
-	t.changed = true
+	r.changed = true
 	m := &call.TableChanged{Table: table}
-	t.toCoordinators(ctx, m)
-	t.toReplicas(ctx, m)
-	t.sendNewlyUnreachable(ctx, before)
-	t.dropFormerPeers()
-	t.applyMemberState(ctx)
+	r.toCoordinators(ctx, m)
+	r.toReplicas(ctx, m)
+	r.sendNewlyUnreachable(ctx, before)
+	r.dropFormerPeers()
+	r.applyMemberState(ctx)
 }
 
 // onTableRequest sends a newer table to a node.
-func (t *root) onTableRequest(ctx actor.Context, m *messages.TableRequest) {
-	if from := ctx.Sender(); from != nil && t.table.GetEpoch() > m.GetEpoch() {
-		ctx.Send(from, &messages.TableUpdate{Table: t.table})
+func (r *root) onTableRequest(ctx actor.Context, m *messages.TableRequest) {
+	if from := ctx.Sender(); from != nil && r.table.GetEpoch() > m.GetEpoch() {
+		ctx.Send(from, &messages.TableUpdate{Table: r.table})
 	}
 }
 
-// askForTable asks one member after the other.
-func (t *root) askForTable(ctx actor.Context) {
-	others := t.others()
+// askForTable asks the next member for the table, taking them in turn.
+func (r *root) askForTable(ctx actor.Context) {
+	others := r.others()
 	if len(others) == 0 {
 		return
 	}
-	t.turns.asked = (t.turns.asked + 1) % len(others)
-	ctx.Request(actor.NewPID(others[t.turns.asked], ringowner.NodeName), &messages.TableRequest{Epoch: t.table.GetEpoch()})
+	r.rotation.asked = (r.rotation.asked + 1) % len(others)
+	ctx.Request(actor.NewPID(others[r.rotation.asked], ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ticking is the node's time.
+// ticking is the node's progress through its ticks.
 type ticking struct {
 	number   uint64 // of the newest tick
 	calledAt uint64 // number of the tick after the newest call
@@ -21,91 +21,94 @@ type ticking struct {
 	now              int64 // by Config.Steady
 }
 
+// busyReportTicks is the interval between reports for two seconds after the table has changed,
+// when the ring owner probably waits for a step of a move or split.
 const busyReportTicks = 4
 
-// idleAnnounceSeconds is how often an idle node repeats its masterships.
+// idleAnnounceSeconds is how often an idle node repeats its masterships, which wakes the other
+// nodes. The repetition only makes up for lost announcements: changes are announced at once.
 const idleAnnounceSeconds = 10
 
 // catchUp ends idle mode for messages that may need the next tick, so that no actor uses
 // an old time.
-func (t *root) catchUp(ctx actor.Context) {
-	if !t.n.idle.Load() {
+func (r *root) catchUp(ctx actor.Context) {
+	if !r.n.idle.Load() {
 		return
 	}
 	switch ctx.Message().(type) {
 	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicasRequest:
 		return // these are periodic
 	}
-	t.onTick(ctx)
-	t.setIdle(false)
+	r.onTick(ctx)
+	r.setIdle(false)
 }
 
 // onTick processes the elapsed ticks. Replicas and coordinators receive only the newest
 // one.
-func (t *root) onTick(ctx actor.Context) {
-	passed := t.n.ticks.Load()
-	for t.number < passed {
-		t.number++
-		t.now = t.cfg.Steady()
-		m := &call.Tick{Now: t.now, Number: t.number}
+func (r *root) onTick(ctx actor.Context) {
+	passed := r.n.ticks.Load()
+	for r.number < passed {
+		r.number++
+		r.now = r.cfg.Steady()
+		m := &call.Tick{Now: r.now, Number: r.number}
 		// The root supervises its children by ticks, too.
 		ctx.Send(ctx.Self(), m)
 		for _, name := range []string{bootstrap.Name, ringowner.Name} {
-			if pid, ok := t.PID(name); ok {
+			if pid, ok := r.PID(name); ok {
 				ctx.Send(pid, m)
 			}
 		}
-		if t.number == passed {
-			t.toReplicas(ctx, m)
-			t.tickCoordinators(ctx, m)
+		if r.number == passed {
+			r.toReplicas(ctx, m)
+			r.tickCoordinators(ctx, m)
 		}
-		t.updateRestarted(ctx)
-		t.continueCheck(ctx)
-		t.onSecond(ctx)
-		if t.number < t.busyUntil && t.number%busyReportTicks == 1 && !t.checking() {
-			t.startReport(ctx)
+		r.updateRestarted(ctx)
+		r.continueCheck(ctx)
+		r.onSecond(ctx)
+		if r.number < r.busyUntil && r.number%busyReportTicks == 1 && !r.checking() {
+			r.startReport(ctx)
 		}
-		t.continueDrain()
-		t.expireHealth()
+		r.continueDrain()
+		r.expireHealth()
 	}
-	t.setIdle(t.isIdle())
+	r.setIdle(r.isIdle())
 }
 
-func (t *root) setIdle(is bool) {
-	t.host.Rest(is)
-	t.n.setIdle(is)
+func (r *root) setIdle(is bool) {
+	r.host.Rest(is)
+	r.n.setIdle(is)
 }
 
 // isIdle reports whether the node is idle: nothing on it waits for the next tick, and
 // there was no call for a second.
-func (t *root) isIdle() bool {
-	if t.n.called.Swap(false) {
-		t.calledAt = t.number
+func (r *root) isIdle() bool {
+	if r.n.called.Swap(false) {
+		r.calledAt = r.number
 	}
-	return t.table != nil && t.number-t.calledAt > t.ticksPerSecond() && !t.draining && !t.ended && t.verdicts.asked == 0 && !t.checking() && len(t.making)+len(t.leaving)+len(t.recoveries) == 0 &&
-		t.host.Resting()
+	return r.table != nil && r.number-r.calledAt > r.ticksPerSecond() && !r.draining && !r.ended && r.health.asked == 0 && !r.checking() && len(r.creating)+len(r.removing)+len(r.recoveries) == 0 &&
+		r.host.Resting()
 }
 
 // ticksPerSecond is the number of ticks between two rounds of reports.
-func (t *root) ticksPerSecond() uint64 {
-	return max(1, uint64(1e9/int64(t.cfg.TickInterval)))
+func (r *root) ticksPerSecond() uint64 {
+	return max(1, uint64(1e9/int64(r.cfg.TickInterval)))
 }
 
-func (t *root) onSecond(ctx actor.Context) {
-	if t.number%t.ticksPerSecond() != 0 || t.clusterID == "" {
+func (r *root) onSecond(ctx actor.Context) {
+	if r.number%r.ticksPerSecond() != 0 || r.clusterID == "" {
 		return
 	}
-	if !t.n.idle.Load() || t.number < t.busyUntil || t.number/t.ticksPerSecond()%idleAnnounceSeconds == 0 {
-		t.announceAll(ctx)
+	if !r.n.idle.Load() || r.number < r.busyUntil || r.number/r.ticksPerSecond()%idleAnnounceSeconds == 0 {
+		r.announceAll(ctx)
 	}
-	if !t.checking() {
-		t.startReport(ctx)
+	if !r.checking() {
+		r.startReport(ctx)
 	}
-	if t.table == nil {
-		t.askForTable(ctx)
+	if r.table == nil {
+		r.askForTable(ctx)
 	}
-	t.requestRemovalOfFailed()
-	t.createMissingReplicas()
-	t.expireOwnerAsks()
-	t.savePeerRecords()
+	r.requestRemovalOfFailed()
+	r.createMissingReplicas()
+	r.expireOwnerAsks()
+	r.savePeerRecords()
 }

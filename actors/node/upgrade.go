@@ -23,15 +23,15 @@ func atLevel(self *messages.Member, level uint32) *messages.Member {
 // prepare marks the store after an upgrade was finalized, so that older programs refuse
 // to open it. The mark is submitted before anything that follows from the table, and
 // writes take effect in order.
-func (t *root) prepare(ctx actor.Context) {
-	level := min(ring.Finalized(t.table), t.cfg.Self.GetNewestLevel())
-	if level <= max(t.marked, t.cfg.Self.GetLevel()) {
+func (r *root) prepare(ctx actor.Context) {
+	level := min(ring.Finalized(r.table), r.cfg.Self.GetNewestLevel())
+	if level <= max(r.marked, r.cfg.Self.GetLevel()) {
 		return
 	}
-	t.marked = level
-	fault.Here(t.cfg.Faults, "node.prepare")
-	system, self := t.cfg.System.Root, ctx.Self()
-	t.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Level = max(id.GetLevel(), level) }, func(err error) {
+	r.marked = level
+	fault.Here(r.cfg.Faults, "node.prepare")
+	system, self := r.cfg.System.Root, ctx.Self()
+	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Level = max(id.GetLevel(), level) }, func(err error) {
 		if err == nil { // a store that fails reports this itself
 			system.Send(self, &prepared{level})
 		}
@@ -39,8 +39,8 @@ func (t *root) prepare(ctx actor.Context) {
 }
 
 // onPrepared reports the node's new level to the ring owner immediately.
-func (t *root) onPrepared(ctx actor.Context, m *prepared) {
-	t.cfg.Self = atLevel(t.cfg.Self, m.level)
-	t.cfg.Logger.Info("store marked for the new feature level; older programs can no longer open it", "level", m.level)
-	t.startReport(ctx)
+func (r *root) onPrepared(ctx actor.Context, m *prepared) {
+	r.cfg.Self = atLevel(r.cfg.Self, m.level)
+	r.cfg.Logger.Info("store marked for the new feature level; older programs can no longer open it", "level", m.level)
+	r.startReport(ctx)
 }

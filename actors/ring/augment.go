@@ -5,11 +5,10 @@ type hop struct {
 	from, item int
 }
 
-// augment finds a cheapest path from one of the sources to a bin that is a goal, along
-// which each item moves one bin further, and makes these moves: the source loses an item,
-// the goal gains one, the bins between stay as they are. With start >= 0 that item first
-// enters the source, which then stays as it is too. It reports whether there was such a
-// path.
+// augment finds a cheapest path from one of the sources to a goal bin, and moves one item along
+// each hop. The source loses an item, the goal gains one, and the bins in between keep their
+// loads. With start >= 0, that item first enters the source, which then keeps its load too. It
+// reports whether there was such a path.
 //
 // A hop costs what price returns, and a path at most limit. The search is breadth first
 // over costs 0 and 1, so the path has the fewest moves.
@@ -54,7 +53,8 @@ type search struct {
 	done []bool
 }
 
-// expand reaches bins from one bin; those in same at no additional cost.
+// expand returns the bins that one more hop reaches: same at no additional cost, later at a
+// higher one.
 func (s *search) expand(from int) (same, later []int) {
 	m := s.m
 	for _, item := range m.items[from] {

@@ -1,16 +1,27 @@
-// Package ring computes which partition an actor belongs to and which nodes hold each
-// partition. Its functions are pure: the same input gives the same output on every node.
-// No partition ever has two replicas on one node.
+// Package ring is part of the engine: it maps keys to partitions, and plans which nodes hold
+// them.
 //
-// A key is hashed to a position on a circle of 2^64 positions, which is cut into equal
-// slices, one per partition. Partitions are placed on nodes by consistent hashing with
-// bounded load: virtual points of the nodes determine the order of choice, a limit keeps
-// every node within one replica of its fair share, and a new plan moves the fewest
-// partitions that reach this balance. Masterships are distributed by the same rule. See
-// Plan.
+// It guarantees:
 //
-// The placement is stored as a table (messages.Table), which package ringowner maintains.
-// This package also has the look-ups in that table.
+//  1. Its functions are pure: the same input gives the same output on every node. They may be
+//     called concurrently, and none of them changes its input.
+//  2. For a given number of partitions, the partition of a key never changes.
+//  3. A plan never puts two replicas of a partition on one node, and gives every new replica an
+//     unused ID. [Plan] lists its other rules.
 //
-// All functions may be called concurrently. None of them changes its input.
+// It assumes that a table is well formed, as package ringowner keeps it: assignment i is that of
+// partition i, and the partitions of a group have the same replicas. It knows nothing about
+// failures. The caller passes only the members that may hold replicas.
+//
+// A key is hashed to a position on a circle of 2^64 positions, which is cut into equal slices,
+// one per partition. Partitions are placed by consistent hashing with bounded load: virtual
+// points of the nodes determine the order of choice, a limit keeps every node within one replica
+// of its fair share, and a new plan moves as few replicas as it can to reach this balance. A
+// group of partitions is placed as one.
+//
+// A plan is made in three steps: how many replicas of each partition each zone gets, which nodes
+// of the zone hold them, and which replica is the preferred master.
+//
+// The placement is stored as a table (messages.Table). This package also has the lookups in that
+// table.
 package ring

@@ -112,8 +112,9 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 	return starts
 }
 
-// balances reports whether so many groups give each member its share, to within a quarter of
-// the mean.
+// balances reports whether this number of groups gives each member its share, to within a quarter
+// of the mean. A tighter bound would need more groups, and so smaller batches. The 1e-9 absorbs
+// rounding errors.
 func balances(groups int, members []*messages.Member) bool {
 	total := 0.0
 	for _, m := range members {

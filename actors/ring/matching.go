@@ -5,13 +5,12 @@ import (
 	"slices"
 )
 
-// matching distributes items over bins: every item lies in as many different bins as it
-// has slots, every bin holds between low and high items, and as few items as possible
-// move. The bins are zones in Plan's first step and the nodes of one zone in its second.
+// matching distributes items over bins: every item is in as many different bins as it has slots,
+// every bin holds between low and high items, and as few items as possible move. The bins are
+// zones in Plan's first step and the nodes of one zone in its second.
 //
-// This is a flow problem. Greedy steps solve nearly all of it, by putting items where
-// they have to go anyway. Shortest augmenting paths solve the rest, and find a way if
-// there is one.
+// This is a flow problem. Greedy steps solve nearly all of it, by putting items where they have
+// to go anyway. Shortest augmenting paths solve the rest, and find a solution if there is one.
 type matching struct {
 	walker *walker
 	want   []share
@@ -113,9 +112,8 @@ func (m *matching) fill() {
 	}
 }
 
-// next returns the bin for one more replica of an item: the first on the circle that is
-// below its share (or, with neediest, the one furthest below), else the first that can
-// take one.
+// next returns the bin for one more replica of an item: the first on the circle that is below its
+// share (or, with fillNeediest, the one furthest below), else the first that can take one.
 func (m *matching) next(item int) (bin int, ok bool) {
 	best, most := -1, 0
 	m.visit(item, func(bin int) bool {
@@ -144,7 +142,7 @@ func (m *matching) visit(item int, visit func(bin int) bool) {
 	}
 }
 
-// allowed lists the bins that an item may lie in.
+// allowed lists the bins that an item may be in.
 func (m *matching) allowed(item int) []int {
 	if m.choices == nil {
 		return m.bins
@@ -152,9 +150,9 @@ func (m *matching) allowed(item int) []int {
 	return m.choices[item]
 }
 
-// relieve moves items out of bins that are above their share, into bins below theirs
-// while there are any. Items to be shed go first, then those that have not moved yet, to
-// avoid that one item loses several of its bins.
+// relieve moves items out of bins that are above their share, into bins below theirs while there
+// are any. Items to be shed go first, then those that have not moved yet, so that one item does
+// not lose several of its bins.
 func (m *matching) relieve() {
 	for bin := range m.want {
 		for m.trimmed && m.excess(bin) > 0 && m.augment([]int{bin}, m.fits, -1, 0) {

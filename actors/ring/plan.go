@@ -9,8 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// loadLimit limits a node's load, in percent of the mean by weight, rounded up. Plan
-// stays within one replica of the mean where it can.
+// loadLimit is the load above which Plan reports a problem, in percent of the mean by weight,
+// rounded up. Plan stays within one replica of the mean where it can.
 const loadLimit = 110
 
 // PlanInput is the input of Plan.
@@ -40,8 +40,8 @@ type PlanResult struct {
 	// Added counts new replicas, Dropped those to be removed. A replica that moves from
 	// one node to another counts in both.
 	Added, Dropped int
-	// Problems describes, for humans, the rules that these members make impossible to
-	// keep. The plan is as close to each rule as they allow.
+	// Problems has a human-readable description of each rule that these members cannot satisfy.
+	// The plan is as close to each rule as they allow.
 	Problems []string
 }
 

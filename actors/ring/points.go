@@ -13,7 +13,8 @@ import (
 // a processor's cache and distribute a node's first choices well.
 const pointsPerWeight = 16
 
-// maxPointWeight limits a node's points: heavier nodes are scaled to it.
+// maxPointWeight bounds the size of the circle: if a node is heavier, all weights are scaled down
+// so that it has this one.
 const maxPointWeight = 16
 
 // point is one virtual point of a node on the circle.

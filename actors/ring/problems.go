@@ -18,8 +18,7 @@ func (p *planner) checkZones(most []int) {
 	}
 }
 
-// checkLoads reports weights that could not be followed, and nodes with more than
-// loadLimit of the mean by the weights that could.
+// checkLoads reports weights that had to be capped, and nodes whose load exceeds loadLimit.
 func (p *planner) checkLoads() {
 	load := make([]int, len(p.nodes))
 	total, weight := 0, uint64(0)

@@ -10,41 +10,41 @@ import (
 
 // contact records how regularly a member has reported to this owner.
 type contact struct {
-	// heard is when the newest report arrived; 0: none yet. since is when the current
-	// series of reports started.
-	heard, since int64
-	boot         uint64
-	// interruptions counts interruptions: gaps and restarts. One is forgiven for each
+	// reportedAt is when the newest report arrived; 0: none yet. since is when the current series
+	// of reports started.
+	reportedAt, since int64
+	boot              uint64
+	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each
 	// JoinStableMax without another.
 	interruptions int
-	forgive       int64
+	forgiveAt     int64
 	// failed has the replicas that failed permanently, and when each was first reported.
 	failed map[failure]int64
 }
 
 // failure is a replica that its supervisor stopped restarting.
 type failure struct {
-	partition, replica uint64
+	group, replica uint64
 }
 
 // recordReport records a report.
 func (o *owner) recordReport(id string, m *messages.NodeReport) {
-	h := o.contactOf(id)
-	gap := h.heard == 0 || o.now-h.heard > int64(o.cfg.Limits.ReportAge)
-	restarted := h.boot != 0 && h.boot != m.GetMember().GetBoot()
+	c := o.contactOf(id)
+	gap := c.reportedAt == 0 || o.now-c.reportedAt > int64(o.cfg.Limits.ReportAge)
+	restarted := c.boot != 0 && c.boot != m.GetMember().GetBoot()
 	if gap || restarted {
-		if h.heard != 0 {
-			h.interruptions++
-			h.forgive = o.now + int64(o.cfg.Limits.JoinStableMax)
+		if c.reportedAt != 0 {
+			c.interruptions++
+			c.forgiveAt = o.now + int64(o.cfg.Limits.JoinStableMax)
 		}
-		h.since = o.now
+		c.since = o.now
 	}
-	h.heard, h.boot = max(o.now, 1), m.GetMember().GetBoot()
-	o.justHeard = append(o.justHeard, h)
+	c.reportedAt, c.boot = max(o.now, 1), m.GetMember().GetBoot()
+	o.justReported = append(o.justReported, c)
 	for _, r := range m.GetReplicas() {
 		f := failure{r.GetPartition(), r.GetReplicaId()}
-		if _, known := h.failed[f]; r.GetFailure() != "" && !known {
-			h.failed[f] = o.now
+		if _, known := c.failed[f]; r.GetFailure() != "" && !known {
+			c.failed[f] = o.now
 		}
 	}
 }
@@ -53,26 +53,26 @@ func (o *owner) recordReport(id string, m *messages.NodeReport) {
 // suspended, the last tick is long ago, and members that reported all the time would seem
 // silent.
 func (o *owner) refreshReportTimes() {
-	for _, h := range o.justHeard {
-		h.heard = max(o.now, 1)
+	for _, c := range o.justReported {
+		c.reportedAt = max(o.now, 1)
 	}
-	clear(o.justHeard)
-	o.justHeard = o.justHeard[:0]
+	clear(o.justReported)
+	o.justReported = o.justReported[:0]
 }
 
 func (o *owner) contactOf(id string) *contact {
-	h := o.contacts[id]
-	if h == nil {
-		h = &contact{failed: map[failure]int64{}}
-		o.contacts[id] = h
+	c := o.contacts[id]
+	if c == nil {
+		c = &contact{failed: map[failure]int64{}}
+		o.contacts[id] = c
 	}
-	return h
+	return c
 }
 
 // reporting reports whether a member's newest report is recent.
 func (o *owner) reporting(id string) bool {
-	h := o.contacts[id]
-	return h != nil && h.heard != 0 && o.now-h.heard <= int64(o.cfg.Limits.ReportAge)
+	c := o.contacts[id]
+	return c != nil && c.reportedAt != 0 && o.now-c.reportedAt <= int64(o.cfg.Limits.ReportAge)
 }
 
 // awaitsReports reports whether this owner is too new to know which members are silent.
@@ -84,39 +84,41 @@ func (o *owner) awaitsReports() bool {
 
 // silentFor is how long a member has not reported, at most since this node became owner.
 func (o *owner) silentFor(id string) time.Duration {
-	if h := o.contacts[id]; h != nil && h.heard != 0 {
-		return time.Duration(o.now - h.heard)
+	if c := o.contacts[id]; c != nil && c.reportedAt != 0 {
+		return time.Duration(o.now - c.reportedAt)
 	}
 	return time.Duration(o.now - o.activeSince)
 }
 
 // stableIn is how long a member has to keep reporting before it receives replicas.
 func (o *owner) stableIn(id string) time.Duration {
-	l, h := o.cfg.Limits, o.contactOf(id)
-	if h.interruptions > 0 && o.now >= h.forgive {
-		h.interruptions--
-		h.forgive = o.now + int64(l.JoinStableMax)
+	l, c := o.cfg.Limits, o.contactOf(id)
+	if c.interruptions > 0 && o.now >= c.forgiveAt {
+		c.interruptions--
+		c.forgiveAt = o.now + int64(l.JoinStableMax)
 	}
-	needed := min(l.JoinStable<<min(h.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
+	// The shift is capped so that it cannot overflow.
+	needed := min(l.JoinStable<<min(c.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
 	if o.lacksReplicas() {
+		// Missing replicas are a greater risk than an unnecessary move.
 		needed /= 4
 	}
-	if h.interruptions > 16 {
+	if c.interruptions > 16 {
 		needed = max(l.JoinStableMax, l.JoinStable)
 	}
 	if !o.reporting(id) {
 		return needed
 	}
-	return max(0, needed-time.Duration(o.now-h.since))
+	return max(0, needed-time.Duration(o.now-c.since))
 }
 
 // failures counts the replicas that failed permanently on a node within FailurePeriod.
 func (o *owner) failures(id string) int {
 	n, from := 0, o.now-int64(o.cfg.Limits.FailurePeriod)
-	h := o.contactOf(id)
-	for f, at := range h.failed {
+	c := o.contactOf(id)
+	for f, at := range c.failed {
 		if at < from {
-			delete(h.failed, f)
+			delete(c.failed, f)
 			continue
 		}
 		n++

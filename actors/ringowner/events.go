@@ -14,13 +14,13 @@ const (
 	Registered EventKind = "registered"
 	// RegisterRefused: the table rejected the entry of Node; Detail has the code.
 	RegisterRefused EventKind = "register_refused"
-	// TransferAsked: the master of Partition was asked to transfer its mastership to
+	// TransferAsked: the master of the group Partition was asked to transfer its mastership to
 	// Node.
 	TransferAsked EventKind = "transfer_asked"
 	// TransferDone and TransferFailed: the outcome of a transfer.
 	TransferDone   EventKind = "transfer_done"
 	TransferFailed EventKind = "transfer_failed"
-	// MoveStarted, MoveSettled and MoveCalledOff: Partition started to move, arrived at
+	// MoveStarted, MoveSettled and MoveCalledOff: the group Partition started to move, arrived at
 	// its target, or stays where it was.
 	MoveStarted   EventKind = "move_started"
 	MoveSettled   EventKind = "move_settled"
@@ -28,7 +28,7 @@ const (
 	// SplitStarted and SplitSettled: groups started to split, or have split.
 	SplitStarted EventKind = "split_started"
 	SplitSettled EventKind = "split_settled"
-	// MasterChosen: Partition has another preferred master, because of the load or to
+	// MasterChosen: the group Partition has another preferred master, because of the load or to
 	// balance the masterships.
 	MasterChosen EventKind = "master_chosen"
 	// Stood: the state of Node changed to Detail.

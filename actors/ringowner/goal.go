@@ -50,7 +50,7 @@ func (o *owner) eligible(newcomers bool) []*messages.Member {
 	return all
 }
 
-// destination returns a partition's target, or its current replicas if it is not moving.
+// destination returns a group's target, or its current replicas if it is not moving.
 func destination(a *messages.Assignment) []*messages.ReplicaAddress {
 	if len(a.GetTarget()) > 0 {
 		return a.GetTarget()

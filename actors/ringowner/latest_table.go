@@ -46,10 +46,10 @@ func (o *owner) onTable(reply *messages.Reply) {
 	if o.table != nil && table.GetEpoch() < o.table.GetEpoch() {
 		return
 	}
-	news := o.table == nil || table.GetEpoch() > o.table.GetEpoch()
+	newer := o.table == nil || table.GetEpoch() > o.table.GetEpoch()
 	o.table, o.groups, o.loadedAt, o.stale = table, ring.Groups(table), o.now, false
 	fault.Here(o.cfg.Faults, "ringowner.tableLoaded")
-	if !news {
+	if !newer {
 		return
 	}
 	o.observe(Event{Kind: TableLoaded, Epoch: table.GetEpoch()})
@@ -57,10 +57,12 @@ func (o *owner) onTable(reply *messages.Reply) {
 		r.refused = nil
 	}
 	if ring.SharesLogs(table) {
+		// Moves and splits take several steps, each with a new table. Shared logs mean few
+		// groups, so checking more often is cheap.
 		o.busyUntil = o.now + 3*int64(o.cfg.Limits.Interval)
 	}
 	// Consequences of the change need not wait for the next interval.
-	o.nextLook = min(o.nextLook, o.now+int64(o.cfg.Limits.Interval)/4)
+	o.nextCheck = min(o.nextCheck, o.now+int64(o.cfg.Limits.Interval)/4)
 	for _, m := range table.GetMembers() {
 		if r := o.reports[m.GetNodeId()]; r == nil || r.GetEpoch() < table.GetEpoch() {
 			o.sendTable(m.GetNodeId())
@@ -73,7 +75,7 @@ func (o *owner) sendTable(nodeID string) {
 	o.ctx.Send(actor.NewPID(nodeID, NodeName), &messages.TableUpdate{Table: o.table})
 }
 
-// onNewer handles the news that there is a newer table.
+// onNewer reads the table again when a node reports a newer epoch.
 func (o *owner) onNewer(m *messages.TableRequest) {
 	if o.active && o.table != nil && m.GetEpoch() > o.table.GetEpoch() {
 		o.stale = true

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// loads has the recent rate of turns and queries per second of each partition.
+// loads has the recent rate of turns and queries per second of each group.
 type loads struct {
 	rate map[uint64]float64
 	seen map[uint64]count
@@ -22,7 +22,8 @@ type count struct {
 	at         int64
 }
 
-// smoothing is the weight of a new value: the average covers about ten seconds.
+// smoothing is the weight of a new value. At one report a second, the last ten seconds make up
+// about 90 % of the average, so a short burst moves no master.
 const smoothing = 0.2
 
 // update updates the rates from a master's report.
@@ -41,11 +42,12 @@ func (l *loads) update(r *messages.ReplicaReport, now int64) {
 }
 
 const (
-	// gainLeast is how much an exchange has to reduce the higher load of the two nodes.
-	gainLeast = 0.2
-	// busyLeast is the load in turns and queries per second below which an exchange would
-	// cost more than it gains.
-	busyLeast = 500
+	// gainMin is the fraction by which an exchange has to reduce the higher load of the two
+	// nodes. Without it, noise would move masters back and forth.
+	gainMin = 0.2
+	// busyMin is the load in turns and queries per second below which an exchange would cost more
+	// than it gains.
+	busyMin = 500
 )
 
 // exchangeMasters lets the busiest and the least busy node exchange two masterships, if that
@@ -69,11 +71,11 @@ func (o *owner) exchangeMasters(request *messages.MoveRequest) bool {
 		}
 	}
 	high, low := o.extremes(node)
-	if high == low || node[high] < busyLeast {
+	if high == low || node[high] < busyMin {
 		return false
 	}
 	give, take, top := o.bestExchange(node, high, low)
-	if give == nil || top > (1-gainLeast)*node[high] {
+	if give == nil || top > (1-gainMin)*node[high] {
 		return false
 	}
 	reason := fmt.Sprintf("%s has %.0f turns and queries per second, %s %.0f", o.name(high), node[high], o.name(low), node[low])
@@ -110,7 +112,7 @@ func (o *owner) extremes(node map[string]float64) (high, low string) {
 	return high, low
 }
 
-// bestExchange returns the two partitions whose exchange results in the lowest maximum load.
+// bestExchange returns the two groups whose exchange results in the lowest maximum load.
 func (o *owner) bestExchange(node map[string]float64, high, low string) (give, take *messages.Assignment, top float64) {
 	top = math.Inf(1)
 	holds := func(a *messages.Assignment, id string) bool {

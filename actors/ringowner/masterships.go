@@ -10,13 +10,13 @@ import (
 
 // balance tracks the mastership transfers that the table asks for.
 type balance struct {
-	// moves has each partition whose transfer is in progress or failed.
-	moves map[uint64]*masterTransfer
+	// transfers has each group whose transfer is in progress or failed.
+	transfers map[uint64]*masterTransfer
 	// inProgress counts the transfers in progress.
 	inProgress int
 }
 
-// masterTransfer is one partition's mastership transfer.
+// masterTransfer is one group's mastership transfer.
 type masterTransfer struct {
 	// to is the node that should become master, and replica its replica there.
 	to      string
@@ -28,39 +28,39 @@ type masterTransfer struct {
 	retryAt  int64
 }
 
-func newBalance() balance { return balance{moves: map[uint64]*masterTransfer{}} }
+func newBalance() balance { return balance{transfers: map[uint64]*masterTransfer{}} }
 
 // settle ends the transfers that a node's report shows as done.
 func (b *balance) settle(o *owner, m *messages.NodeReport) {
 	for _, r := range m.GetReplicas() {
-		mv := b.moves[r.GetPartition()]
-		if mv == nil || r.GetMaster() != r.GetReplicaId() || r.GetReplicaId() != mv.replica {
+		tr := b.transfers[r.GetPartition()]
+		if tr == nil || r.GetMaster() != r.GetReplicaId() || r.GetReplicaId() != tr.replica {
 			continue
 		}
-		if mv.started != 0 {
+		if tr.started != 0 {
 			b.inProgress--
-			o.observe(Event{Kind: TransferDone, Partition: r.GetPartition(), Node: mv.to})
+			o.observe(Event{Kind: TransferDone, Partition: r.GetPartition(), Node: tr.to})
 		}
-		delete(b.moves, r.GetPartition())
+		delete(b.transfers, r.GetPartition())
 	}
 }
 
 // expire ends transfers that ran past their time limit.
 func (b *balance) expire(o *owner) {
 	limits := o.cfg.Limits
-	for partition := range uint64(len(o.table.GetAssignments())) {
-		mv := b.moves[partition]
-		if mv == nil || mv.started == 0 || o.now-mv.started < int64(limits.TransferTimeout) {
+	for group := range uint64(len(o.table.GetAssignments())) {
+		tr := b.transfers[group]
+		if tr == nil || tr.started == 0 || o.now-tr.started < int64(limits.TransferTimeout) {
 			continue
 		}
 		b.inProgress--
-		mv.started = 0
-		pause := min(limits.Interval<<min(mv.failures, 16), limits.BackoffMax)
-		mv.failures++
-		mv.retryAt = o.now + int64(pause)
-		o.observe(Event{Kind: TransferFailed, Partition: partition, Node: mv.to})
-		o.cfg.Logger.Warn("mastership transfer failed", "partition", partition, "to", mv.to,
-			"failures", mv.failures, "retry_in", pause)
+		tr.started = 0
+		pause := min(limits.Interval<<min(tr.failures, 16), limits.BackoffMax)
+		tr.failures++
+		tr.retryAt = o.now + int64(pause)
+		o.observe(Event{Kind: TransferFailed, Partition: group, Node: tr.to})
+		o.cfg.Logger.Warn("mastership transfer failed", "group", group, "to", tr.to,
+			"failures", tr.failures, "retry_in", pause)
 	}
 }
 
@@ -75,12 +75,12 @@ func (o *owner) balanceMasters() {
 	masters, wanted := o.masters(), o.wantedMasters()
 	started := 0
 	for i := range o.groups {
-		partition := o.groups[(i+1)%len(o.groups)].GetPartition()
+		group := o.groups[(i+1)%len(o.groups)].GetPartition()
 		if o.balance.inProgress >= o.cfg.Limits.TransfersMax || started >= o.cfg.Limits.TransfersMax {
 			return
 		}
-		if o.balance.isDue(o, partition, masters[partition], wanted[partition]) {
-			o.transfer(partition, masters[partition], wanted[partition])
+		if o.balance.isDue(o, group, masters[group], wanted[group]) {
+			o.transfer(group, masters[group], wanted[group])
 			started++
 		}
 	}
@@ -109,7 +109,7 @@ func (o *owner) steady(ignored func(id string) bool) bool {
 		if r == nil || o.now-r.at > int64(o.cfg.Limits.ReportAge) || r.GetEpoch() != o.table.GetEpoch() {
 			return false
 		}
-		if r.GetDraining() && masterable(state) {
+		if r.GetDraining() && mayMaster(state) {
 			return false
 		}
 		for _, replica := range r.GetReplicas() {
@@ -148,8 +148,8 @@ func (o *owner) masters() map[uint64]master {
 
 // isDue reports whether a mastership should be transferred now: the current master
 // reports that the wanted one has caught up.
-func (b *balance) isDue(o *owner, partition uint64, present master, wanted *messages.ReplicaAddress) bool {
-	if len(o.table.GetAssignments()[partition].GetTarget()) > 0 {
+func (b *balance) isDue(o *owner, group uint64, present master, wanted *messages.ReplicaAddress) bool {
+	if len(o.table.GetAssignments()[group].GetTarget()) > 0 {
 		return false // the move transfers the mastership itself if necessary
 	}
 	if wanted == nil || present.ReplicaReport == nil || present.GetReplicaId() == wanted.GetReplicaId() {
@@ -158,7 +158,7 @@ func (b *balance) isDue(o *owner, partition uint64, present master, wanted *mess
 	if !o.reporting(present.node) {
 		return false // its last report is out of date
 	}
-	if mv := b.moves[partition]; mv != nil && (mv.started != 0 || o.now < mv.retryAt) {
+	if tr := b.transfers[group]; tr != nil && (tr.started != 0 || o.now < tr.retryAt) {
 		return false
 	}
 	for _, id := range present.GetCaughtUp() {
@@ -169,23 +169,23 @@ func (b *balance) isDue(o *owner, partition uint64, present master, wanted *mess
 	return false
 }
 
-// transfer asks the current master of a partition to transfer its mastership.
-func (o *owner) transfer(partition uint64, present master, wanted *messages.ReplicaAddress) {
-	mv := o.balance.moves[partition]
-	if mv == nil || mv.replica != wanted.GetReplicaId() {
-		mv = &masterTransfer{to: wanted.GetNodeId(), replica: wanted.GetReplicaId()}
-		o.balance.moves[partition] = mv
+// transfer asks the current master of a group to transfer its mastership.
+func (o *owner) transfer(group uint64, present master, wanted *messages.ReplicaAddress) {
+	tr := o.balance.transfers[group]
+	if tr == nil || tr.replica != wanted.GetReplicaId() {
+		tr = &masterTransfer{to: wanted.GetNodeId(), replica: wanted.GetReplicaId()}
+		o.balance.transfers[group] = tr
 	}
-	mv.started = max(o.now, 1)
+	tr.started = max(o.now, 1)
 	o.balance.inProgress++
-	o.observe(Event{Kind: TransferAsked, Partition: partition, Node: mv.to, Epoch: o.table.GetEpoch()})
+	o.observe(Event{Kind: TransferAsked, Partition: group, Node: tr.to, Epoch: o.table.GetEpoch()})
 	o.ctx.Send(actor.NewPID(present.node, NodeName), &messages.TransferMastership{
-		Partition: partition, ToReplica: wanted.GetReplicaId(),
+		Partition: group, ToReplica: wanted.GetReplicaId(),
 	})
 }
 
-// masterable reports whether a member may have masterships.
-func masterable(state messages.StandingState) bool {
+// mayMaster reports whether a member in this state may have masterships.
+func mayMaster(state messages.StandingState) bool {
 	return state == messages.StandingState_STANDING_STATE_UNSPECIFIED || state == messages.StandingState_STANDING_STATE_QUARANTINED
 }
 
@@ -194,13 +194,13 @@ func excluded(state messages.StandingState) bool {
 	return state == messages.StandingState_STANDING_STATE_DEAD || state == messages.StandingState_STANDING_STATE_LEAVING
 }
 
-// wantedMasters returns the replica of each partition that should be master. This is the
-// one that the table prefers. If its node is away or may not have masterships, it is the
-// replica on the node with the fewest.
+// wantedMasters returns the replica of each group that should be master. This is the one that the
+// table prefers. If its node is away or may not have masterships, it is the replica on the node
+// with the fewest.
 func (o *owner) wantedMasters() []*messages.ReplicaAddress {
 	all := make([]*messages.ReplicaAddress, len(o.table.GetAssignments()))
 	masters := map[string]int{}
-	available := func(id string) bool { return masterable(o.memberState(id)) && !o.away(id) }
+	available := func(id string) bool { return mayMaster(o.memberState(id)) && !o.away(id) }
 	for _, a := range o.groups {
 		i := a.GetPartition()
 		if rs := a.GetReplicas(); len(rs) > 0 && available(rs[0].GetNodeId()) {

@@ -57,7 +57,7 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 	return slices.Equal(want, have)
 }
 
-// knownTarget is a partition's target, with the epoch in which this owner first saw it.
+// knownTarget is a group's target, with the epoch in which this owner first saw it.
 type knownTarget struct {
 	target []*messages.ReplicaAddress
 	epoch  uint64
@@ -156,8 +156,8 @@ func (o *owner) startMoves() bool {
 		if !s.repair && waits != "" {
 			break
 		}
-		a := o.table.GetAssignments()[s.partition]
-		if !s.reorder && (masters[s.partition].ReplicaReport == nil || !traffic.admit(a, s, moveCost(masters[s.partition]), o.cfg.Limits)) {
+		a := o.table.GetAssignments()[s.group]
+		if !s.reorder && (masters[s.group].ReplicaReport == nil || !traffic.admit(a, s, moveCost(masters[s.group]), o.cfg.Limits)) {
 			continue // a group cannot change without a master
 		}
 		request.Assignments = append(request.Assignments, o.assignmentFor(a, s, request))
@@ -179,7 +179,8 @@ func (o *owner) startMoves() bool {
 	})
 }
 
-// reordersMax limits the preferred masters that one command changes.
+// reordersMax limits the preferred masters that one command changes. Each change emits an event,
+// and a turn's effects are limited.
 const reordersMax = 64
 
 // dueSteps returns the steps that may be taken now. In manual mode these are repairs and the
@@ -196,7 +197,7 @@ func (o *owner) dueSteps() []step {
 	all = slices.DeleteFunc(all, func(s step) bool { return !s.repair })
 	for _, a := range o.groups {
 		plan := approved[a.GetPartition()]
-		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() || slices.ContainsFunc(all, func(s step) bool { return s.partition == a.GetPartition() }) {
+		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() || slices.ContainsFunc(all, func(s step) bool { return s.group == a.GetPartition() }) {
 			continue
 		}
 		if s, ok := o.stepTowards(a, nodesOf(plan.GetTarget())); ok {
@@ -208,10 +209,10 @@ func (o *owner) dueSteps() []step {
 
 // assignmentFor returns the assignment of a step, with new IDs for new replicas.
 func (o *owner) assignmentFor(a *messages.Assignment, s step, request *messages.MoveRequest) *messages.Assignment {
-	next := &messages.Assignment{Partition: s.partition, Replicas: a.GetReplicas(), Reason: s.reason}
+	next := &messages.Assignment{Partition: s.group, Replicas: a.GetReplicas(), Reason: s.reason}
 	var list []*messages.ReplicaAddress
 	for _, node := range s.nodes {
-		if id, ok := ring.ReplicaOn(o.table, s.partition, node); ok && !s.renew[node] {
+		if id, ok := ring.ReplicaOn(o.table, s.group, node); ok && !s.renew[node] {
 			list = append(list, &messages.ReplicaAddress{ReplicaId: id, NodeId: node})
 			continue
 		}

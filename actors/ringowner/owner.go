@@ -15,8 +15,8 @@ type owner struct {
 	cfg Config
 	ctx actor.Context
 	now int64
-	// nextLook is when the owner next compares the reports with the table.
-	nextLook int64
+	// nextCheck is when the owner next compares the reports with the table.
+	nextCheck int64
 
 	activity
 	latestTable
@@ -91,7 +91,7 @@ func (o *owner) onMaster(m *call.MasterChanged) {
 	o.reports = map[string]*report{}
 	o.balance = newBalance()
 	o.activeSince, o.justActive = o.now, true
-	o.contacts, o.justHeard, o.knownTargets = map[string]*contact{}, nil, map[uint64]knownTarget{}
+	o.contacts, o.justReported, o.knownTargets = map[string]*contact{}, nil, map[uint64]knownTarget{}
 	o.loads = loads{rate: map[uint64]float64{}, seen: map[uint64]count{}}
 	o.observe(Event{Kind: Activated})
 	o.cfg.Logger.Info("became ring owner", "term", m.Term)
@@ -104,14 +104,14 @@ func (o *owner) onTick(now int64) {
 	if o.justActive {
 		o.activeSince, o.justActive = now, false // the previous tick may be long ago
 	}
-	if !o.active || now < o.nextLook {
+	if !o.active || now < o.nextCheck {
 		return
 	}
-	o.nextLook = now + int64(o.cfg.Limits.Interval)
+	o.nextCheck = now + int64(o.cfg.Limits.Interval)
 	if now < o.busyUntil {
-		o.nextLook = now + int64(o.cfg.Limits.Interval)/4 // nodes report more often, too
+		o.nextCheck = now + int64(o.cfg.Limits.Interval)/4 // nodes report more often, too
 	}
-	// A reply that never arrived counts as an error.
+	// A reply that never arrived counts as an error. Twice the timeout leaves time for the reply to a timed-out call.
 	lost := now - int64(2*o.cfg.Limits.CallTimeout)
 	if o.loading != 0 && o.loading < lost {
 		o.loading = 0

@@ -11,8 +11,8 @@ import (
 type membership struct {
 	reports  map[string]*report
 	contacts map[string]*contact
-	// justHeard are the members that reported since the last tick.
-	justHeard []*contact
+	// justReported are the members that reported since the last tick.
+	justReported []*contact
 }
 
 // report is a node's newest report.

@@ -32,9 +32,9 @@ func sorted(nodes []string) []string {
 
 // step is one change towards the goal.
 type step struct {
-	partition uint64
-	nodes     []string
-	reason    string
+	group  uint64
+	nodes  []string
+	reason string
 	// urgency orders the steps, the most urgent first. repair is set if a replica is lost
 	// or has to leave its node.
 	urgency int
@@ -73,17 +73,17 @@ func (o *owner) steps() []step {
 	}
 	// The system partition comes last among equals, because the owner moves with it.
 	slices.SortStableFunc(all, func(a, b step) int {
-		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(a.partition-1, b.partition-1))
+		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(a.group-1, b.group-1))
 	})
 	return all
 }
 
-// stepTowards returns the next step of a partition towards the given nodes. It never reduces
-// the number of replicas below the replication factor: one on a dead or leaving node
-// stays in the table until there is a place for its successor.
+// stepTowards returns the next step of a group towards the given nodes. It never reduces the
+// number of replicas below the replication factor: one on a dead or leaving node stays in the
+// table until there is a place for its successor.
 func (o *owner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
-	s := step{partition: a.GetPartition(), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
+	s := step{group: a.GetPartition(), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
 	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(o.table.GetReplicationFactor()) {
 		return s, false
 	}
@@ -132,12 +132,12 @@ func (o *owner) replaceFailed(a *messages.Assignment) (step, bool) {
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
-		s := step{partition: a.GetPartition(), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
+		s := step{group: a.GetPartition(), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
 		to := o.spareNode(a)
 		if to == "" {
 			to = r.GetNodeId()
 			if excluded(o.memberState(to)) {
-				continue // it would be canceled immediately: see hopeless
+				continue // it would be canceled immediately; see cancelReason
 			}
 			s.renew[to] = true
 		}
@@ -161,8 +161,8 @@ func (o *owner) failureOf(a *messages.Assignment, r *messages.ReplicaAddress) st
 	return ""
 }
 
-// spareNode returns the node with the fewest replicas for its weight that may receive one
-// of a partition, preferably in a zone without one; empty: there is none.
+// spareNode returns the node with the fewest replicas for its weight that may receive one of a
+// group, preferably in a zone without one; empty: there is none.
 func (o *owner) spareNode(a *messages.Assignment) string {
 	taken, zones := map[string]bool{}, map[string]bool{}
 	for _, r := range a.GetReplicas() {
@@ -177,6 +177,7 @@ func (o *owner) spareNode(a *messages.Assignment) string {
 		}
 		load := float64(replicasOn(o.table, id)) / float64(max(m.GetWeight(), 1))
 		if zones[m.GetZone()] {
+			// Outweighs any load, so that a zone without a replica always wins.
 			load += 1e9
 		}
 		if best == "" || load < found {
@@ -193,9 +194,9 @@ func (o *owner) name(id string) string { return ring.NameOf(o.table, id) }
 func (o *owner) planned() (id string, list []*messages.Assignment) {
 	digest := xxhash.New()
 	for _, s := range o.steps() {
-		a := o.table.GetAssignments()[s.partition]
-		next := &messages.Assignment{Partition: s.partition, Replicas: a.GetReplicas(), Reason: s.reason}
-		fmt.Fprintf(digest, "%d", s.partition)
+		a := o.table.GetAssignments()[s.group]
+		next := &messages.Assignment{Partition: s.group, Replicas: a.GetReplicas(), Reason: s.reason}
+		fmt.Fprintf(digest, "%d", s.group)
 		for _, node := range s.nodes {
 			r := &messages.ReplicaAddress{NodeId: node}
 			if !s.renew[node] {

@@ -21,8 +21,8 @@ const tableBytesMax = actors.TurnBytesMax
 var (
 	// Register adds a node, or updates its name, addresses, boot or version.
 	Register = actors.NewCommand[*messages.RegisterMemberRequest, *messages.RingChange](ring.SystemKind, "Register")
-	// Move changes the targets of partitions and their preferred masters, if the table is
-	// still the one that the plan was based on.
+	// Move changes the targets of groups and their preferred masters, if the table is still the
+	// one that the plan was based on.
 	Move = actors.NewCommand[*messages.MoveRequest, *messages.RingChange](ring.SystemKind, "Move")
 	// Settle ends moves that have reached their targets.
 	Settle = actors.NewCommand[*messages.SettleRequest, *messages.RingChange](ring.SystemKind, "Settle")
@@ -66,7 +66,7 @@ func Behavior() *actors.Behavior {
 		actors.On(Move, move),
 		actors.On(Settle, settle),
 		actors.On(Split, split),
-		actors.On(Stand, stand),
+		actors.On(Stand, changeState),
 		actors.On(Remove, remove),
 		actors.On(Forget, forget),
 		actors.On(Approve, approve),
@@ -74,7 +74,7 @@ func Behavior() *actors.Behavior {
 		actors.On(Finalize, finalize),
 		actors.On(AwaitUpgrade, awaitUpgrade),
 		actors.On(Restore, restore),
-		actors.On(Recover, recovered),
+		actors.On(Recover, recordRecovery),
 		actors.Read(GetTable, getTable),
 		actors.MaxState(tableBytesMax),
 		actors.MaxReply(tableBytesMax),
@@ -143,6 +143,7 @@ func isOutdated(member, entry *messages.Member) bool {
 // keeps its replicas in the table until they are rebuilt elsewhere. It is considered
 // dead, because its successor has its place.
 func replaceMember(tx *actors.Tx[*messages.Table], old, member *messages.Member) {
+	// Package health recognizes replaced members in older tables by this suffix.
 	const digits = 6
 	id := old.GetNodeId()
 	old.Name += "-" + id[max(0, len(id)-digits):]

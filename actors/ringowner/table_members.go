@@ -9,9 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// formerMax limits the former members in the table. A node that was dropped from this
-// list is still not a member: the table lists none of its replicas, so they end when it
-// returns.
+// formerMax limits the former members in the table, which is sent whole at every change. A node
+// that was dropped from this list is still not a member: the table lists none of its replicas, so
+// they end when it returns.
 const formerMax = 1000
 
 // memberOf returns a member by its ID or name. The error lists all members.
@@ -30,15 +30,15 @@ func memberOf(table *messages.Table, who string) (*messages.Member, error) {
 	return nil, actors.Reject(RejectUnknown, "the cluster has no member %q; its members are %s", who, strings.Join(names, ", "))
 }
 
-// standingAt returns the index of a member's state.
-func standingAt(table *messages.Table, nodeID string) (at int, found bool) {
+// stateIndex returns the index of a member's state.
+func stateIndex(table *messages.Table, nodeID string) (at int, found bool) {
 	return slices.BinarySearchFunc(table.GetStandings(), nodeID, func(s *messages.Standing, id string) int {
 		return strings.Compare(s.GetNodeId(), id)
 	})
 }
 
-// stand changes the state of a member.
-func stand(tx *actors.Tx[*messages.Table], m *messages.StandRequest) (*messages.RingChange, error) {
+// changeState changes the state of a member.
+func changeState(tx *actors.Tx[*messages.Table], m *messages.StandRequest) (*messages.RingChange, error) {
 	table := tx.State
 	if err := checkFormed(table); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ var stateNames = map[messages.StandingState]string{ //nolint:gochecknoglobals //
 	messages.StandingState_STANDING_STATE_QUARANTINED: "quarantined",
 }
 
-// stateEffects says what follows from a state.
+// stateEffects describes the consequence of each state.
 var stateEffects = map[messages.StandingState]string{ //nolint:gochecknoglobals // constant
 	messages.StandingState_STANDING_STATE_DRAINED:     ": masterships move away, replicas stay",
 	messages.StandingState_STANDING_STATE_LEAVING:     ": its replicas move away",
@@ -77,7 +77,7 @@ var stateEffects = map[messages.StandingState]string{ //nolint:gochecknoglobals 
 // setState stores the state of a member and emits an event.
 func setState(tx *actors.Tx[*messages.Table], member *messages.Member, state messages.StandingState, reason string) {
 	table := tx.State
-	at, found := standingAt(table, member.GetNodeId())
+	at, found := stateIndex(table, member.GetNodeId())
 	switch {
 	case state == messages.StandingState_STANDING_STATE_UNSPECIFIED:
 		if found {
@@ -119,7 +119,7 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 		return nil, actors.Reject(RejectInvalid, "%s is the only member", member.GetName())
 	}
 	table.Members = slices.DeleteFunc(table.Members, func(o *messages.Member) bool { return o.GetNodeId() == id })
-	if at, found := standingAt(table, id); found {
+	if at, found := stateIndex(table, id); found {
 		table.Standings = slices.Delete(table.Standings, at, at+1)
 	}
 	setBlank(table, id, false)
@@ -148,7 +148,7 @@ func forget(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 		return nil, actors.Reject(RejectHolds, "%s has or had replicas; decommission it", member.GetName())
 	}
 	table.Members = slices.DeleteFunc(table.GetMembers(), func(o *messages.Member) bool { return o == member })
-	if at, found := standingAt(table, m.GetNode()); found {
+	if at, found := stateIndex(table, m.GetNode()); found {
 		table.Standings = slices.Delete(table.Standings, at, at+1)
 	}
 	setBlank(table, m.GetNode(), false)

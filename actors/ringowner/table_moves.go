@@ -40,7 +40,7 @@ func emit(tx *actors.Tx[*messages.Table], kind, node string, partition *uint64, 
 	})
 }
 
-// move changes the targets and preferred masters of partitions.
+// move changes the targets and preferred masters of groups.
 func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.RingChange, error) {
 	table := tx.State
 	if err := checkEpoch(table, m.GetEpoch()); err != nil {
@@ -161,7 +161,7 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 		}
 		now := table.GetAssignments()[p]
 		if now.GetShared() || len(now.GetTarget()) == 0 || !sameReplicas(sortedReplicas(now.GetTarget()), sortedReplicas(a.GetReplicas())) {
-			continue // it moves elsewhere by now, or has already settled
+			continue // it has another target by now, or has already settled
 		}
 		took := tx.Now().UnixNano() - now.GetSince()
 		assign(table, &messages.Assignment{Partition: p, Replicas: now.GetTarget()})

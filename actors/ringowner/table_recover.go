@@ -15,8 +15,8 @@ import (
 // repeated.
 var Recover = actors.NewCommand[*messages.RecoverRequest, *messages.RingChange](ring.SystemKind, "Recover")
 
-// recovered updates the table. The groups themselves have been changed already.
-func recovered(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) (*messages.RingChange, error) {
+// recordRecovery updates the table. The groups themselves have been changed already.
+func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) (*messages.RingChange, error) {
 	table := tx.State
 	if err := checkFormed(table); err != nil {
 		return nil, err

@@ -10,11 +10,11 @@ import (
 // partitions serve no client. Each request can be repeated.
 var Restore = actors.NewCommand[*messages.RestoreRequest, *messages.RingChange](ring.SystemKind, "Restore")
 
-// RejectRestored says that the cluster already contains a backup, or a part of another one.
+// RejectRestored means that the cluster already contains a backup, or a part of another one.
 const RejectRestored = "restored"
 
-// RejectLevel says that the request would write data that older programs cannot read, and members
-// can still be downgraded.
+// RejectLevel means that the request would write data that older programs cannot read, and
+// members can still be downgraded.
 const RejectLevel = "level"
 
 func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messages.RingChange, error) {
@@ -50,11 +50,11 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 // backup. The first step makes it impossible to complete the restore. No client is served
 // before the second one, so the data that the partitions delete was never visible.
 func abortRestore(table *messages.Table, m *messages.RestoreRequest) (*messages.RingChange, error) {
-	underWay := table.GetRestoring() != 0 && table.GetRestoredBackup() == m.GetBackup()
+	inProgress := table.GetRestoring() != 0 && table.GetRestoredBackup() == m.GetBackup()
 	switch {
-	case !underWay && table.GetRestoredBackup() == "":
+	case !inProgress && table.GetRestoredBackup() == "":
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil // already aborted
-	case !underWay:
+	case !inProgress:
 		return nil, actors.Reject(RejectRestored, "backup %s is not being restored", m.GetBackup())
 	case m.GetDone():
 		table.Restoring, table.RestoredBackup, table.RestoreAborted = 0, "", false

@@ -21,7 +21,7 @@ var (
 	AwaitUpgrade = actors.NewCommand[*messages.AwaitUpgradeRequest, *messages.RingChange](ring.SystemKind, "AwaitUpgrade")
 )
 
-// RejectOldProgram says that a member's program does not support the level.
+// RejectOldProgram means that a member's program does not support the level.
 const RejectOldProgram = "old_program"
 
 func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) {

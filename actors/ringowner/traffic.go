@@ -16,14 +16,15 @@ type traffic struct {
 }
 
 const (
-	// moveWhole is the cost of moving a partition of moveBytes or more.
+	// moveWhole is the cost of moving a group of moveBytes or more. Smaller groups cost less,
+	// down to 1, so up to 32 of them share one slot of Limits.MovesMax.
 	moveWhole = 32
 	// moveBytes is the size from which copying the data dominates a move. Below it, a
 	// move is a few messages and writes with little impact on disks and links.
 	moveBytes = 8 << 20
 )
 
-// moveCost returns the cost of moving a partition, by its size: at least 1.
+// moveCost returns the cost of moving a group, by its size: at least 1.
 func moveCost(m master) int {
 	return min(moveWhole, 1+int(min(m.GetBytes(), moveBytes)*moveWhole/moveBytes))
 }
@@ -42,18 +43,18 @@ func (o *owner) traffic(masters map[uint64]master) *traffic {
 	return t
 }
 
-// spread orders equally urgent steps so that large moves alternate between senders. The move rate
-// is per sender, and neighboring groups usually have the same master.
+// spread orders equally urgent steps so that large moves alternate between senders. The rate
+// limit for moves applies per sender, and neighboring groups usually have the same master.
 func (t *traffic) spread(steps []step, masters map[uint64]master) []step {
 	queued, ahead := map[string]int{}, map[uint64]int{}
 	for _, s := range steps {
-		if m := masters[s.partition]; !s.reorder && moveCost(m) == moveWhole {
-			ahead[s.partition] = t.sending[m.node] + queued[m.node]
+		if m := masters[s.group]; !s.reorder && moveCost(m) == moveWhole {
+			ahead[s.group] = t.sending[m.node] + queued[m.node]
 			queued[m.node]++
 		}
 	}
 	slices.SortStableFunc(steps, func(a, b step) int {
-		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(ahead[a.partition], ahead[b.partition]))
+		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(ahead[a.group], ahead[b.group]))
 	})
 	return steps
 }

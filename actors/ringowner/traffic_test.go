@@ -25,14 +25,14 @@ func TestLargeMovesAlternateBetweenSenders(t *testing.T) {
 			var steps []step
 			for p, node := range []string{"a", "a", "a", "b", "b", "c"} {
 				masters[uint64(p)] = master{node, &messages.ReplicaReport{Bytes: tc.bytes}}
-				steps = append(steps, step{partition: uint64(p), urgency: urgentBalance})
+				steps = append(steps, step{group: uint64(p), urgency: urgentBalance})
 				if p < tc.dead {
 					steps[p].urgency = urgentDead
 				}
 			}
 			var got []uint64
 			for _, s := range (&traffic{sending: tc.sending}).spread(steps, masters) {
-				got = append(got, s.partition)
+				got = append(got, s.group)
 			}
 			if !slices.Equal(got, tc.want) {
 				t.Errorf("the order is %v, want %v", got, tc.want)

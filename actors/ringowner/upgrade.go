@@ -22,8 +22,8 @@ func (o *owner) raiseClusterLevel() bool {
 	return o.command(RaiseLevel.Name(), &messages.RaiseLevelRequest{Level: least}, func() { o.observe(Event{Kind: Level, Epoch: uint64(least)}) })
 }
 
-// awaitSteps is how many times the owner records the time since an upgrade. A new owner
-// loses at most one of these steps.
+// awaitSteps is how many times the owner records the time since an upgrade: hourly by default. A
+// new owner loses at most one of these steps.
 const awaitSteps = 24
 
 // finalizeUpgrade finalizes an upgrade after FinalizeAfter without a downgrade.

@@ -36,13 +36,13 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		}
 	}
 	for _, s := range o.dueSteps() {
-		a := o.table.GetAssignments()[s.partition]
+		a := o.table.GetAssignments()[s.group]
 		if s.reorder || len(v.GetMoves()) >= movesShown {
 			continue
 		}
 		wait := o.assignmentFor(a, s, &messages.MoveRequest{})
 		o.addMove(v, &messages.OwnerMove{
-			Partition: s.partition, From: a.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
+			Partition: s.group, From: a.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
 		})
 	}
 	o.viewMembers(v, masters)
@@ -61,7 +61,7 @@ func (o *owner) addMove(v *messages.OwnerView, move *messages.OwnerMove) {
 	}
 }
 
-// movesShown limits the moves in a reply.
+// movesShown stops a reply from listing more queued moves, so that it fits into a message.
 const movesShown = 4096
 
 func (o *owner) viewMove(a *messages.Assignment, m master) *messages.OwnerMove {
@@ -100,7 +100,7 @@ func (o *owner) viewMembers(v *messages.OwnerView, masters map[uint64]master) {
 			view.SettlesMs = uint64(o.stableIn(id).Milliseconds())
 		}
 		if !view.GetSilent() {
-			view.ReportAgeMs = uint64((o.now - o.contacts[id].heard) / 1e6)
+			view.ReportAgeMs = uint64((o.now - o.contacts[id].reportedAt) / 1e6)
 		}
 		v.Members = append(v.Members, view)
 	}

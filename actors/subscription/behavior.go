@@ -1,14 +1,3 @@
-// Package subscription stores subscriptions and decides which event to deliver when. It has no
-// I/O of its own, so nodes and the simulator run the same code.
-//
-// Subscriptions are actors of a reserved kind, which makes them replicated and part of backups.
-// The catalog has the definitions, and sends each change to the subscription's cursors, one in
-// each partition. A cursor has a position in its partition's events, and a queue for each actor
-// with undelivered events before that position. A failing event thus blocks only its own actor.
-//
-// The [Deliverer] on the master's node works in rounds: it loads the queues that are due, reads
-// new events with a watch, posts them, and commits the result to the cursor. After a crash, the
-// next master repeats the round.
 package subscription
 
 import (

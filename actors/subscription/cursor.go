@@ -14,12 +14,15 @@ import (
 )
 
 const (
-	// dueEventsMax and dueBytesMax limit the queued events of one round.
+	// dueEventsMax and dueBytesMax limit the queued events that one round loads, and so the size
+	// of the query's reply.
 	dueEventsMax = 256
 	dueBytesMax  = 1 << 20
-	// idleWait is the longest wait for new events.
+	// idleWait is the longest wait for new events, which is also the longest that a watch may
+	// wait.
 	idleWait = 20 * time.Second
-	// The delay after a failed attempt doubles from retryFirst to retryMax.
+	// The delay after a failed attempt doubles from retryFirst to retryMax. A brief outage costs
+	// about a second, and a long one few attempts.
 	retryFirst = time.Second
 	retryMax   = 5 * time.Minute
 )
@@ -122,6 +125,7 @@ func changeQueue(tx turn, change *messages.QueueChange) {
 	}
 	if q := startingWith(change.GetFailed()); q != nil {
 		delay := min(retryFirst<<min(q.GetAttempts(), 16), retryMax)
+		// Up to a fifth less, so that queues that failed together don't retry together.
 		jitter := tx.Rand().Int64N(int64(delay / 5))
 		q.Attempts++
 		q.Error, q.Due = change.GetError(), tx.Now().UnixNano()+max(int64(delay)-jitter, change.GetRetryAfter())

@@ -29,6 +29,7 @@ type Environment interface {
 }
 
 const (
+	// callTimeout limits a call to the cluster. It leaves time for an election.
 	callTimeout = 10 * time.Second
 	// callRetry is the delay after a failed call to the cluster.
 	callRetry = time.Second
@@ -94,7 +95,7 @@ type worker struct {
 	overloaded bool
 }
 
-// reload starts over, unless a round does so at its end, or the worker has ended.
+// reload loads the cursor again, unless a running round will do so or the worker has ended.
 func (w *worker) reload() {
 	if w.round == nil && w.workers[w.key] == w {
 		w.load()
@@ -176,7 +177,7 @@ func (w *worker) commit(result *messages.DeliveryRound) {
 // pauseGone pauses a subscription whose endpoint wants no more events. If the call fails, the
 // event's next attempt repeats it.
 func (w *worker) pauseGone(s *messages.Subscription) {
-	payload, _ := proto.Marshal(&messages.UpdateSubscription{Name: s.GetName(), ClusterId: new(""), GoneUrl: s.GetUrl()}) // its texts were decoded
+	payload, _ := proto.Marshal(&messages.UpdateSubscription{Name: s.GetName(), ClusterId: new(""), GoneUrl: s.GetUrl()}) // its strings are valid UTF-8: they were decoded
 	c := &messages.Call{Kind: kind, Key: CatalogKey, Method: Update.Name(), Payload: payload, TimeoutMs: uint32(callTimeout.Milliseconds())}
 	w.env.Submit(c, func(r *messages.Reply) {
 		if r.GetCode() == messages.Code_CODE_OK {

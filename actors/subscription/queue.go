@@ -9,7 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A cursor that has reached one of these limits reads no new events.
+// A cursor that has reached one of these limits reads no new events. The queues are listed in its
+// state, which every round rewrites, and their events are replicated.
 const (
 	queuesMax      = 100
 	queuedBytesMax = 8 << 20

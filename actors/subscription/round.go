@@ -10,14 +10,16 @@ import (
 )
 
 const (
-	// postsMax limits the concurrent posts of one cursor.
+	// postsMax limits the concurrent posts of one cursor, so that one partition cannot fill the
+	// throttle's largest window.
 	postsMax = 4
 	// roundTime is how long a round starts posts. It then queues the remaining events, so that
 	// a slow endpoint does not delay the commit.
 	roundTime = 2 * time.Second
 	// throttleWait is how long a round waits for its first post. It then queues its events, so
 	// that they cannot expire.
-	throttleWait  = 30 * time.Second
+	throttleWait = 30 * time.Second
+	// errorBytesMax limits the error text of a queue, which is part of the cursor's state.
 	errorBytesMax = 200
 )
 
@@ -33,8 +35,8 @@ type round struct {
 	started, waiting, posts int
 	// begun is set from the first post on.
 	begun bool
-	// interrupted means that the round starts no more posts: its time is over, or the
-	// subscription has changed. ended is set from the commit on.
+	// interrupted means that the round starts no more posts: its time is up, or the subscription
+	// has changed. ended is set from the commit on.
 	interrupted, ended bool
 }
 
@@ -50,7 +52,8 @@ type overduePost struct {
 // lane has the events of one actor in a round.
 type lane struct {
 	change *messages.QueueChange
-	// events are those left to post. The first queued of them are from the actor's queue.
+	// events are those left to post. queued counts those at the front that came from the actor's
+	// queue.
 	events []*messages.OutboundEvent
 	queued int
 }

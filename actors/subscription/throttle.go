@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// EndpointError is a failed post whose response says how to continue.
+// EndpointError is a failed post whose response indicates how to continue.
 type EndpointError struct {
 	Message string
 	// RetryAfter is the shortest delay before the event's next attempt.
@@ -31,15 +31,16 @@ func endpointError(err error) *EndpointError {
 }
 
 const (
-	// The window is how many posts of a subscription a node runs at once. It grows with each
-	// success, and halves when the endpoint is overloaded.
+	// The window is how many posts of a subscription a node runs at once. As in TCP, it starts
+	// small, grows by one with each success, and halves when the endpoint is overloaded.
 	windowFirst = 4
 	windowMax   = 32
 	// A post that takes longer than overdueAfter leaves the window and its round, so that it
 	// delays no other actor. unansweredMax limits all posts, including these.
 	overdueAfter  = time.Second
 	unansweredMax = 64
-	// pauseMin and pauseMax limit a pause of all posts. An operator cannot end it early.
+	// pauseMin and pauseMax limit a pause of all posts. The maximum is short because an operator
+	// cannot end a pause early.
 	pauseMin = time.Second
 	pauseMax = time.Minute
 )

@@ -38,7 +38,7 @@ type Event struct {
 	Who string
 	// Why is the reason of the failure or quarantine.
 	Why string
-	// When is the node's clock at the newest tick, nanoseconds since 1970.
+	// When is the time of the newest tick, in nanoseconds.
 	When int64
 	// Attempt numbers the failure or restart within the policy's period.
 	Attempt int
@@ -67,7 +67,7 @@ type Report struct {
 	Reason any
 	// Failures is the number of failures within the policy's period.
 	Failures int
-	// When is the node's clock, nanoseconds since 1970.
+	// When is the time of the newest tick, in nanoseconds.
 	When int64
 }
 

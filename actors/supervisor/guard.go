@@ -39,8 +39,8 @@ func (g *guarded) Receive(ctx actor.Context) {
 	g.inner.Receive(ctx)
 }
 
-// GuardMiddleware does the same for actors of which only the Props are available. It
-// costs an allocation for every message, so prefer Guard for busy actors.
+// GuardMiddleware does the same for actors whose producer is hidden in Props. It costs an
+// allocation for every message, so prefer Guard for busy actors.
 func GuardMiddleware(report func(who *actor.PID, reason any)) actor.ReceiverMiddleware {
 	return func(next actor.ReceiverFunc) actor.ReceiverFunc {
 		return func(ctx actor.ReceiverContext, envelope *actor.MessageEnvelope) {

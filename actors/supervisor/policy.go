@@ -1,19 +1,3 @@
-// Package supervisor restarts the failed actors of a node. A failed child is stopped
-// completely, with all its own children, and then spawned again from durable state.
-//
-// Restarts are limited, as in Erlang: at most Intensity restarts within Period, then the
-// supervisor gives up. Unlike in Erlang, the waits between restarts grow, so that an
-// external problem has time to disappear. Giving up is a message to an actor that can
-// react, never an escalation.
-//
-// The parent restarts its children on a call.Tick, since actors have no timers.
-//
-// protoactor's own strategies are not used because of three defects: their "exponential"
-// backoff is linear and never ends, a restart that reaches a stopping child revives it,
-// and an escalation at the top ends the process.
-//
-// Supervisors multiply: a parent with intensity 10 over children with intensity 10 allows
-// 100 restarts. Keep the product small.
 package supervisor
 
 import "time"

@@ -39,24 +39,24 @@ type Trail struct {
 	Number uint64
 	// Node is the node of the current attempt; empty while the request is queued.
 	Node string
-	// Held is when the request was first queued, by the node's clock, or 0.
-	Held int64
-	// AskAgain is when the current attempt at another node counts as lost, by the node's clock.
-	AskAgain int64
+	// QueuedAt is when the request was first queued, by the node's clock, or 0.
+	QueuedAt int64
+	// ResendAt is when the current attempt at another node counts as lost, by the node's clock.
+	ResendAt int64
 	// Own: the coordinator numbered the request, in its session of that generation.
 	Generation uint64
 	Own        bool
 	// Listed: the request is in the coordinator's list of local requests.
 	Listed bool
-	// Attempt counts the attempts so far, Silences those that were lost.
-	Attempt  uint16
-	Silences uint8
+	// Attempt counts the attempts so far, and Unanswered those that timed out.
+	Attempt    uint16
+	Unanswered uint8
 	// Unsure: the outcome of an earlier attempt is unknown.
 	Unsure bool
-	// Copies counts the replicas that were asked instead of the master. Copy: the current
-	// attempt is at one.
-	Copies uint8
-	Copy   bool
+	// ReplicasTried counts the replicas that were asked instead of the master. AtReplica is set
+	// while the current attempt is at one of them.
+	ReplicasTried uint8
+	AtReplica     bool
 }
 
 // Rerouted reports whether a reply with this code goes to Redirect. It comes from one replica,

@@ -9,7 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 )
 
-// blockBytes is the size of an Arena's allocations.
+// blockBytes is the size of an Arena's allocations, the largest of Go's small size classes.
+// Slices above an eighth of it get their own memory, which bounds the unused end of a block.
 const blockBytes = 32 << 10
 
 // Arena builds many keys and values in few allocations. They share memory, so they should have
@@ -29,12 +30,12 @@ func (a *Arena) take(size int) []byte {
 	return b
 }
 
-// Key is the function Key.
+// Key is like the function [Key], but allocates in the arena.
 func (a *Arena) Key(space uint64, relative []byte) []byte {
 	return append(appendSpace(a.take(spaceBytes+len(relative)), space), relative...)
 }
 
-// ActorKey is the function ActorKey.
+// ActorKey is like the function [ActorKey], but allocates in the arena.
 func (a *Arena) ActorKey(space uint64, id actors.ActorID) []byte {
 	k := appendSpace(a.take(spaceBytes+2+len(id.Kind)+len(id.Key)), space)
 	return append(appendNames(append(k, rowActor), id.Kind), id.Key...)

@@ -18,7 +18,7 @@ type View struct {
 	partition uint64
 	snapshot  Snapshot
 	applied   *messages.AppliedRow
-	// from is the key of the next row; rows and checksum are of those before it.
+	// from is the key of the next row; rows and checksum cover those before it.
 	from           []byte
 	rows, checksum uint64
 	number         uint64
@@ -33,10 +33,10 @@ func NewView(partition uint64, s Snapshot, applied *messages.AppliedRow, size in
 	return &View{partition: partition, snapshot: s, applied: applied, from: from, size: size}
 }
 
-// Index is that of the newest entry whose effects are in the view.
+// Index returns the index of the newest entry whose effects are in the view.
 func (v *View) Index() uint64 { return v.applied.GetIndex() }
 
-// Next reads the next chunk; nil behind the last one.
+// Next reads the next chunk; nil after the last one.
 func (v *View) Next() (*messages.BackupChunk, error) {
 	if v.done {
 		return nil, nil
@@ -46,7 +46,7 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	piece, _, next, err := ReadPiece(v.snapshot, v.from, end, v.size)
 	for _, row := range piece {
 		if err == nil {
-			err = errors.Join(v.unleap(row), v.convertCursor(row))
+			err = errors.Join(v.toWallTime(row), v.convertCursor(row))
 		}
 	}
 	if err != nil {
@@ -63,9 +63,9 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	return c, nil
 }
 
-// unleap gives a session or an event the time that clocks showed: the log that it is
+// toWallTime converts the time of a session or an event to wall time, because the log that it is
 // restored to has leaps of its own.
-func (v *View) unleap(row *messages.Row) error {
+func (v *View) toWallTime(row *messages.Row) error {
 	if row.GetKey()[0] == rowEvent {
 		e := &messages.EventRow{}
 		if err := proto.Unmarshal(row.GetValue(), e); err != nil {
@@ -90,7 +90,7 @@ func (v *View) unleap(row *messages.Row) error {
 	return err
 }
 
-// Close lets the store forget the view. It may be called again.
+// Close releases the view's snapshot. It may be called again.
 func (v *View) Close() error {
 	v.done = true
 	return v.snapshot.Close()
@@ -112,25 +112,25 @@ func (b *BackupCheck) Rows() uint64 { return b.rows }
 // Chunks is the number of chunks so far.
 func (b *BackupCheck) Chunks() uint64 { return b.next }
 
-// Done reports whether the last chunk came.
+// Done reports whether the last chunk was added.
 func (b *BackupCheck) Done() bool { return b.done }
 
-// Add checks the next chunk: its place, its checksum, the order of its rows, and
-// with the last one the sums over all.
+// Add checks the next chunk: its number, its checksum and the order of its rows. For the last
+// chunk, it also checks the totals.
 func (b *BackupCheck) Add(partition uint64, c *messages.BackupChunk) error {
 	switch {
 	case c.GetFailure() != "":
 		return errors.New(c.GetFailure())
 	case b.done:
-		return fmt.Errorf("chunk %d comes behind the last one", c.GetNumber())
+		return fmt.Errorf("chunk %d follows the last one", c.GetNumber())
 	case c.GetPartition() != partition || c.GetNumber() != b.next:
-		return fmt.Errorf("chunk %d of partition %d stands where chunk %d of partition %d should be", c.GetNumber(), c.GetPartition(), b.next, partition)
+		return fmt.Errorf("found chunk %d of partition %d, expected chunk %d of partition %d", c.GetNumber(), c.GetPartition(), b.next, partition)
 	case Checksum(c.GetRows()) != c.GetChecksum():
-		return fmt.Errorf("chunk %d has the checksum %x, and its rows have %x", c.GetNumber(), c.GetChecksum(), Checksum(c.GetRows()))
+		return fmt.Errorf("chunk %d has the checksum %x, but its rows have %x", c.GetNumber(), c.GetChecksum(), Checksum(c.GetRows()))
 	}
 	for _, row := range c.GetRows() {
 		if b.last != nil && bytes.Compare(row.GetKey(), b.last) <= 0 {
-			return fmt.Errorf("chunk %d: the row %x does not come behind %x", c.GetNumber(), row.GetKey(), b.last)
+			return fmt.Errorf("chunk %d: row %x does not sort after %x", c.GetNumber(), row.GetKey(), b.last)
 		}
 		b.last = slices.Clip(row.GetKey())
 	}
@@ -142,7 +142,7 @@ func (b *BackupCheck) Add(partition uint64, c *messages.BackupChunk) error {
 	}
 	b.done = true
 	if b.rows != c.GetTotalRows() || b.checksum != c.GetTotalChecksum() {
-		return fmt.Errorf("%d rows with the checksum %x are there, and %d with %x should be", b.rows, b.checksum, c.GetTotalRows(), c.GetTotalChecksum())
+		return fmt.Errorf("found %d rows with the checksum %x, expected %d with %x", b.rows, b.checksum, c.GetTotalRows(), c.GetTotalChecksum())
 	}
 	if c.GetApplied() == nil {
 		return fmt.Errorf("the last chunk, %d, has no applied row", c.GetNumber())
@@ -150,7 +150,7 @@ func (b *BackupCheck) Add(partition uint64, c *messages.BackupChunk) error {
 	return nil
 }
 
-// DecodeChunk reads a chunk as it is in a file.
+// DecodeChunk decodes a chunk of a backup file.
 func DecodeChunk(data []byte) (*messages.BackupChunk, error) {
 	c := &messages.BackupChunk{}
 	if err := (proto.UnmarshalOptions{RecursionLimit: chunkDepth}).Unmarshal(data, c); err != nil {
@@ -159,5 +159,6 @@ func DecodeChunk(data []byte) (*messages.BackupChunk, error) {
 	return c, nil
 }
 
-// chunkDepth limits how deep messages in a chunk are nested.
+// chunkDepth limits the nesting of messages in a chunk, so that a damaged file cannot exhaust the
+// stack. Valid chunks need only a few levels.
 const chunkDepth = 20

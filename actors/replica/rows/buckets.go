@@ -11,8 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Buckets reads the buckets of one actor: what the store does not have yet, then the
-// store. It implements actors.Buckets.
+// Buckets reads the buckets of one actor, from its overlay and the store. It implements
+// actors.Buckets.
 type Buckets struct {
 	store Store
 	space uint64
@@ -25,16 +25,16 @@ func NewBuckets(s Store, space uint64, id actors.ActorID, over *Overlay) *Bucket
 	return &Buckets{store: s, space: space, id: id, over: over}
 }
 
-func (s *Buckets) key(bucket string, key []byte) []byte {
-	return append(appendNames(BucketPrefix(s.space, s.id), bucket), key...)
+func (b *Buckets) key(bucket string, key []byte) []byte {
+	return append(appendNames(BucketPrefix(b.space, b.id), bucket), key...)
 }
 
 // Get implements actors.Buckets.
-func (s *Buckets) Get(bucket string, key []byte) ([]byte, bool, error) {
-	if value, found, known := s.over.get(bucket, key); known {
+func (b *Buckets) Get(bucket string, key []byte) ([]byte, bool, error) {
+	if value, found, known := b.over.get(bucket, key); known {
 		return bytes.Clone(value), found, nil
 	}
-	value, found, err := s.store.Get(s.key(bucket, key))
+	value, found, err := b.store.Get(b.key(bucket, key))
 	if err != nil {
 		return nil, false, ReadError(fmt.Errorf("read an entry of bucket %q: %w", bucket, err))
 	}
@@ -42,14 +42,14 @@ func (s *Buckets) Get(bucket string, key []byte) ([]byte, bool, error) {
 }
 
 // Scan implements actors.Buckets.
-func (s *Buckets) Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
-	over, hidden := s.over.between(bucket, from, to)
+func (b *Buckets) Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
+	over, hidden := b.over.between(bucket, from, to)
 	m := &merge{over: over, visit: visit, reverse: reverse}
 	if reverse {
 		slices.Reverse(over)
 	}
 	if !hidden {
-		if err := s.stored(bucket, from, to, reverse, m.stored); err != nil {
+		if err := b.stored(bucket, from, to, reverse, m.stored); err != nil {
 			return ReadError(fmt.Errorf("scan bucket %q: %w", bucket, err))
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Buckets) Scan(bucket string, from, to []byte, reverse bool, visit func(
 	return nil
 }
 
-// merge visits what the overlay and the store have, in order; the overlay wins.
+// merge visits the entries of the overlay and the store in order; the overlay wins.
 type merge struct {
 	over    []*messages.BucketWrite
 	visit   func(key, value []byte) bool
@@ -79,7 +79,7 @@ func (m *merge) stored(key, value []byte) bool {
 		m.over = m.over[1:]
 		m.give(w)
 		if order == 0 {
-			return !m.ended // the overlay's entry stands in its place
+			return !m.ended // the overlay's entry replaces it
 		}
 	}
 	if !m.ended && !m.visit(key, value) {
@@ -111,14 +111,14 @@ const (
 )
 
 // stored scans the entries in the store, a page at a time.
-func (s *Buckets) stored(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
-	prefix := s.key(bucket, nil)
+func (b *Buckets) stored(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
+	prefix := b.key(bucket, nil)
 	low, high := append(bytes.Clone(prefix), from...), PrefixEnd(prefix)
 	if len(to) > 0 {
 		high = append(bytes.Clone(prefix), to...)
 	}
 	for bytes.Compare(low, high) < 0 {
-		page, more, err := s.page(low, high, reverse)
+		page, more, err := b.page(low, high, reverse)
 		if err != nil {
 			return err
 		}
@@ -140,12 +140,12 @@ func (s *Buckets) stored(bucket string, from, to []byte, reverse bool, visit fun
 	return nil
 }
 
-// page reads some entries; more says that there may be others behind them.
-func (s *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, more bool, err error) {
+// page reads some entries; more is set if others may follow.
+func (b *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, more bool, err error) {
 	size := 0
-	scan := s.store.Scan
+	scan := b.store.Scan
 	if reverse {
-		scan = s.store.ScanBack
+		scan = b.store.ScanBack
 	}
 	err = scan(low, high, func(key, value []byte) error {
 		size += len(key) + len(value)
@@ -163,20 +163,20 @@ func (s *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, mo
 
 // Names returns the buckets that have writes in the overlay or entries in the store, in
 // order, but no more than limit.
-func (s *Buckets) Names(limit int) ([]string, error) {
+func (b *Buckets) Names(limit int) ([]string, error) {
 	set := map[string]bool{}
-	s.over.mu.Lock()
-	for name := range s.over.writes {
+	b.over.mu.Lock()
+	for name := range b.over.writes {
 		bucket, _, _ := bytes.Cut([]byte(name), []byte{0})
 		set[string(bucket)] = true
 	}
-	hidden := s.over.cleared != nil
-	s.over.mu.Unlock()
-	prefix := BucketPrefix(s.space, s.id)
+	hidden := b.over.cleared != nil
+	b.over.mu.Unlock()
+	prefix := BucketPrefix(b.space, b.id)
 	from, to := prefix, PrefixEnd(prefix)
 	for !hidden && len(set) < limit {
-		// One entry names the bucket; the next one is sought behind the bucket.
-		err := s.store.Scan(from, to, func(key, _ []byte) error {
+		// One entry is enough to name a bucket, so the next scan starts after that bucket.
+		err := b.store.Scan(from, to, func(key, _ []byte) error {
 			bucket, _, _ := bytes.Cut(key[len(prefix):], []byte{0})
 			set[string(bucket)] = true
 			from = append(append(bytes.Clone(prefix), bucket...), 1)
@@ -194,12 +194,12 @@ func (s *Buckets) Names(limit int) ([]string, error) {
 
 // Each visits the entries of a bucket, in order, until visit returns false. It keeps a
 // view of the store open: visit must be quick.
-func (s *Buckets) Each(bucket string, visit func(key, value []byte) bool) error {
-	over, hidden := s.over.between(bucket, nil, nil)
+func (b *Buckets) Each(bucket string, visit func(key, value []byte) bool) error {
+	over, hidden := b.over.between(bucket, nil, nil)
 	m := &merge{over: over, visit: visit}
-	prefix := s.key(bucket, nil)
+	prefix := b.key(bucket, nil)
 	if !hidden {
-		err := s.store.Scan(prefix, PrefixEnd(prefix), func(key, value []byte) error {
+		err := b.store.Scan(prefix, PrefixEnd(prefix), func(key, value []byte) error {
 			if !m.stored(key[len(prefix):], value) {
 				return ErrStop
 			}

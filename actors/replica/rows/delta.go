@@ -6,12 +6,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// deltaAbove is the size in bytes from which a state is shipped as a delta:
-// below, the bookkeeping costs more than the bytes.
+// deltaAbove is the size in bytes above which a state may be logged as a delta. For smaller
+// states, the bookkeeping costs more than it saves.
 const deltaAbove = 1 << 10
 
-// StateChange is how a state goes into the log: whole, or, where that is much
-// shorter, as what lies between the longest common head and tail.
+// StateChange returns the form in which a state is logged. That is the whole state or, if it is
+// less than half as long, the part between the longest common prefix and suffix. A delta counts
+// as 32 bytes longer, for its own fields.
 func StateChange(before, after []byte) *messages.StateChange {
 	if len(after) > deltaAbove && len(before) > 0 {
 		if d := makeDelta(before, after); len(d.GetMiddle())+32 < len(after)/2 {
@@ -34,7 +35,7 @@ func makeDelta(before, after []byte) *messages.StateDelta {
 	return &messages.StateDelta{Prefix: uint64(head), Suffix: uint64(tail), Middle: after[head : len(after)-tail]}
 }
 
-// ApplyDelta makes the state after from the one before.
+// ApplyDelta returns the state that results from applying a delta to the previous one.
 func ApplyDelta(before []byte, d *messages.StateDelta) ([]byte, error) {
 	size := uint64(len(before))
 	if d.GetPrefix() > size || d.GetSuffix() > size-d.GetPrefix() {

@@ -16,8 +16,8 @@ import (
 // from those that the master computed. FuzzDecodeEffects compares the two decoders.
 func DecodeEffects(data []byte) (*messages.Entry, error) { return new(Decoder).Decode(data) }
 
-// Decoder decodes entries into the same memory again and again, which then is in the
-// processor's cache. The zero value is ready to use.
+// Decoder decodes entries into memory that it reuses, and that therefore stays in the processor's
+// cache. The zero value is ready to use.
 type Decoder struct {
 	slab  []decodedTurn
 	turns []*messages.Turn
@@ -137,7 +137,7 @@ func decodeTurn(data []byte, last, t *messages.Turn, id *messages.RequestID, cha
 	return decodeKnown(rare, t)
 }
 
-// appendRare copies a field that protobuf is to decode.
+// appendRare copies a field for protobuf to decode.
 func appendRare(b []byte, tag, number uint64, value []byte) []byte {
 	b = protowire.AppendVarint(b, tag)
 	switch tag & 7 {
@@ -148,10 +148,10 @@ func appendRare(b []byte, tag, number uint64, value []byte) []byte {
 	case length:
 		return protowire.AppendBytes(b, value)
 	}
-	return protowire.AppendFixed32(b, 0) // of no field that is known
+	return protowire.AppendFixed32(b, 0) // no known field has this type
 }
 
-// shared returns the text of b, without memory of its own if it is that of before.
+// shared returns b as a string. If that equals before, it returns before and allocates nothing.
 func shared(b []byte, before string) string {
 	if string(b) == before {
 		return before
@@ -184,7 +184,7 @@ func decodeChange(data []byte, change *messages.StateChange, whole *messages.Sta
 		case 2<<3 | varint:
 			change.Change = &messages.StateChange_Deleted{Deleted: number != 0}
 		case 10<<3 | length:
-			// As protobuf has it, a message that comes twice is merged.
+			// As in protobuf, a message that occurs twice is merged.
 			d := change.GetDelta()
 			if d == nil {
 				d = &messages.StateDelta{}
@@ -198,15 +198,15 @@ func decodeChange(data []byte, change *messages.StateChange, whole *messages.Sta
 	})
 }
 
-// The wire types of the fields, as they stand in their tags.
+// The wire types of the fields, as they appear in their tags.
 const (
 	varint  = uint64(protowire.VarintType)
 	fixed64 = uint64(protowire.Fixed64Type)
 	length  = uint64(protowire.BytesType)
 )
 
-// eachField visits the fields of a message by their tags, field number and wire
-// type: number for numeric ones, value for the others.
+// eachField visits the fields of an encoded message. tag combines the field number and the wire
+// type. Numeric fields are passed in number, the others in value.
 func eachField(data []byte, visit func(tag, number uint64, value []byte) error) error {
 	for len(data) > 0 {
 		field, kind, n := protowire.ConsumeTag(data)

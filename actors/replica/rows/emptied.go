@@ -21,7 +21,8 @@ func Emptied(now time.Time, receivers []uint64) *messages.AppliedRow {
 	return applied
 }
 
-// emptiedMin is a time in 2005, in microseconds.
+// emptiedMin is a time in 2005, in microseconds. It is below every real date and above every
+// counter that started at 0.
 const emptiedMin = 1 << 50
 
 // WasEmptied reports whether a partition's applied row descends from one of Emptied, also

@@ -64,8 +64,8 @@ func HasSplit(data []byte) (has bool) {
 	return has
 }
 
-// SeparateEffects returns the entries that the partitions of a group would have in logs of
-// their own. It takes e apart.
+// SeparateEffects returns the entries that the partitions of a group would have in logs of their
+// own. It modifies e and reuses its parts.
 func SeparateEffects(e *messages.Entry, group uint64, count int) []*messages.Entry {
 	all := make([]*messages.Entry, count+1) // the last one collects what is out of range
 	for i := range all {

@@ -35,13 +35,13 @@ func IndexCovers(row *messages.IndexRow, key string) bool {
 }
 
 // parseIndexKey parses the key of an IndexRow or of an entry.
-func parseIndexKey(sort byte, key []byte) (*Parsed, error) {
+func parseIndexKey(rowType byte, key []byte) (*Parsed, error) {
 	kind, rest, _ := bytes.Cut(key, []byte{0})
-	if len(rest) < index.IDBytes || sort == rowIndex && len(rest) > index.IDBytes {
+	if len(rest) < index.IDBytes || rowType == rowIndex && len(rest) > index.IDBytes {
 		return nil, errors.New("it names no index")
 	}
 	p := &Parsed{Number: binary.BigEndian.Uint64(rest)}
-	if sort == rowIndex {
+	if rowType == rowIndex {
 		p.Sort, p.Value, p.Name = "index", &messages.IndexRow{}, string(kind)
 		return p, actors.ValidateKind(p.Name)
 	}

@@ -11,19 +11,18 @@ import (
 // that byte order is numeric order.
 //
 //	0x01 ...                      the node's own rows; no replica reads them
-//	0x02 partition 'r'            messages.ReplicaRow: this replica exists
-//	0x02 partition 'h'            raft HardState
-//	0x02 partition 'a'            messages.AppliedRow: the rows below are complete up to here
-//	0x02 partition 't'            messages.TruncatedRow: the log starts after this entry
-//	0x02 partition 'i'            messages.IncomingRow: progress of an incoming snapshot
-//	0x02 partition 'x'            messages.TombstoneRow: replicas removed from this node
-//	0x03 partition index          one log entry: uvarint term, type byte, data
+//	0x02 group 'r'                messages.ReplicaRow: this replica exists
+//	0x02 group 'h'                raft HardState
+//	0x02 group 'a'                messages.AppliedRow: the rows below are complete up to here
+//	0x02 group 't'                messages.TruncatedRow: the log starts after this entry
+//	0x02 group 'i'                messages.IncomingRow: progress of an incoming snapshot
+//	0x02 group 'x'                messages.TombstoneRow: replicas removed from this node
+//	0x03 group index              one log entry: uvarint term, type byte, data
 //
-// Partitions that share a log have these rows once, under the number of the first one.
+// A group has the number of its first partition.
 //
-// Everything under 0x04 is replicated and goes into snapshots and backups. All names
-// in a key but the last end with a zero byte: kinds, keys, and names of buckets have
-// none.
+// Everything under 0x04 is replicated and goes into snapshots and backups. Every name in a key
+// except the last ends with a zero byte. Kinds, keys and bucket names never contain one.
 //
 //	0x04 space 's' kind 0 key                   messages.ActorRow
 //	0x04 space 'i' kind 0 id                    messages.IndexRow
@@ -36,14 +35,14 @@ import (
 //	0x04 space 'k' id                           messages.Work: not yet done
 //	0x04 space 'e' index number                 messages.EventRow
 //
-// The log is separate from the state because its rows are deleted by ranges and
-// mostly die in memory.
+// The log is separate from the state because its rows are deleted by ranges, mostly before they
+// leave the store's memtable.
 //
-// A space is a generation of a partition's rows: the generation in the upper 16
-// bits, the partition in the lower 48. The applied row names the live generation.
-// An incoming snapshot fills the next one, piece by piece, and the write that
-// installs it makes that one live; so a third one never has rows, and the numbers
-// may wrap. Only an incoming snapshot writes outside of the live space.
+// A space is a generation of a partition's rows: the generation in the upper 16 bits, the
+// partition in the lower 48. The applied row names the live generation. An incoming snapshot
+// fills the next one, piece by piece, and the write that installs it makes that one live; so at
+// most two generations have rows, and the numbers may wrap. Only an incoming snapshot writes
+// outside of the live space.
 const (
 	prefixMeta = 0x02
 	prefixLog  = 0x03
@@ -58,7 +57,7 @@ const (
 	rowTimer   = 'm'
 	rowDue     = 'u'
 	rowSend    = 'o'
-	rowWork    = 'k'
+	rowTask    = 'k'
 	rowEvent   = 'e'
 )
 
@@ -94,23 +93,23 @@ func (m Meta) String() string {
 }
 
 // MetaKey is the key of a row that a replica keeps about itself.
-func MetaKey(partition uint64, row Meta) []byte {
-	return append(numbered(prefixMeta, partition), byte(row))
+func MetaKey(group uint64, row Meta) []byte {
+	return append(numbered(prefixMeta, group), byte(row))
 }
 
 // MetaSpan returns the bounds of all rows that a replica keeps about itself.
-func MetaSpan(partition uint64) (from, to []byte) { return span(prefixMeta, partition) }
+func MetaSpan(group uint64) (from, to []byte) { return span(prefixMeta, group) }
 
 // LogKey is the key of a log entry.
-func LogKey(partition, index uint64) []byte {
-	return binary.BigEndian.AppendUint64(numbered(prefixLog, partition), index)
+func LogKey(group, index uint64) []byte {
+	return binary.BigEndian.AppendUint64(numbered(prefixLog, group), index)
 }
 
 // LogIndex returns the index of the entry at a LogKey.
 func LogIndex(key []byte) uint64 { return binary.BigEndian.Uint64(key[len(key)-8:]) }
 
-// LogSpan returns the bounds of a partition's log.
-func LogSpan(partition uint64) (from, to []byte) { return span(prefixLog, partition) }
+// LogSpan returns the bounds of a group's log.
+func LogSpan(group uint64) (from, to []byte) { return span(prefixLog, group) }
 
 // PartitionBits is how many bits of a space name the partition.
 const PartitionBits = 48
@@ -153,8 +152,8 @@ func SessionKey(space uint64, client string) []byte {
 // SessionSpan returns the bounds of all sessions.
 func SessionSpan(space uint64) (from, to []byte) { return rowSpan(space, rowSession) }
 
-// SendSession names the session in which a partition takes the sends of another.
-// The ids of clients have 16 bytes, so the two cannot meet.
+// SendSession names the session in which a partition receives the sends of another. Client IDs
+// have 16 bytes and this name has 12, so they cannot collide.
 func SendSession(source uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("send"), source)
 }
@@ -162,7 +161,7 @@ func SendSession(source uint64) []byte {
 // IsSendSession reports whether a session is that of another partition's sends.
 func IsSendSession(client string) bool { return len(client) == 12 && client[:4] == "send" }
 
-// BucketPrefix begins the keys of all entries of an actor's buckets.
+// BucketPrefixstarts the keys of all entries of an actor's buckets.
 func BucketPrefix(space uint64, id actors.ActorID) []byte {
 	return appendNames(rowKey(space, rowBucket), id.Kind, id.Key)
 }
@@ -172,12 +171,12 @@ func BucketKey(space uint64, id actors.ActorID, bucket string, entry []byte) []b
 	return append(appendNames(BucketPrefix(space, id), bucket), entry...)
 }
 
-// TimerPrefix begins the keys of all timers of an actor.
+// TimerPrefixstarts the keys of all timers of an actor.
 func TimerPrefix(space uint64, id actors.ActorID) []byte {
 	return appendNames(rowKey(space, rowTimer), id.Kind, id.Key)
 }
 
-// KindTimerPrefix begins the keys of all timers of the actors of a kind.
+// KindTimerPrefixstarts the keys of all timers of the actors of a kind.
 func KindTimerPrefix(space uint64, kind string) []byte {
 	return appendNames(rowKey(space, rowTimer), kind)
 }
@@ -190,7 +189,7 @@ func TimerKey(space uint64, id actors.ActorID, name string) []byte {
 	return append(TimerPrefix(space, id), name...)
 }
 
-// DuePrefix is where the timers begin that are due at a time or later.
+// DuePrefix is the lower bound of the keys of timers that are due at the given time or later.
 func DuePrefix(space uint64, due int64) []byte {
 	return binary.BigEndian.AppendUint64(rowKey(space, rowDue), uint64(max(due, 0)))
 }
@@ -210,11 +209,11 @@ func SendSpan(space uint64) (from, to []byte) { return rowSpan(space, rowSend) }
 
 // WorkKey is the key of a task that is not done yet.
 func WorkKey(space, id uint64) []byte {
-	return binary.BigEndian.AppendUint64(rowKey(space, rowWork), id)
+	return binary.BigEndian.AppendUint64(rowKey(space, rowTask), id)
 }
 
 // WorkSpan returns the bounds of all tasks.
-func WorkSpan(space uint64) (from, to []byte) { return rowSpan(space, rowWork) }
+func WorkSpan(space uint64) (from, to []byte) { return rowSpan(space, rowTask) }
 
 // EventKey is the key of an event, by the index of its log entry and its number there.
 func EventKey(space, index uint64, number uint32) []byte {
@@ -224,7 +223,7 @@ func EventKey(space, index uint64, number uint32) []byte {
 // EventSpan returns the bounds of all events.
 func EventSpan(space uint64) (from, to []byte) { return rowSpan(space, rowEvent) }
 
-// PrefixEnd is the first key behind all that begin with prefix.
+// PrefixEnd returns the first key after all keys that start with prefix.
 func PrefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
@@ -236,12 +235,13 @@ func PrefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// CompareActors orders actors as their rows are.
+// CompareActors orders actors like the keys of their rows.
 func CompareActors(a, b actors.ActorID) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
 }
 
-// numbered begins a key with a prefix and the number of a partition or space.
+// numbered starts a key with a prefix and the number of a group or space. Its capacity leaves
+// room for the rest of a typical key.
 func numbered(prefix byte, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 48), prefix), number)
 }

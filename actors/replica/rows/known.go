@@ -15,7 +15,7 @@ func unknownField(message string, tag uint64) error {
 	return fmt.Errorf("field %d of %s: %w", tag>>3, message, ErrNewerVersion)
 }
 
-// decodeKnown merges a message of an entry into m, unless it has anything unknown.
+// decodeKnown merges a message of an entry into m, unless it has an unknown field or enum value.
 func decodeKnown(data []byte, m proto.Message) error {
 	if err := checkKnown(m.ProtoReflect().Descriptor(), data); err != nil {
 		return err

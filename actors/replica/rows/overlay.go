@@ -10,9 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Overlay is what turns did to the buckets of one actor and the store does not have
-// yet. Its zero value is empty. The replica writes it on the loop; a handler that runs
-// past its time limit reads it on another goroutine, hence the lock.
+// Overlay has the writes to one actor's buckets that have not reached the store yet. Its zero
+// value is empty. The replica writes it on the loop; a handler that runs past its time limit
+// reads it on another goroutine, hence the lock.
 //
 // A value leaves the overlay only when the store has it. A reader that looks here
 // first and then in the store misses nothing.
@@ -32,8 +32,8 @@ type overlaid struct {
 
 func overlayKey(bucket string, key []byte) string { return bucket + "\x00" + string(key) }
 
-// Add takes the writes of a turn. at is the index of the log entry that carries them, 0
-// until the entry is proposed.
+// Add records the writes of a turn. at is the index of the log entry that carries them, 0 until
+// the entry is proposed.
 func (o *Overlay) Add(writes []*messages.BucketWrite, at *uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -45,7 +45,7 @@ func (o *Overlay) Add(writes []*messages.BucketWrite, at *uint64) {
 	}
 }
 
-// Clear takes the deletion of the actor, by the entry at an index as for Add.
+// Clear records the deletion of the actor. at is as for Add.
 func (o *Overlay) Clear(at *uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -53,8 +53,8 @@ func (o *Overlay) Clear(at *uint64) {
 	o.cleared = &overlaid{at: at}
 }
 
-// Flushed forgets what the store has, which is everything up to an index. It reports
-// whether the overlay is empty.
+// Flushed drops the writes up to an index, which the store now has. It reports whether the
+// overlay is empty.
 func (o *Overlay) Flushed(index uint64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -66,7 +66,7 @@ func (o *Overlay) Flushed(index uint64) bool {
 	return len(o.writes) == 0 && o.cleared == nil
 }
 
-// get looks a key up; known is false where the store has the answer.
+// get looks a key up; known is false if the caller has to ask the store.
 func (o *Overlay) get(bucket string, key []byte) (value []byte, found, known bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -18,16 +18,16 @@ type Parsed struct {
 	// "index" or "index entry". The last two have the index's ID as Number; an index has
 	// its kind as Name.
 	Sort string
-	// Kind and Key name the actor, where the row is about one; Name is that of a
-	// bucket or a timer.
+	// Kind and Key name the actor, if the row belongs to one; Name is that of a bucket or a
+	// timer.
 	Kind, Key, Name string
-	// Client names a session; Stream says that it is that of sends from Source.
+	// Client names a session; Stream is set if it is the session of the sends from Source.
 	Client string
 	Stream bool
 	Source uint64
-	// Partition and Number are those of a send; Number is a work's id too.
+	// Partition and Number are those of a send; Number is also the ID of a task.
 	Partition, Number uint64
-	// At is the place of an event, Due when a timer is due.
+	// At is the position of an event, and Due is when a timer is due.
 	At  *messages.EventPosition
 	Due int64
 	// Value is the row's message: messages.ActorRow, SessionRow, TimerChange, Send,
@@ -54,14 +54,14 @@ func Parse(row *messages.Row) (*Parsed, error) {
 	return p, nil
 }
 
-func parseKey(sort byte, key []byte) (*Parsed, error) {
+func parseKey(rowType byte, key []byte) (*Parsed, error) {
 	p := &Parsed{}
-	switch sort {
+	switch rowType {
 	case rowActor:
 		p.Sort, p.Value = "actor", &messages.ActorRow{}
 		return p, p.names(string(key), nil)
 	case rowIndex, rowIndexEntry:
-		return parseIndexKey(sort, key)
+		return parseIndexKey(rowType, key)
 	case rowBucket:
 		p.Sort = "bucket"
 		parts := strings.SplitN(string(key), "\x00", 4)
@@ -87,31 +87,31 @@ func parseKey(sort byte, key []byte) (*Parsed, error) {
 		}
 		return p, nil
 	}
-	return parseNumbered(sort, key)
+	return parseNumbered(rowType, key)
 }
 
-// parseNumbered takes the keys apart that are numbers.
-func parseNumbered(sort byte, key []byte) (*Parsed, error) {
+// parseNumbered parses the keys that consist of numbers.
+func parseNumbered(rowType byte, key []byte) (*Parsed, error) {
 	p := &Parsed{}
 	var length int
-	switch sort {
+	switch rowType {
 	case rowSend:
 		p.Sort, p.Value, length = "send", &messages.Send{}, 16
-	case rowWork:
+	case rowTask:
 		p.Sort, p.Value, length = "work", &messages.Work{}, 8
 	case rowEvent:
 		p.Sort, p.Value, length = "event", &messages.EventRow{}, 12
 	default:
-		return nil, fmt.Errorf("it is of a sort that this program does not know, %q", sort)
+		return nil, fmt.Errorf("it has the unknown row type %q", rowType)
 	}
 	if len(key) != length {
-		return nil, fmt.Errorf("its key has %d bytes in place of %d", len(key), length)
+		return nil, fmt.Errorf("its key has %d bytes instead of %d", len(key), length)
 	}
 	first := binary.BigEndian.Uint64(key)
-	switch sort {
+	switch rowType {
 	case rowSend:
 		p.Partition, p.Number = first, binary.BigEndian.Uint64(key[8:])
-	case rowWork:
+	case rowTask:
 		p.Number = first
 	default:
 		p.At = &messages.EventPosition{Index: first, Number: binary.BigEndian.Uint32(key[8:])}
@@ -119,7 +119,7 @@ func parseNumbered(sort byte, key []byte) (*Parsed, error) {
 	return p, nil
 }
 
-// names takes kind and key apart, and a name behind them where one is due.
+// names parses a kind and a key and, unless name is nil, the name that follows them.
 func (p *Parsed) names(text string, name *string) error {
 	want := 2
 	if name != nil {
@@ -127,7 +127,7 @@ func (p *Parsed) names(text string, name *string) error {
 	}
 	parts := strings.SplitN(text, "\x00", want)
 	if len(parts) != want {
-		return errors.New("it does not name what it is about")
+		return errors.New("its key lacks a kind, key or name")
 	}
 	if name != nil {
 		*name = parts[2]
@@ -157,7 +157,7 @@ func (p *Parsed) check() error {
 		return p.checkIndex(v)
 	case *messages.Work:
 		if v.GetId() != p.Number {
-			return fmt.Errorf("it holds work %d", v.GetId())
+			return fmt.Errorf("it holds task %d", v.GetId())
 		}
 		p.Kind, p.Key = v.GetKind(), v.GetKey()
 	case *messages.TimerChange:

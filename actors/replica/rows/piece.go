@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// rowsInPiece limits the rows of a piece, whatever their size: a link takes a
-	// message of 65,536 elements at most, and a row is three.
+	// rowsInPiece limits the rows of a piece, whatever their size: a link accepts at most 65,536
+	// elements in a message, and each row counts as three.
 	rowsInPiece = 16384
-	// rowCost is what a row costs in a piece beside its bytes.
+	// rowCost allows for a row's tags and lengths in an encoded piece.
 	rowCost = 16
 )
 
-// ReadPiece reads the rows from a key on, about limit bytes, with relative keys. next is
-// the key of the row behind them; nil if they are the last.
+// ReadPiece reads about limit bytes of rows, starting at from, and returns them with relative
+// keys. next is the key of the following row; nil if there is none.
 func ReadPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.Row, size int, next []byte, err error) {
 	return readPiece(s, from, to, limit, spaceBytes)
 }
@@ -31,7 +31,7 @@ func ReadGroupPiece(s Snapshot, from, to []byte, limit int) (piece []*messages.R
 
 const partitionBytes = PartitionBits / 8
 
-// CutPartition takes a key from ReadGroupPiece apart. The partition is 0 if the key is too short.
+// CutPartition splits a key from ReadGroupPiece. The partition is 0 if the key is too short.
 func CutPartition(key []byte) (partition uint64, relative []byte) {
 	if len(key) < partitionBytes {
 		return 0, nil
@@ -60,14 +60,14 @@ func readPiece(s Snapshot, from, to []byte, limit, skip int) (piece []*messages.
 	return piece, size, next, err
 }
 
-// Checksum is over the rows of one piece.
+// Checksum returns the checksum of the rows of one piece.
 func Checksum(piece []*messages.Row) uint64 {
 	var d xxhash.Digest
 	d.Reset()
 	var size [binary.MaxVarintLen64]byte
 	for _, row := range piece {
 		for _, part := range [][]byte{row.GetKey(), row.GetValue()} {
-			// A digest takes everything and never fails.
+			// Writing to a digest never fails.
 			_, _ = d.Write(size[:binary.PutUvarint(size[:], uint64(len(part)))])
 			_, _ = d.Write(part)
 		}
@@ -75,7 +75,7 @@ func Checksum(piece []*messages.Row) uint64 {
 	return d.Sum64()
 }
 
-// RunningChecksum is over all pieces up to one.
+// RunningChecksum adds a piece's checksum to that of all earlier pieces.
 func RunningChecksum(before, piece uint64) uint64 {
 	both := binary.BigEndian.AppendUint64(make([]byte, 0, 16), before)
 	return xxhash.Sum64(binary.BigEndian.AppendUint64(both, piece))

@@ -1,7 +1,3 @@
-// Package rows is what a node's store holds of its partitions: the interface of the
-// store, the keys of the rows, and the decoding of their values and of the log. It
-// knows neither raft nor actors at work, so tools that only read a store, a backup or a
-// log can use it alone.
 package rows
 
 import "errors"
@@ -10,16 +6,15 @@ import "errors"
 // cluster/storage implements it on Pebble, and the package memstore in memory, with
 // crashes.
 //
-// Writes take effect in the order of Submit, each one whole or not at all. What
-// survives a power loss is always a prefix of that order that reaches at least
-// to the last Sync write whose Done was called.
+// Writes take effect in the order of Submit, each one whole or not at all. After a power loss, a
+// prefix of that order remains. It includes every Sync write whose Done was called.
 type Store interface {
 	// Get returns the value at key as of the writes whose Done was called. The
 	// caller may keep and change the value.
 	Get(key []byte) (value []byte, found bool, err error)
-	// Scan visits the rows with from <= key < to in order until visit returns
-	// an error, which Scan returns. Key and value are valid during visit only.
-	// All rows are of one moment: concurrent writes do not show.
+	// Scan visits the rows with from <= key < to in order until visit returns an error, which
+	// Scan returns. Key and value are valid during visit only. The scan sees one consistent
+	// state, without concurrent writes.
 	Scan(from, to []byte, visit func(key, value []byte) error) error
 	// ScanBack is Scan in descending order.
 	ScanBack(from, to []byte, visit func(key, value []byte) error) error

@@ -22,32 +22,32 @@ func PutMessage(key []byte, m proto.Message) Op {
 
 // Corrupt describes a row of the store that cannot be read.
 func Corrupt(what string, key []byte, err error) error {
-	return fmt.Errorf("the %s at %x cannot be read: %w; the store is damaged: remove this node's data directory and let it come back as a new one", what, key, err)
+	return fmt.Errorf("the %s at %x cannot be read: %w; the store is damaged: delete this node's data directory and start it as a new node", what, key, err)
 }
 
-// ReadError is the error of a request that needed rows which this node's store cannot
-// read: its disk fails, or the node was killed and its store is closed. The request did
-// not run, so CODE_UNAVAILABLE has its caller try it elsewhere or again; CODE_FAILED
-// would be final. Errors with a code of their own stay as they are.
+// ReadError is the error of a request that needed rows which this node's store cannot read: its
+// disk fails, or the node was killed and its store is closed. The request did not run, so
+// CODE_UNAVAILABLE tells the caller to retry; CODE_FAILED would be final. Errors with a code of
+// their own stay as they are.
 func ReadError(err error) error {
 	if actors.CodeOf(err) != messages.Code_CODE_UNSPECIFIED {
 		return err
 	}
 	return &actors.Error{
 		Code: messages.Code_CODE_UNAVAILABLE, Err: err,
-		Message: "this node cannot read its store: " + err.Error() + "; if that goes on, restart the node, or replace its disk",
+		Message: "this node cannot read its store: " + err.Error() + "; if this persists, restart the node, or replace its disk",
 	}
 }
 
-// ReadMeta reads a row that a replica keeps about itself. One that is missing is an error.
-func ReadMeta(s Store, partition uint64, row Meta, into proto.Message) error {
-	key := MetaKey(partition, row)
+// ReadMeta reads a row that a replica keeps about itself. A missing row is an error.
+func ReadMeta(s Store, group uint64, row Meta, into proto.Message) error {
+	key := MetaKey(group, row)
 	value, found, err := s.Get(key)
 	if err != nil {
-		return fmt.Errorf("partition %d: read the %s: %w", partition, row, err)
+		return fmt.Errorf("group %d: read the %s: %w", group, row, err)
 	}
 	if !found {
-		return fmt.Errorf("partition %d: the %s is missing; the store is damaged: remove this node's data directory and let it come back as a new one", partition, row)
+		return fmt.Errorf("group %d: the %s is missing; the store is damaged: delete this node's data directory and start it as a new node", group, row)
 	}
 	if err := proto.Unmarshal(value, into); err != nil {
 		return Corrupt(row.String(), key, err)
@@ -55,7 +55,7 @@ func ReadMeta(s Store, partition uint64, row Meta, into proto.Message) error {
 	return nil
 }
 
-// List returns the replicas that exist in a store, by partition.
+// List returns the replicas that exist in a store, sorted by group.
 func List(s Store) ([]*messages.ReplicaRow, error) {
 	var list []*messages.ReplicaRow
 	err := s.Scan([]byte{prefixMeta}, []byte{prefixMeta + 1}, func(key, value []byte) error {
@@ -78,7 +78,7 @@ func ActorStateRow(kind, key string, state []byte) *messages.Row {
 	return &messages.Row{Key: RelativeKey(op.Key), Value: op.Value}
 }
 
-// EncodeLogEntry is the form of one log entry on disk; kind is raft's entry type.
+// EncodeLogEntry returns the stored form of a log entry; kind is raft's entry type.
 func EncodeLogEntry(term uint64, kind byte, data []byte) []byte {
 	b := binary.AppendUvarint(make([]byte, 0, len(data)+12), term)
 	return append(append(b, kind), data...)

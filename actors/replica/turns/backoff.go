@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// backoffWindow is how long a failure counts for the next pause.
+	// backoffWindow is how long an actor must run without a failure before its count starts
+	// again.
 	backoffWindow = time.Minute
 	// backoffMax is the longest pause.
 	backoffMax = 5 * time.Second
@@ -22,8 +23,8 @@ type Backoff struct {
 	until    uint64
 }
 
-// Failed counts a failure. tick is how long a tick is, free how many failures in a minute
-// cause no pause.
+// Failed counts a failure. tick is the length of a tick, and free is how many failures cause no
+// pause.
 func (b *Backoff) Failed(now uint64, tick time.Duration, free int) {
 	if now-b.last > uint64(backoffWindow/tick) {
 		b.failures = 0
@@ -46,7 +47,7 @@ func (b *Backoff) Left(now uint64) uint64 {
 // Failures is the number of recent failures.
 func (b *Backoff) Failures() int { return b.failures }
 
-// LimitTicks is how many ticks a turn of a behavior may take, def where it has no TurnLimit.
+// LimitTicks is how many ticks a turn of a behavior may take; def if it has no TurnLimit.
 func LimitTicks(b *actors.Behavior, tick time.Duration, def uint64) uint64 {
 	own := b.TurnLimit()
 	if own <= 0 {

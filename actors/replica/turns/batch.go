@@ -17,8 +17,8 @@ type Request struct {
 	// longer knows.
 	Method  *actors.Method
 	Payload []byte
-	// Fired is the timer that is due, Delivery the send that the turn handles; nil where
-	// something else caused it.
+	// Fired is the timer that is due, Delivery the send that the turn handles; each is nil if the
+	// turn has another cause.
 	Fired    *messages.Fired
 	Delivery *messages.Delivery
 }
@@ -57,7 +57,7 @@ type Turn struct {
 	Request
 	// Span is the span of the request at this replica; nil: it is not traced.
 	Span actors.TraceSpan
-	// Ran is false for the turns behind one that panicked, and for those left by Batch.Yield.
+	// Ran is false for the turns after one that panicked, and for those left by Batch.Yield.
 	Ran     bool
 	Effects actors.Effects
 	Err     error
@@ -72,7 +72,7 @@ type Panic struct {
 	Stack []byte
 }
 
-// Start is what an actor is activated from.
+// Start is the stored data from which an actor is activated.
 type Start struct {
 	Stored  actors.Stored
 	Buckets actors.Buckets
@@ -81,8 +81,8 @@ type Start struct {
 	Unreadable bool
 }
 
-// Batch is some turns of one actor, run one after the other. The sender owns it until it
-// is sent and again when it comes back. In between, it owns the turns before Current.
+// Batch is a sequence of turns of one actor. The sender owns it until it is sent and again when
+// it comes back. In between, it owns the turns before Current.
 type Batch struct {
 	// Start activates the actor before the first turn. Nil: it is active, and the effects
 	// of its earlier turns show in its buckets.

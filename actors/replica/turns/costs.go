@@ -35,9 +35,9 @@ func (c *Costs) now() int64 {
 	return c.clock()
 }
 
-// activated and ran take the time of an activation and of a turn that began at a time, and
-// return the time of the next one. Kinds and methods that the node did not start with are not
-// measured.
+// activated and ran record the duration of an activation or a turn that started at began. They
+// return the start time for the next measurement. Kinds and methods that the node did not start
+// with are not measured.
 func (c *Costs) activated(kind string, s *Start, began int64) int64 {
 	now := c.now()
 	if c != nil && c.activations[kind] != nil {
@@ -87,8 +87,8 @@ func (c *Costs) slow(kind string, b *Batch) bool {
 // kibibytes is the size of the state that an activation decodes, at least 1.
 func kibibytes(s *Start) int64 { return int64(len(s.Stored.State)>>10) + 1 }
 
-// A worker saves the loop more than the change of goroutines costs if a turn takes at least
-// slowTurn, or a batch slowBatch.
+// A worker pays off if a turn takes at least slowTurn, or a batch at least slowBatch. Below that,
+// switching goroutines costs the loop more than it saves.
 const (
 	slowTurn  = int64(50 * time.Microsecond)
 	slowBatch = int64(time.Millisecond)
@@ -105,18 +105,19 @@ type Cost struct {
 	share atomic.Int64
 }
 
+// fullShare is 100 % in fixed point.
 const fullShare = 1 << 16
 
-// Times returns how often the method ran, and for how long altogether.
+// Times returns how often the method ran, and its total time.
 func (c *Cost) Times() (count int64, total time.Duration) {
 	return c.count.Load(), time.Duration(c.total.Load())
 }
 
-// slow reports whether a turn should not run on the loop. A method that never ran could
-// block it, so it counts as slow.
+// slow reports whether a turn should not run on the loop, because more than one in 16 recent
+// turns was slow. A method that never ran could block it, so it counts as slow.
 func (c *Cost) slow() bool { return c.count.Load() == 0 || c.share.Load() > fullShare/16 }
 
-// add takes a measured time. Concurrent calls may lose a share of the averages.
+// add records a measured time. Concurrent calls may lose an update of the averages.
 func (c *Cost) add(took int64) {
 	c.total.Add(took)
 	var slow int64
@@ -129,7 +130,11 @@ func (c *Cost) add(took int64) {
 		return
 	}
 	mean, share := c.mean.Load(), c.share.Load()
+	// The mean follows about the last 32 turns. A sample counts as at most eight times the mean,
+	// so that a preempted goroutine does not distort it; the 5 µs let a mean near zero grow.
 	c.mean.Store(mean + (min(took, 8*mean+int64(5*time.Microsecond))-mean)/32)
+	// The share follows about the last 64 turns: a few slow turns in a row move a method to the
+	// workers, but a single one does not.
 	c.share.Store(share + (slow-share)/64)
 }
 

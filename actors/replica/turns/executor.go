@@ -26,7 +26,8 @@ type Config struct {
 	free []*actor.PID
 }
 
-// freeMax limits the executors that are kept after a burst.
+// freeMax limits the executors that are kept after a burst. It equals the most mailboxes that one
+// pass of the loop runs.
 const freeMax = 2048
 
 // instance is an actor from its activation until it is stopped.
@@ -83,7 +84,7 @@ func (c *Config) executor() *actor.PID {
 }
 
 // executor is a Proto.Actor actor that runs user code on the loop, or passes it to a worker. Each
-// batch has one to itself, so a blocking handler holds up no other. Activations share executors
+// batch has one to itself, so a blocking handler delays no other. Activations share executors
 // because starting and stopping one costs more than a typical turn.
 type executor struct {
 	config *Config

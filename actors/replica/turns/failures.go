@@ -19,7 +19,8 @@ const (
 	// QuarantineTime is how long a failure is remembered, and a request quarantined.
 	QuarantineTime = 10 * time.Minute
 
-	// failuresMax limits the actors, and the requests, that are remembered.
+	// failuresMax limits the remembered actors, and separately the requests, in case every
+	// handler fails.
 	failuresMax = 1024
 )
 

@@ -18,7 +18,7 @@ type Activation struct {
 	instance *instance
 	// Started is the tick at which it got its newest batch.
 	Started uint64
-	// waited is how many ticks after Started the batch reached its turn of this number.
+	// turn is the batch's current turn, and waited is how many ticks after Started it began.
 	waited uint64
 	turn   int
 
@@ -121,7 +121,7 @@ func (p *Pool[A]) Idle(a A, now int64) bool {
 	return true
 }
 
-// LeastRecent returns the idle actor that was not used for longest.
+// LeastRecent returns the idle actor that was used least recently.
 func (p *Pool[A]) LeastRecent() (a A, ok bool) {
 	if p.oldest != nil {
 		a, ok = p.oldest.member.(A)
@@ -129,11 +129,11 @@ func (p *Pool[A]) LeastRecent() (a A, ok bool) {
 	return a, ok
 }
 
-// Expired returns idle actors that were not used for their behavior's IdleAfter, or for
-// idleAfter where it has none. It looks at some of the least recently used ones only.
-func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, looks int) []A {
+// Expired returns idle actors that were not used for their behavior's IdleAfter, or for idleAfter
+// if it has none. It examines at most limit actors, the least recently used first.
+func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, limit int) []A {
 	var expired []A
-	for v := p.oldest; v != nil && looks > 0; v, looks = v.newer, looks-1 {
+	for v := p.oldest; v != nil && limit > 0; v, limit = v.newer, limit-1 {
 		if a, ok := v.member.(A); ok {
 			after := idleAfter
 			if own := v.Behavior.IdleAfter(); own > 0 {

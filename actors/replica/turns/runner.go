@@ -1,13 +1,3 @@
-// Package turns runs the handlers of actors.
-//
-// A replica collects the requests of an actor in a Batch and passes it to
-// Config.Run. Runner.Run executes the batch and leaves the results in it; it sees nothing
-// else of the replica. The same runner serves commands and queries on a master, and
-// queries on the committed state of any replica.
-//
-// The other types are the bookkeeping around that: which actors are active and which of
-// them may be passivated (Pool), how long a failing actor backs off (Backoff), which
-// requests are quarantined (Failures), and the asynchronous tasks of actors (Tasks).
 package turns
 
 import (
@@ -52,7 +42,7 @@ func (r *Runner) Run(b *Batch) {
 	if b.Start != nil {
 		began = r.Costs.activated(r.ID.Kind, b.Start, began)
 	}
-	// Sends between two actors take effect in order, so a failed one stops those behind it.
+	// Sends between two actors take effect in order, so a failed one blocks the later ones.
 	var failed map[actors.ActorID]bool
 	// The sender looked up the commands of timers before the batch. If a turn replaces one for the
 	// same time, it has to look again.

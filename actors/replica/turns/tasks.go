@@ -25,7 +25,7 @@ func (t *Tasks) Run(spawn func(func()), method *actors.WorkMethod, payload []byt
 	spawn(func() { done(method.Run(ctx, payload)) })
 }
 
-// Stop cancels the running tasks: nobody takes their results any longer.
+// Stop cancels the running tasks: their results are no longer needed.
 func (t *Tasks) Stop() {
 	if t.stop != nil {
 		t.stop()

@@ -1,7 +1,7 @@
 package turns
 
-// Workers runs batches outside the node's loop. The loop runs short handlers itself,
-// because changing goroutines costs more than they do.
+// Workers runs batches outside the node's loop. The loop runs short handlers itself, because
+// switching goroutines takes longer than they do.
 type Workers interface {
 	// Wants reports whether a batch should run on a worker. slow is the result of the node's
 	// measurements. It is called on the loop.

@@ -1,5 +1,5 @@
-// Package memstore is a rows.Store in memory, for simulations and tests. It forgets on
-// request what was not synced, as a disk does when the power fails.
+// Package memstore is part of the engine: it implements rows.Store in memory, for simulations and
+// tests. On request it loses unsynced writes, as a disk does when the power fails.
 package memstore
 
 import (
@@ -15,14 +15,14 @@ type row struct{ key, value []byte }
 
 func rowLess(a, b row) bool { return bytes.Compare(a.key, b.key) < 0 }
 
-// Rows is an ordered map that remembers how to take back what was not synced.
+// Rows is an ordered map that can undo its unsynced writes.
 type Rows struct {
 	view
 	// undo holds, newest last, what unsynced writes have overwritten.
 	undo []undo
 }
 
-// undo takes one step of an unsynced write back.
+// undo reverts one step of an unsynced write.
 type undo struct {
 	// write marks the end of a write.
 	write bool
@@ -131,8 +131,9 @@ func (r *Rows) Unsynced() int {
 	return n
 }
 
-// Crash returns a copy without the newest lose writes, as a power loss leaves it. Only
-// writes since the last sync can be lost. A write that changed nothing does not count.
+// Crash returns a copy as a power loss would leave it. lose is how many of the newest writes are
+// missing. Only writes since the last sync can be lost. A write that changed nothing does not
+// count.
 func (r *Rows) Crash(lose int) *Rows {
 	after := &Rows{view: view{r.tree.Clone()}}
 	for i := len(r.undo) - 1; i >= 0 && lose > 0; i-- {

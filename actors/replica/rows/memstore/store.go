@@ -7,11 +7,11 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// Store is a disk that is stepped by hand: a submitted write waits until Sync, and is
-// lost if the disk crashes before.
+// Store is a disk that the caller steps: a submitted write waits until Sync, and is lost if the
+// disk crashes first.
 type Store struct {
 	*Rows
-	// Batches counts the calls of Sync that had a write with Sync to carry out.
+	// Batches counts the calls of Sync that applied at least one write with Sync.
 	Batches uint64
 	queue   []*rows.Write
 }
@@ -24,7 +24,7 @@ func New() *Store { return &Store{Rows: NewRows()} }
 // Submit queues a write.
 func (s *Store) Submit(w *rows.Write) { s.queue = append(s.queue, w) }
 
-// Sync carries out the queued writes. It reports whether there were any.
+// Sync applies the queued writes. It reports whether there were any.
 func (s *Store) Sync() bool {
 	queue := s.queue
 	s.queue = nil
@@ -40,7 +40,7 @@ func (s *Store) Sync() bool {
 	return len(queue) > 0
 }
 
-// Crash loses the queued writes but the first keep ones. It returns how many it keeps.
+// Crash drops all queued writes except the first keep. It returns how many it keeps.
 func (s *Store) Crash(keep int) int {
 	s.queue = s.queue[:min(keep, len(s.queue))]
 	return len(s.queue)
@@ -52,7 +52,7 @@ func (s *Store) Edit(ops ...rows.Op) {
 	s.undo = s.undo[:0]
 }
 
-// All returns the rows in order. They may be edited on the way.
+// All returns the rows in order. The caller may edit them while it iterates.
 func (s *Store) All() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		s.tree.Clone().Ascend(func(r row) bool { return yield(string(r.key), r.value) })
