@@ -20,7 +20,7 @@ const logBytesMax = 4 << 20
 // actor, only logPublic are free of it.
 var (
 	logPrivate = []string{"actor", "panic", "message", "text", "data", "state", "client", "task", "target", "key", "token"}
-	logPublic  = []string{"time", "level", "msg", "node", "partition", "method", "stack", "took_about", "trace_id"}
+	logPublic  = []string{"time", "level", "msg", "node", "partition", "group", "method", "stack", "took_about", "trace_id"}
 )
 
 // recentLog returns the newest lines that a node logged, without data of users. It drops
