@@ -23,6 +23,7 @@ import "net/http"
 //     Config.AllowOrigins.
 //
 // The server's own limits for headers and idle connections replace those of Config.APILimits.
-// [Node.Stop] ends the handler's watches and waits for its pending calls, so stop the node before
-// shutting down the server. The handler of a stopped node answers with status 503.
+// [Node.Stop] ends the handler's watches and waits for its pending calls. Until then, a watch keeps
+// the server's Shutdown waiting: stop the node first or, if other handlers need [Node.Client], give
+// Shutdown a deadline. The handler of a stopped node answers with status 503.
 func (n *Node) Handler() http.Handler { return n.mounted }

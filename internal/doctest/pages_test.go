@@ -115,7 +115,7 @@ func (c command) server() bool { return server.MatchString(c.text) }
 
 // looking matches commands that only read, and whose answer may lag.
 var looking = regexp.MustCompile(strings.Join([]string{
-	`^ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|failing$)\b`,
+	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|failing$)\b`,
 	`^ringmaster (rebalance (status|plan)|subscription (list|show))\b`,
 	`^ringmaster call \S+ (Balance|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
 	`^ringmaster call .* --max-lag `,
@@ -266,7 +266,7 @@ var notRun = map[string]string{
 }
 
 // expensive matches commands that compile a program, or put a cluster under load.
-var expensive = regexp.MustCompile(`^(go (run|test)|ringmaster (bench|chaos|sim))\b`)
+var expensive = regexp.MustCompile(`^(go (build|run|test)|ringmaster (bench|chaos|sim))\b`)
 
 // takesLong reports whether a command leaves its page to 'make slow'.
 func (c command) takesLong() bool { return c.page != "README.md" && expensive.MatchString(c.text) }
