@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients nats upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -56,6 +56,9 @@ deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes f
 
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
+
+protoactor: ## compare the grain in examples/protoactor with its behavior
+	cd examples/protoactor && $(GO) test -mod=mod -count=1 .
 
 package: ## build Debian and RPM packages of VERSION from bin/ringmaster
 	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t $(TMP)/ || exit 1; done
@@ -116,6 +119,7 @@ fix: ## format the code and apply automatic lint fixes
 
 generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files
 	PATH="$(TMP):$$PATH" $(BUF) generate
+	$(BUF) generate --template examples/protoactor/buf.gen.yaml
 
 reference: ## generate the pages in docs/reference from the source
 	$(GO) test ./internal/doctest -count=1 -run '^TestReference' -update
@@ -127,6 +131,7 @@ $(TMP)/protoc-gen-go-$(PROTOBUF):
 checkgenerate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## check that the generated code is up to date
 	@new=$$(mktemp -d); trap 'rm -rf "$$new"' EXIT; \
 	  PATH="$(TMP):$$PATH" $(BUF) generate --output "$$new" || exit 1; \
+	  $(BUF) generate --template examples/protoactor/buf.gen.yaml --output "$$new" || exit 1; \
 	  list() { cd "$$1" && find . -name '*.pb.go' -not -path './bin/*' -not -path './.git/*' | sort; }; \
 	  made=$$(list "$$new"); have=$$(list .); \
 	  [ "$$made" = "$$have" ] || { echo "generated code is missing or left over: make generate"; exit 1; }; \

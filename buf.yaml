@@ -13,8 +13,11 @@ lint:
     - PACKAGE_VERSION_SUFFIX
   ignore_only:
     # Methods of actors often return their state.
-    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop]
-    RPC_RESPONSE_STANDARD_NAME: [examples/shop]
+    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor]
+    RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor]
+    # A service that was written for Proto.Actor keeps its names.
+    RPC_REQUEST_STANDARD_NAME: [examples/protoactor]
+    SERVICE_SUFFIX: [examples/protoactor]
 breaking:
   # What was written stays readable: logs on disk and nodes of the version before
   # hold these messages. Names may change, numbers and types may not.
