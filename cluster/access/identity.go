@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
 // Permission is a set of things that an identity may do.
@@ -13,20 +15,20 @@ type Permission uint8
 // Permissions.
 const (
 	// Describe: list kinds, methods and routes. Every role has it.
-	Describe Permission = 1 << iota
+	Describe Permission = routes.Describe
 	// View: status, members, metrics, events of the ring, and lists of actors.
-	View
+	View Permission = routes.View
 	// Call: call and delete actors, and resolve outcomes of calls.
-	Call
+	Call Permission = routes.Call
 	// ReadState: read states and events of actors, also in backups.
-	ReadState
+	ReadState Permission = routes.ReadState
 	// Operate: move replicas, drain nodes, back up, restore and recover.
-	Operate
+	Operate Permission = routes.Operate
 	// Admin: everything else, such as keys, faults and upgrades.
-	Admin
+	Admin Permission = routes.Admin
 
 	// Open routes need no credentials.
-	Open Permission = 0
+	Open Permission = routes.Open
 
 	everything = Describe | View | Call | ReadState | Operate | Admin
 )

@@ -1,6 +1,10 @@
 package access
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/routes"
+)
 
 // Rule is a row of the table of required permissions.
 type Rule struct {
@@ -17,145 +21,30 @@ type Rule struct {
 const (
 	// RouteKnown is any request to which a node answers only that it is wrong, such as an
 	// unknown path.
-	RouteKnown = "known"
+	RouteKnown = routes.Known
 	// RouteForward is a request that another node answers, after checks of its own.
-	RouteForward = "forward"
+	RouteForward = routes.Forward
 	// RouteReadyVerbose is GET /readyz?verbose.
-	RouteReadyVerbose = "GET /readyz?verbose"
+	RouteReadyVerbose = routes.ReadyVerbose
 
 	// The requests on a link of a Go client.
-	RouteLinkCall    = "link call"
-	RouteLinkList    = "link list"
-	RouteLinkRead    = "link read"
-	RouteLinkWatch   = "link watch"
-	RouteLinkOutcome = "link outcome"
+	RouteLinkCall    = routes.LinkCall
+	RouteLinkList    = routes.LinkList
+	RouteLinkRead    = routes.LinkRead
+	RouteLinkWatch   = routes.LinkWatch
+	RouteLinkOutcome = routes.LinkOutcome
 
 	// RouteDebug is every path of the debug listener.
-	RouteDebug = "debug"
+	RouteDebug = routes.Debug
 )
 
-// Rules that depend on the kind, where the handler checks the limits of the caller, are those
-// with {kind} or {service}, the methods of ActorService, and links.
-var rules = []Rule{
-	{"GET /healthz", Open, ""},
-	{"GET /readyz", Open, ""},
-	{RouteReadyVerbose, View, ""},
-	{"POST /grpc.health.v1.Health/Check", Open, ""},
-	{"POST /grpc.health.v1.Health/Watch", Open, ""},
-
-	{RouteKnown, Describe, ""},
-	{RouteForward, Describe, ""},
-	{"GET /", Describe, ""},
-	{"GET /v1/access", Describe, ""},
-	{"GET /v1/kinds", Describe, ""},
-	{"GET /v1/schema", Describe, ""},
-	{"GET /openapi.json", Describe, ""},
-	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, ""},
-	{"POST /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Describe, ""},
-
-	{"GET /metrics", View, ""},
-	{"GET /v1/status", View, ""},
-	{"GET /v1/members", View, ""},
-	{"GET /v1/members/{name}/{decision}", View, ""},
-	{"GET /v1/ring", View, ""},
-	{"GET /v1/indexes", View, ""},
-	{"GET /v1/events", View, ""},
-	{"GET /v1/events/watch", View, ""},
-	{"GET /v1/history", View, ""},
-	{"GET /v1/history/node", Operate, ""},
-	{"GET /v1/masterships", View, ""},
-	{"GET /v1/dashboard/watch", View, ""},
-	{"GET /v1/dashboard/node", View, ""},
-	{"GET /v1/rebalance", View, ""},
-	{"GET /v1/rebalance/plan", View, ""},
-	{"GET /v1/upgrade", View, ""},
-	{"GET /v1/recover/copies", View, ""},
-	{"GET /v1/chaos", View, ""},
-	{"GET /v1/chaos/nodes", View, ""},
-	{"GET /v1/chaos/nodes/{name}/{fault}", View, ""},
-
-	{"GET /v1/actors/{kind}", View, ""},
-	{"GET /v1/actors/{kind}?where", ReadState, ""},
-	{"GET /v1/actors/{kind}/{key}", ReadState, ""},
-	{"GET /v1/actors/{kind}/watch", ReadState, ""},
-	{"GET /v1/actors/{kind}/{key}/watch", ReadState, ""},
-	{"GET /v1/actors/{kind}/{key}/history", ReadState, ""},
-	{"POST /v1/actors/{kind}/{key}/{method}", Call, ""},
-	{"DELETE /v1/actors/{kind}/{key}", Call, ""},
-	{"POST /v1/outcome/{kind}/{key}", Call, ""},
-	{"POST /{service}/{method}", Call, ""},
-	{"POST /ringmaster.ActorService/Invoke", Call, ""},
-	{"POST /ringmaster.ActorService/Delete", Call, ""},
-	{"POST /ringmaster.ActorService/Outcome", Call, ""},
-	{"POST /ringmaster.ActorService/List", View, ""},
-	{"POST /ringmaster.ActorService/Find", ReadState, ""},
-	{"POST /ringmaster.ActorService/Read", ReadState, ""},
-	{"POST /ringmaster.ActorService/Watch", ReadState, ""},
-
-	// Each request on a link is checked again.
-	{"GET /v1/link", Describe, ""},
-	{RouteLinkCall, Call, ""},
-	{RouteLinkList, View, ""},
-	{RouteLinkRead, ReadState, ""},
-	{RouteLinkWatch, ReadState, ""},
-	{RouteLinkOutcome, Call, ""},
-
-	{"GET /v1/failing", ReadState, ""},
-	{"POST /v1/failing/retry", Operate, "retry failing work"},
-	{"POST /v1/failing/discard", Operate, "discard failing work"},
-
-	{"GET /v1/audit", Operate, ""},
-	{"POST /v1/members/{name}/drain", Operate, "drain"},
-	{"POST /v1/members/{name}/undrain", Operate, "undrain"},
-	{"POST /v1/members/{name}/decommission", Operate, "decommission"},
-	{"POST /v1/members/{name}/recommission", Operate, "recommission"},
-	{"POST /v1/rebalance/apply", Operate, "apply moves"},
-	{"POST /v1/rebalance/cancel", Operate, "cancel moves"},
-	{"POST /v1/backup/hold", Operate | ReadState, "back up"},
-	{"POST /v1/backup/release", Operate, ""},
-	{"GET /v1/backup/rows", Operate | ReadState, ""},
-	{"POST /v1/restore", Operate, "restore"},
-	{"POST /v1/restore/chunk", Operate, ""},
-	{"POST /v1/restore/state", Operate, ""},
-	{"POST /v1/recover/copy", Operate, "recover replica"},
-	{"POST /v1/recover", Operate, "recover"},
-
-	{"POST /v1/access/file", Admin, ""},
-	// Other nodes send these.
-	{"GET /v1/certificates", View, ""},
-	{"POST /v1/certificates", Admin, "renew certificate"},
-
-	{"POST /v1/upgrade/finalize", Admin, "finalize upgrade"},
-	// A new node has a join token instead of credentials.
-	{"GET /v1/join", Open, ""},
-	{"POST /v1/join", Open, ""},
-	{"GET /v1/join-tokens", Admin, ""},
-	{"POST /v1/join-tokens", Admin, "create join token"},
-	{"POST /v1/join-tokens/revoke", Admin, "revoke join token"},
-
-	{"GET /v1/subscriptions", Admin, ""},
-	{"GET /v1/subscriptions/show", Admin, ""},
-	{"POST /v1/subscriptions/create", Admin, "create subscription"},
-	{"POST /v1/subscriptions/update", Admin, "update subscription"},
-	{"POST /v1/subscriptions/pause", Admin, "pause subscription"},
-	{"POST /v1/subscriptions/resume", Admin, "resume subscription"},
-	{"POST /v1/subscriptions/delete", Admin, "delete subscription"},
-	{"POST /v1/subscriptions/skip", Admin, "skip events"},
-	{"POST /v1/subscriptions/resend", Admin, "resend events"},
-
-	{"GET /v1/keyring", View, ""},
-	{"POST /v1/keyring/add", Admin, "add gossip key"},
-	{"POST /v1/keyring/use", Admin, "use gossip key"},
-	{"POST /v1/keyring/remove", Admin, "remove gossip key"},
-	// Other nodes send these.
-	{"GET /v1/keyring/node", View, ""},
-	{"POST /v1/keyring/node", Admin, ""},
-
-	{"POST /v1/chaos", Admin, "inject faults"},
-	{"DELETE /v1/chaos", Admin, "end faults"},
-	{"POST /v1/chaos/nodes/{name}/{fault}", Admin, "inject faults"},
-	{RouteDebug, Admin, "profile"},
-}
+// rules are the rows of the table in package routes.
+var rules = func() (rules []Rule) {
+	for _, r := range routes.All() {
+		rules = append(rules, Rule{Route: r.Name, Needs: Permission(r.Needs), Action: r.Action})
+	}
+	return rules
+}()
 
 var byRoute = func() map[string]Rule {
 	found := make(map[string]Rule, len(rules))

@@ -9,6 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 )
 
 // Any web page in a browser can send requests to this machine, and nodes on loopback have no
@@ -26,8 +30,6 @@ import (
 //     requests, and every GET.
 
 const (
-	headerOrigin       = "Origin"
-	headerFetchSite    = "Sec-Fetch-Site"
 	headerAllowOrigin  = "Access-Control-Allow-Origin"
 	headerAskedMethod  = "Access-Control-Request-Method"
 	headerAskedHeaders = "Access-Control-Request-Headers"
@@ -107,14 +109,14 @@ func ParseOrigin(text string) (string, error) {
 // requests of other pages. It reports whether the request was answered.
 func (c *crossOrigin) serve(w http.ResponseWriter, r *http.Request) (answered bool) {
 	h := w.Header()
-	h.Add("Vary", headerOrigin)
-	origin := r.Header.Get(headerOrigin)
+	h.Add("Vary", headers.Origin)
+	origin := r.Header.Get(headers.Origin)
 	preflight := r.Method == http.MethodOptions && origin != "" && r.Header.Get(headerAskedMethod) != ""
 	member := c.ofMember(r, origin)
 	if !member && !slices.Contains(c.allowed, origin) {
 		why := c.refuses(r, preflight || changes(r))
 		if why != "" {
-			forbidden(r, why).write(w)
+			respond.Forbidden(r, why).Write(w)
 		}
 		return why != ""
 	}
@@ -171,7 +173,7 @@ func (c *crossOrigin) ofMember(r *http.Request, origin string) bool {
 func changes(r *http.Request) bool {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
-		return strings.HasSuffix(r.URL.Path, "/"+watchName) || r.URL.Path == BackupRowsPath
+		return strings.HasSuffix(r.URL.Path, "/"+routing.WatchName) || r.URL.Path == BackupRowsPath
 	}
 	return true
 }
@@ -180,8 +182,8 @@ func changes(r *http.Request) bool {
 // read is harmless unless the page uses DNS rebinding: otherwise the browser hides the
 // response from it.
 func (c *crossOrigin) refuses(r *http.Request, changes bool) string {
-	origin := r.Header.Get(headerOrigin)
-	switch r.Header.Get(headerFetchSite) {
+	origin := r.Header.Get(headers.Origin)
+	switch r.Header.Get(headers.FetchSite) {
 	case "":
 	case "same-origin", "none":
 		return "" // browsers do not send it to rebound names: those lack https and are not localhost
@@ -247,7 +249,7 @@ func hostName(address string) string {
 // Accept-Language; other programs seldom do.
 func fromBrowser(r *http.Request) bool {
 	_, speaks := r.Header["Accept-Language"]
-	return speaks || r.Header.Get(headerOrigin) != ""
+	return speaks || r.Header.Get(headers.Origin) != ""
 }
 
 // overLoopback reports whether a request came over a loopback address.
@@ -256,19 +258,12 @@ func overLoopback(r *http.Request) bool {
 	return ok && local.IP.IsLoopback()
 }
 
-func forbidden(r *http.Request, why string) *Problem {
-	return &Problem{
-		Code: CodeForbidden, status: http.StatusForbidden,
-		Message: fmt.Sprintf("%.20s %.200s: %s", r.Method, r.URL.Path, why),
-	}
-}
-
 // SameOriginOnly restricts a handler to programs and to pages of its own origin.
 func SameOriginOnly(next http.Handler) http.Handler {
 	none := &crossOrigin{}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if none.refuses(r, true) != "" || none.refuses(r, false) != "" {
-			forbidden(r, "cross-origin request rejected").write(w)
+			respond.Forbidden(r, "cross-origin request rejected").Write(w)
 			return
 		}
 		next.ServeHTTP(w, r)

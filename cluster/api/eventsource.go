@@ -7,6 +7,9 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
 // eventSourceWriter answers a browser's EventSource, which gives up for good at any status but 200.
@@ -20,7 +23,7 @@ type eventSourceWriter struct {
 
 // fromEventSource reports whether a request opens a stream, and accepts nothing else.
 func fromEventSource(r *http.Request) bool {
-	return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/"+watchName) && r.Header.Get("Accept") == "text/event-stream"
+	return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/"+routing.WatchName) && r.Header.Get("Accept") == "text/event-stream"
 }
 
 // Unwrap is for http.ResponseController.
@@ -36,7 +39,7 @@ func (w *eventSourceWriter) WriteHeader(status int) {
 	h := w.Header()
 	seconds, _ := strconv.Atoi(h.Get("Retry-After"))
 	h.Del("Content-Length")
-	h.Set("Content-Type", sseContentType)
+	h.Set("Content-Type", streams.ContentType)
 	w.ResponseWriter.WriteHeader(http.StatusOK)
 	// The jitter keeps the browsers from returning at the same moment.
 	fmt.Fprintf(w, "retry: %d\nevent: %s\ndata: ", 1000*max(seconds, 1)+rand.IntN(500), EventProblem)

@@ -4,25 +4,24 @@ import (
 	"net/http"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 )
 
-// Routes returns the routes of all requests that a server can answer, as in the table of
-// package access.
+// Routes returns the routes of all requests that a server can answer, except those that change the
+// state of a member.
 func Routes(s *Server) []string {
-	routes := []string{
-		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug, routeService,
+	names := []string{
+		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
-		routeList, routeFind, routeRead, routeDelete, routeWatchKind, routeWatch, routeHistory, routeCall, routeStake, routeFault, routeFaultStake, "POST " + outcomePath + "{kind}/{key}",
+		routing.List, routing.Find, routing.Read, routing.Delete, routing.WatchKind, routing.Watch, routing.History, routing.Call,
+		routing.Outcome, routing.Service, routing.DecisionPreview, routing.Fault, routing.FaultPreview,
 	}
-	for _, d := range decisions {
-		routes = append(routes, "POST "+membersPath+"{name}/"+d.name)
-	}
-	for path, e := range s.endpoints {
-		for _, method := range e.methods {
+	for path, e := range s.router.endpoints {
+		for _, method := range e.Methods {
 			if method != http.MethodHead {
-				routes = append(routes, method+" "+path)
+				names = append(names, method+" "+path)
 			}
 		}
 	}
-	return routes
+	return names
 }

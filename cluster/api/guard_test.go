@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
@@ -31,14 +33,21 @@ func TestEveryRouteHasARule(t *testing.T) {
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }
 	})
-	routes := api.Routes(n.server)
-	for _, route := range routes {
+	served := api.Routes(n.server)
+	var unknown api.Problem
+	if err := json.Unmarshal([]byte(n.do("POST", "/v1/members/n1/unknown", "").body), &unknown); err != nil {
+		t.Fatal(err)
+	}
+	for _, verb := range unknown.Known {
+		served = append(served, routing.Decision(verb))
+	}
+	for _, route := range served {
 		if _, ok := access.RuleOf(route); !ok {
-			t.Errorf("%s has no rule; add one to cluster/access/rules.go", route)
+			t.Errorf("%s has no rule; add one to internal/routes", route)
 		}
 	}
 	for _, rule := range access.Rules() {
-		if !slices.Contains(routes, rule.Route) {
+		if !slices.Contains(served, rule.Route) {
 			t.Errorf("the rule for %q has no route", rule.Route)
 		}
 		if rule.Action != "" && strings.HasPrefix(rule.Route, "GET ") {

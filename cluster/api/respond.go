@@ -6,11 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 )
 
 // routeBodyMax limits the bodies that ReadJSON reads.
@@ -30,16 +34,16 @@ func (e *RouteError) Error() string { return e.Message }
 // *RouteError nor an *actors.Error are internal.
 func Respond(w http.ResponseWriter, value any, err error) {
 	if err == nil {
-		writeJSON(w, http.StatusOK, value)
+		respond.JSON(w, http.StatusOK, value)
 		return
 	}
-	p := &Problem{Code: CodeInternal, Message: err.Error(), status: http.StatusInternalServerError}
+	p := respond.NewProblem(http.StatusInternalServerError, CodeInternal, err.Error())
 	if e, ok := errors.AsType[*RouteError](err); ok {
-		p.Code, p.status = e.Code, e.Status
+		p.Code, p.Status = e.Code, e.Status
 	} else if e, ok := errors.AsType[*actors.Error](err); ok {
-		p.Code, p.status = actors.CodeName(e.Code), statusOf(e.Code)
+		p.Code, p.Status = actors.CodeName(e.Code), respond.StatusOf(e.Code)
 	}
-	p.write(w)
+	p.Write(w)
 }
 
 // ReadJSON reads the body of a request for a handler in Config.Routes.
@@ -53,9 +57,9 @@ func ReadJSON(w http.ResponseWriter, r *http.Request, into any) error {
 
 // ParseJSON reads a body that has arrived; see ReadJSON.
 func ParseJSON(body []byte, into any) error {
-	text, p := jsonText(body)
+	text, p := parse.JSONText(body)
 	if p != nil {
-		return &RouteError{p.status, p.Code, p.Message}
+		return &RouteError{p.Status, p.Code, p.Message}
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
@@ -66,22 +70,22 @@ func ParseJSON(body []byte, into any) error {
 	return nil
 }
 
-// addRoutes adds the handlers of Config.Routes.
-func (s *Server) addRoutes() {
+// configEndpoints returns the endpoints of Config.Routes.
+func configEndpoints(routes map[string]http.Handler) routing.Endpoints {
 	handlers := map[string]map[string]http.Handler{}
-	for route, h := range s.cfg.Routes {
+	for route, h := range routes {
 		method, path, _ := strings.Cut(route, " ")
 		if handlers[path] == nil {
 			handlers[path] = map[string]http.Handler{}
 		}
 		handlers[path][method] = h
 	}
+	endpoints := routing.Endpoints{}
 	for path, byMethod := range handlers {
-		e := endpoint{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { byMethod[r.Method].ServeHTTP(w, r) })}
-		for method := range byMethod {
-			e.methods = append(e.methods, method)
+		endpoints[path] = routing.Endpoint{
+			Methods: slices.Sorted(maps.Keys(byMethod)),
+			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { byMethod[r.Method].ServeHTTP(w, r) }),
 		}
-		slices.Sort(e.methods)
-		s.endpoints[path] = e
 	}
+	return endpoints
 }

@@ -5,28 +5,20 @@ import (
 	"log/slog"
 	"net"
 	"strings"
-	"sync"
-	"time"
+
+	"github.com/ringmaster/ringmaster/internal/loglimit"
 )
 
 // serverLog receives the messages of net/http. Rejected certificates are warnings, because
 // the client only learns that it was rejected; others are for debugging.
 type serverLog struct {
 	logger *slog.Logger
-	mu     sync.Mutex
-	// warned is when a host was last reported.
-	warned map[string]time.Time
+	// hosts limits the warnings about each host.
+	hosts loglimit.Limiter[string]
 }
 
-const (
-	// warningPause is the time between two warnings about a host.
-	warningPause = 10 * time.Second
-	// warnedMax limits the hosts that are remembered.
-	warnedMax = 256
-)
-
 func newServerLog(logger *slog.Logger) *log.Logger { //nolint:forbidigo // net/http needs this type
-	return log.New(&serverLog{logger: logger, warned: make(map[string]time.Time)}, "", 0) //nolint:forbidigo // likewise
+	return log.New(&serverLog{logger: logger}, "", 0) //nolint:forbidigo // likewise
 }
 
 // Write implements io.Writer.
@@ -35,7 +27,7 @@ func (s *serverLog) Write(line []byte) (int, error) {
 	failure, found := strings.CutPrefix(text, "http: TLS handshake error from ")
 	from, reason, _ := strings.Cut(failure, ": ")
 	switch {
-	case !found || !strings.Contains(reason, "certificate") || !s.first(from, time.Now()):
+	case !found || !strings.Contains(reason, "certificate") || !s.hosts.Allow(hostOf(from)):
 		s.logger.Debug("client port", "message", text)
 	case strings.HasPrefix(reason, "remote error"):
 		s.logger.Warn("a client rejected this node's certificate", "from", from, "reason", reason)
@@ -45,20 +37,10 @@ func (s *serverLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// first reports whether a host was not reported recently.
-func (s *serverLog) first(from string, now time.Time) bool {
-	host, _, err := net.SplitHostPort(from)
-	if err != nil {
-		host = from
+// hostOf returns an address without its port, which differs for each connection.
+func hostOf(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if at, ok := s.warned[host]; ok && now.Sub(at) < warningPause {
-		return false
-	}
-	if len(s.warned) >= warnedMax {
-		clear(s.warned)
-	}
-	s.warned[host] = now
-	return true
+	return address
 }

@@ -1,344 +1,377 @@
 package api
 
 import (
-	"bytes"
-	"cmp"
-	"context"
-	"fmt"
-	"net/http"
-	"slices"
-	"strings"
-
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Unready returns the reasons why the node cannot serve; none if it can.
-func (s *Status) Unready() []string {
-	var reasons []string
-	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
-	switch {
-	case s.Failure != "":
-		add("the engine stopped: %s", s.Failure)
-	case s.ClusterID == "":
-		why := "check --expect and --join"
-		if s.Waiting != "" {
-			why = "waiting for " + s.Waiting
-		}
-		add("not in a cluster yet: %s", why)
-	case s.Epoch == 0:
-		add("waiting for the ring table: a majority of the system partition's replicas must be up")
-	}
-	if s.ClusterID == "" || s.Epoch == 0 {
-		reasons = append(reasons, s.JoinProblems...)
-	}
-	if s.ClusterID != "" && s.Waiting != "" {
-		add("waiting for %s", s.Waiting)
-	}
-	if s.Lacks != "" && s.ClusterID != "" && s.Epoch > 0 && s.Waiting == "" {
-		add("%s", s.Lacks)
-	}
-	if s.Draining {
-		add("draining: transferring masterships to other nodes")
-	}
-	var headless, stopped []string
-	for _, p := range s.Partitions {
-		switch {
-		case p.Role == RoleStopped:
-			stopped = append(stopped, fmt.Sprint(p.ID))
-		case p.Role != RoleNone && p.Master == "":
-			headless = append(headless, fmt.Sprint(p.ID))
-		}
-	}
-	if len(headless) > 0 {
-		add("no master known for %d of its partitions: %s", len(headless), abbreviated(headless))
-	}
-	if len(stopped) > 0 {
-		add("%d of its replicas failed and are stopped: partitions %s", len(stopped), abbreviated(stopped))
-	}
-	return reasons
+// The bodies of responses. Package internal/views documents their fields.
+
+// Problem is the body of every error response.
+type Problem = views.Problem
+
+// Alert is a condition that needs an operator.
+type Alert = views.Alert
+
+// AuditView is the response of GET /v1/audit: the newest administrative actions that clients
+// requested from this node, oldest first.
+type AuditView = views.AuditView
+
+// Backlog counts the work and the actors that need an operator.
+type Backlog = views.Backlog
+
+// NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
+type NewerActors = views.NewerActors
+
+// The faults of a node.
+const (
+	FaultStop    = views.FaultStop
+	FaultPause   = views.FaultPause
+	FaultIsolate = views.FaultIsolate
+	FaultSlow    = views.FaultSlow
+	FaultHeal    = views.FaultHeal
+)
+
+// NodeFault is the fault of a member; Fault is empty if it has none.
+type NodeFault = views.NodeFault
+
+// NodeFaultsView is the response of GET /v1/chaos/nodes.
+type NodeFaultsView = views.NodeFaultsView
+
+// InjectView is the response of POST /v1/chaos/nodes/{name}/{fault}.
+type InjectView = views.InjectView
+
+// ClockTolerance is the difference between a member's clock and the others' from which it is
+// reported.
+const ClockTolerance = views.ClockTolerance
+
+// NodeReport is the response of GET /v1/dashboard/node: what a node adds to the dashboards of
+// other nodes.
+type NodeReport = views.NodeReport
+
+// CallStats counts the calls of one method at one node.
+type CallStats = views.CallStats
+
+// Histogram counts values by size.
+type Histogram = views.Histogram
+
+// ActorView is the response of GET /v1/actors/{kind}/{key}: the committed state of an actor.
+type ActorView = views.ActorView
+
+// SendView is a pending send.
+type SendView = views.SendView
+
+// TimerView is a timer that is set.
+type TimerView = views.TimerView
+
+// BucketView is the size of a bucket.
+type BucketView = views.BucketView
+
+// ListView is the response of GET /v1/actors/{kind}: one page of actors.
+type ListView = views.ListView
+
+// LookupView describes the answer to a filter.
+type LookupView = views.LookupView
+
+// ListedView is one actor in a list.
+type ListedView = views.ListedView
+
+// IndexedValues are an actor's values of the fields in LookupView.Index, as text.
+type IndexedValues = views.IndexedValues
+
+// CountView is the response of GET /v1/actors/{kind}?count=true.
+type CountView = views.CountView
+
+// DeleteView is the response of DELETE /v1/actors/{kind}/{key}.
+type DeleteView = views.DeleteView
+
+// Status is one node's view of itself and its cluster, the response of GET /v1/status.
+type Status = views.Status
+
+// CertificateStatus describes a certificate in use.
+type CertificateStatus = views.CertificateStatus
+
+// MemberStatus is the state of a member as this node sees it.
+type MemberStatus = views.MemberStatus
+
+// Values of MemberStatus.Standing.
+const (
+	StandingDrained     = views.StandingDrained
+	StandingLeaving     = views.StandingLeaving
+	StandingDead        = views.StandingDead
+	StandingQuarantined = views.StandingQuarantined
+	StandingFormer      = views.StandingFormer
+)
+
+// FormerStatus is a node that was removed from the cluster.
+type FormerStatus = views.FormerStatus
+
+// ApprovedStatus is an applied plan whose moves are not done yet.
+type ApprovedStatus = views.ApprovedStatus
+
+// HandlerStatus is the measured time of a method's handler.
+type HandlerStatus = views.HandlerStatus
+
+// WorkersStatus describes the goroutines that run slow handlers.
+type WorkersStatus = views.WorkersStatus
+
+// SupervisedStatus is an engine actor that failed.
+type SupervisedStatus = views.SupervisedStatus
+
+// PartitionStatus is the state of a partition as this node sees it.
+type PartitionStatus = views.PartitionStatus
+
+// CopyStatus is the progress of a new replica.
+type CopyStatus = views.CopyStatus
+
+// FailingActor is an actor whose handlers panicked or timed out within the last ten minutes.
+type FailingActor = views.FailingActor
+
+// Values of PartitionStatus.Role.
+const (
+	RoleMaster  = views.RoleMaster
+	RoleSlave   = views.RoleSlave
+	RoleLearner = views.RoleLearner
+	RoleStopped = views.RoleStopped
+	RoleNone    = views.RoleNone
+)
+
+// FailingView is the response of these routes.
+type FailingView = views.FailingView
+
+// FailingWork is a timer, send or task whose newest attempt failed.
+type FailingWork = views.FailingWork
+
+// AccessView is the response of GET /v1/access: the caller and what it may do.
+type AccessView = views.AccessView
+
+// Values of AccessView.Mode and Status.Access.
+const (
+	AccessOpen  = views.AccessOpen
+	AccessRoles = views.AccessRoles
+)
+
+// Verdict is the health of a cluster in short, the same for every reader; package operator
+// computes it.
+type Verdict = views.Verdict
+
+// Words of a Verdict.
+const (
+	Healthy     = views.Healthy
+	Degraded    = views.Degraded
+	Unavailable = views.Unavailable
+	Forming     = views.Forming
+)
+
+// HealthStatus is the health of all partitions, including partition 0.
+type HealthStatus = views.HealthStatus
+
+// PartitionHealth is a partition without a serving master or with too few replicas.
+type PartitionHealth = views.PartitionHealth
+
+// MemberHealth is the health of a member.
+type MemberHealth = views.MemberHealth
+
+// HealthOf converts the health report of the ring owner and resolves node names; nil without a
+// report.
+func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
+	return views.HealthOf(v, table)
 }
 
-func abbreviated(names []string) string {
-	const most = 8
-	if more := len(names) - most; more > 0 {
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", more)
-	}
-	return strings.Join(names, ", ")
+// TurnPage has some turns of an actor, the newest first.
+type TurnPage = views.TurnPage
+
+// LoggedTurn is a turn in a partition's log.
+type LoggedTurn = views.LoggedTurn
+
+// HistoryView is the response of GET /v1/actors/{kind}/{key}/history: the recent turns of an
+// actor, the newest first, as far back as the log of its partition goes.
+type HistoryView = views.HistoryView
+
+// LogBegins is the oldest entry of a log; its index is 0 if the log is empty.
+type LogBegins = views.LogBegins
+
+// TurnView is one turn of an actor.
+type TurnView = views.TurnView
+
+// IndexesView is the response of GET /v1/indexes.
+type IndexesView = views.IndexesView
+
+// MastershipChange is a change of the master of one partition, as one node saw it.
+type MastershipChange = views.MastershipChange
+
+// MastershipsView is the response of GET /v1/masterships.
+type MastershipsView = views.MastershipsView
+
+// StandView is the response of POST /v1/members/{name}/{decision}: the new state of the member.
+type StandView = views.StandView
+
+// StandingName is the name of a member state; empty for a member in service.
+func StandingName(state messages.StandingState) string { return views.StandingName(state) }
+
+// StakeView is the response of GET /v1/members/{name}/{decision} and of GET
+// /v1/chaos/nodes/{name}/{fault}: what the POST request with the same path would do.
+type StakeView = views.StakeView
+
+// OpenState is a temporary state of the cluster that lasts until a command ends it, such as a
+// drained member.
+type OpenState = views.OpenState
+
+// Values of OpenState.Kind.
+const (
+	OpenRestore     = views.OpenRestore
+	OpenRecovery    = views.OpenRecovery
+	OpenPlan        = views.OpenPlan
+	OpenDrained     = views.OpenDrained
+	OpenLeaving     = views.OpenLeaving
+	OpenQuarantined = views.OpenQuarantined
+)
+
+// OpenStates finds the open states in the ring's table and in a node's view of the partitions.
+func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState {
+	return views.OpenStates(table, partitions)
 }
 
-// status reads the status of the engine and adds whether the node is ready.
-func (s *Server) status(ctx context.Context) (*Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.StatusTimeout)
-	defer cancel()
-	status, err := s.engine.Status(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("the engine of this node does not answer: %w; its log may say why", err)
-	}
-	if status.Members == nil {
-		status.Members = []MemberStatus{}
-	}
-	if status.Partitions == nil {
-		status.Partitions = []PartitionStatus{}
-	}
-	status.Kinds = []string{}
-	for _, b := range s.engine.Kinds() {
-		status.Kinds = append(status.Kinds, b.Kind())
-	}
-	slices.Sort(status.Kinds)
-	status.Access, status.AccessProblem = s.accessMode(), s.accessProblem()
-	status.Reasons = status.Unready()
-	status.Ready = len(status.Reasons) == 0
-	if status.Reasons == nil {
-		status.Reasons = []string{}
-	}
-	return status, nil
+// OutcomeView is the response of POST /v1/outcome/{kind}/{key}: the outcome of a command.
+type OutcomeView = views.OutcomeView
+
+// RejectionProblem is the rejection of a command by its behavior.
+type RejectionProblem = views.RejectionProblem
+
+// RebalanceView is the response of GET /v1/rebalance: the moves of the ring owner.
+type RebalanceView = views.RebalanceView
+
+// Values of RebalanceView.Mode.
+const (
+	RebalanceAuto   = views.RebalanceAuto
+	RebalanceManual = views.RebalanceManual
+)
+
+// MoveView is the move of one partition.
+type MoveView = views.MoveView
+
+// OwnerMemberView is a member as the ring owner sees it.
+type OwnerMemberView = views.OwnerMemberView
+
+// PlanView is the response of GET /v1/rebalance/plan: the moves that would balance the cluster.
+type PlanView = views.PlanView
+
+// PlanNode is a node's load before and after a plan, in replicas and masterships.
+type PlanNode = views.PlanNode
+
+// ApplyView is the response of POST /v1/rebalance/apply.
+type ApplyView = views.ApplyView
+
+// ApprovedOf returns the applied plan in a ring's table; nil if there is none.
+func ApprovedOf(table *messages.Table) *ApprovedStatus { return views.ApprovedOf(table) }
+
+// NamesOf names the nodes of replicas.
+func NamesOf(table *messages.Table, replicas []*messages.ReplicaAddress) []string {
+	return views.NamesOf(table, replicas)
 }
 
-func (s *Server) serveStatus(w http.ResponseWriter, r *http.Request) {
-	status, err := s.status(r.Context())
-	if err != nil {
-		notReady(err.Error()).write(w)
-		return
-	}
-	s.redactStatus(r.Context(), status)
-	writeJSON(w, http.StatusOK, status)
+// CopyingOf converts the progress of new replicas; nodes has their names by replica ID.
+func CopyingOf(copies []*messages.CopyProgress, nodes map[uint64]string) []CopyStatus {
+	return views.CopyingOf(copies, nodes)
 }
+
+// CancelView is the response of POST /v1/rebalance/cancel.
+type CancelView = views.CancelView
+
+// RingEventView is a change of members or placement, with its reason.
+type RingEventView = views.RingEventView
+
+// RingEventsView is the response of GET /v1/events: one page of past events.
+type RingEventsView = views.RingEventsView
+
+// SchemaView is the response of GET /v1/schema?kind=KIND: the methods of a kind with all message
+// types that they use.
+type SchemaView = views.SchemaView
+
+// SchemaMethod describes a method.
+type SchemaMethod = views.SchemaMethod
+
+// SchemaMessage describes a message type.
+type SchemaMessage = views.SchemaMessage
+
+// SchemaField describes a field.
+type SchemaField = views.SchemaField
+
+// Schema describes the methods of a behavior and their messages.
+func Schema(b *actors.Behavior) *SchemaView { return views.Schema(b) }
+
+// Events of a stream that no actor emitted.
+const (
+	EventGap     = views.EventGap
+	EventProblem = views.EventProblem
+)
+
+// EventView is the data of one event of a stream.
+type EventView = views.EventView
+
+// GapView is the data of a gap.
+type GapView = views.GapView
+
+// Values of TimelineEvent.Level.
+const (
+	LevelInfo    = views.LevelInfo
+	LevelOK      = views.LevelOK
+	LevelWarning = views.LevelWarning
+	LevelError   = views.LevelError
+)
+
+// TimelineEvent is an event of the cluster's history.
+type TimelineEvent = views.TimelineEvent
+
+// TimelineView is the response of GET /v1/history.
+type TimelineView = views.TimelineView
+
+// TimelineQuery describes what a reader of the history wants.
+type TimelineQuery = views.TimelineQuery
+
+// NewestFirst sorts events and returns the newest ones.
+func NewestFirst(events []TimelineEvent, limit int) []TimelineEvent {
+	return views.NewestFirst(events, limit)
+}
+
+// JSONText encodes a value as JSON on one line.
+func JSONText(value any) ([]byte, error) { return views.JSONText(value) }
+
+// Values of UpgradeView.State.
+const (
+	UpgradeNone       = views.UpgradeNone
+	UpgradeMixed      = views.UpgradeMixed
+	UpgradeOpen       = views.UpgradeOpen
+	UpgradeFinalizing = views.UpgradeFinalizing
+)
+
+// UpgradeView is the response of GET /v1/upgrade and POST /v1/upgrade/finalize.
+type UpgradeView = views.UpgradeView
+
+// UpgradeMember is one member in an upgrade.
+type UpgradeMember = views.UpgradeMember
 
 // MembersView is the response of GET /v1/members.
-type MembersView struct {
-	// Node is the name of the responding node.
-	Node    string         `json:"node"`
-	Members []MemberStatus `json:"members"`
-}
-
-func (s *Server) serveMembers(w http.ResponseWriter, r *http.Request) {
-	status, err := s.status(r.Context())
-	if err != nil {
-		notReady(err.Error()).write(w)
-		return
-	}
-	writeJSON(w, http.StatusOK, MembersView{Node: status.Name, Members: status.Members})
-}
-
-// serveHealth reports whether the engine of this process runs. It never depends on other
-// nodes: a failing liveness probe restarts the process, and must not restart a whole
-// cluster.
-func (s *Server) serveHealth(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), s.cfg.Limits.StatusTimeout)
-	defer cancel()
-	status, err := s.engine.Status(ctx)
-	if err == nil && status.Failure != "" {
-		s.refuseProbe(w, r, "the engine stopped", status.Failure)
-		return
-	}
-	writeBody(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
-}
-
-// refuseProbe answers a failed probe. Strangers may probe, but don't get the reasons.
-func (s *Server) refuseProbe(w http.ResponseWriter, r *http.Request, message, reasons string) {
-	if s.seesDetails(r) {
-		message += ": " + reasons
-	}
-	notReady(message).write(w)
-}
-
-func notReady(message string) *Problem {
-	return &Problem{Code: CodeNotReady, Message: message, status: http.StatusServiceUnavailable, RetryAfterMillis: 1000}
-}
-
-// serveReady answers 200 if this node can serve. With ?verbose it lists its checks, one
-// per line.
-func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
-	status, err := s.status(r.Context())
-	var reasons []string
-	if err != nil {
-		reasons = []string{err.Error()}
-	} else {
-		reasons = status.Reasons
-	}
-	if r.URL.Query().Has("verbose") {
-		s.serveChecks(w, status, reasons)
-		return
-	}
-	if len(reasons) > 0 {
-		s.refuseProbe(w, r, "not ready", strings.Join(reasons, "; "))
-		return
-	}
-	writeBody(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
-}
-
-func (s *Server) serveChecks(w http.ResponseWriter, status *Status, reasons []string) {
-	var text bytes.Buffer
-	check := func(name string, ok bool) {
-		sign, word := "-", "failed"
-		if ok {
-			sign, word = "+", "ok"
-		}
-		fmt.Fprintf(&text, "[%s]%s %s\n", sign, name, word)
-	}
-	check("engine", status != nil && status.Failure == "")
-	if status != nil {
-		check("cluster", status.ClusterID != "")
-		check("table", status.Epoch > 0)
-		check("not draining", !status.Draining)
-		ready := true
-		for _, p := range status.Partitions {
-			ready = ready && (p.Role == RoleNone || p.Master != "" && p.Role != RoleStopped)
-		}
-		check("masters", ready && status.Epoch > 0)
-		check("replicas", status.Lacks == "" && status.Epoch > 0)
-	}
-	for _, reason := range reasons {
-		fmt.Fprintf(&text, "not ready: %s\n", reason)
-	}
-	if status != nil && status.Cluster != nil {
-		fmt.Fprintf(&text, "cluster: %s, failure tolerance: %s\n", status.Cluster.Word, status.Cluster.FailureTolerance)
-	}
-	code := http.StatusOK
-	if len(reasons) > 0 {
-		code = http.StatusServiceUnavailable
-	}
-	writeBody(w, code, "text/plain; charset=utf-8", text.Bytes())
-}
+type MembersView = views.MembersView
 
 // KindView describes a kind in the response of GET /v1/kinds.
-type KindView struct {
-	Kind    string       `json:"kind"`
-	Version uint64       `json:"version"`
-	State   string       `json:"state"`
-	Methods []MethodView `json:"methods"`
-}
+type KindView = views.KindView
 
 // MethodView describes a method.
-type MethodView struct {
-	Name  string `json:"name"`
-	Query bool   `json:"query"`
-	// Internal means that clients cannot call it.
-	Internal bool `json:"internal,omitempty"`
-	// Request and Reply list the fields: "AddRequest { int64 delta }".
-	Request string `json:"request"`
-	Reply   string `json:"reply"`
-}
+type MethodView = views.MethodView
 
 // KindsView is the response of GET /v1/kinds.
-type KindsView struct {
-	Node  string     `json:"node"`
-	Kinds []KindView `json:"kinds"`
-}
-
-func (s *Server) serveKinds(w http.ResponseWriter, _ *http.Request) {
-	view := KindsView{Node: s.nodeName(s.engine.Route().GetNodeId()), Kinds: []KindView{}}
-	for _, name := range s.methods.names {
-		view.Kinds = append(view.Kinds, DescribeKind(s.methods.kinds[name].behavior))
-	}
-	writeJSON(w, http.StatusOK, view)
-}
+type KindsView = views.KindsView
 
 // DescribeKind describes a behavior and its methods.
-func DescribeKind(b *actors.Behavior) KindView {
-	view := KindView{Kind: b.Kind(), Version: b.Version(), State: actors.DescribeMessage(b.State().Descriptor())}
-	for _, m := range b.Methods() {
-		view.Methods = append(view.Methods, MethodView{
-			Name: m.Name, Query: m.Query, Internal: m.Internal,
-			Request: actors.Describe(m), Reply: actors.DescribeMessage(m.Reply.Descriptor()),
-		})
-	}
-	return view
-}
+func DescribeKind(b *actors.Behavior) KindView { return views.DescribeKind(b) }
 
-// RingView is the response of GET /v1/ring: the assignment of replicas, and the current
-// masters.
-type RingView struct {
-	Node      string `json:"node"`
-	ClusterID string `json:"cluster_id"`
-	Epoch     uint64 `json:"epoch"`
-	// ReplicationFactor is the average number of replicas per partition.
-	ReplicationFactor float64 `json:"replication_factor"`
-	// Balance is the largest load of a node divided by the mean; 1 is perfect.
-	Balance    float64        `json:"balance"`
-	Nodes      []RingNode     `json:"nodes"`
-	Partitions []RingAssigned `json:"partitions"`
-}
+// RingView is the response of GET /v1/ring: the assignment of replicas, and the current masters.
+type RingView = views.RingView
 
 // RingNode is a node's share of the ring according to the table.
-type RingNode struct {
-	Name   string `json:"name"`
-	NodeID string `json:"node_id"`
-	Zone   string `json:"zone"`
-	Weight uint32 `json:"weight"`
-	Copies int    `json:"copies"`
-	// WantedMasters is how many partitions prefer the node as master, Masters how many it
-	// is believed to be the master of.
-	WantedMasters int `json:"wanted_masters"`
-	Masters       int `json:"masters"`
-}
+type RingNode = views.RingNode
 
 // RingAssigned is one partition's hash range and its replicas.
-type RingAssigned struct {
-	ID uint64 `json:"id"`
-	// From and To are the first and the last hash of its range, in hex; empty for
-	// partition 0, which holds the ring's table.
-	From     string   `json:"from,omitempty"`
-	To       string   `json:"to,omitempty"`
-	Master   string   `json:"master"`
-	Replicas []string `json:"replicas"`
-}
-
-func (s *Server) serveRing(w http.ResponseWriter, _ *http.Request) {
-	table := s.engine.Table()
-	if table == nil || table.GetEpoch() == 0 {
-		notReady("this node has no ring table yet; see GET /readyz").write(w)
-		return
-	}
-	writeJSON(w, http.StatusOK, ringView(table, s.engine.Route()))
-}
-
-func ringView(table *messages.Table, route *messages.Route) RingView {
-	figures := ring.Figures(table)
-	view := RingView{
-		Node: ring.NameOf(table, route.GetNodeId()), ClusterID: table.GetClusterId(), Epoch: table.GetEpoch(),
-		ReplicationFactor: figures.ReplicationFactor(), Balance: figures.Balance,
-	}
-	masters := make(map[string]int)
-	for _, a := range table.GetAssignments() {
-		id := a.GetPartition()
-		p := RingAssigned{ID: id, Replicas: []string{}}
-		if id != ring.SystemPartition {
-			from, to := ring.Slice(id, table.GetPartitionCount())
-			p.From, p.To = fmt.Sprintf("%016x", from), fmt.Sprintf("%016x", to)
-		}
-		if id < uint64(len(route.GetMasters())) {
-			if node := route.GetMasters()[id]; node != "" {
-				p.Master = ring.NameOf(table, node)
-				if id != ring.SystemPartition {
-					masters[node]++
-				}
-			}
-		}
-		for _, r := range a.GetReplicas() {
-			p.Replicas = append(p.Replicas, ring.NameOf(table, r.GetNodeId()))
-		}
-		view.Partitions = append(view.Partitions, p)
-	}
-	for _, n := range figures.Nodes {
-		view.Nodes = append(view.Nodes, RingNode{
-			Name: n.Name, NodeID: n.NodeID, Zone: n.Zone, Weight: n.Weight, Copies: n.Copies,
-			WantedMasters: n.Masters, Masters: masters[n.NodeID],
-		})
-	}
-	slices.SortFunc(view.Nodes, func(a, b RingNode) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID)) })
-	return view
-}
-
-// serveIndex lists the kinds and paths of the API.
-func (s *Server) serveIndex(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, struct {
-		Name  string   `json:"name"`
-		Node  string   `json:"node"`
-		Call  string   `json:"call"`
-		Kinds []string `json:"kinds"`
-		Paths []string `json:"paths"`
-	}{"ringmaster", s.nodeName(s.engine.Route().GetNodeId()), "POST " + actorsPath + "{kind}/{key}/{method}", s.methods.names, s.paths})
-}
+type RingAssigned = views.RingAssigned

@@ -359,9 +359,9 @@ func TestCodesPage(t *testing.T) {
 	statuses, codes, names := map[string]string{}, map[string]string{}, []string{}
 	for _, s := range sourcetree.Files(t) {
 		switch s.Path {
-		case "cluster/api/problem.go":
-			statuses = answersByCode(s, "statusOf")
-		case "cluster/api/rpc.go":
+		case "cluster/api/internal/respond/errors.go":
+			statuses = answersByCode(s, "StatusOf")
+		case "cluster/api/internal/respond/rpc.go":
 			codes = answersByCode(s, "rpcCode")
 		case "messages/wire.proto":
 			names = codesOf(s.Text)

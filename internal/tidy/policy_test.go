@@ -71,8 +71,21 @@ var importRules = []importRule{
 	{"cluster/tracing", []string{"messages", "actors", "cluster/client", "cluster/tracing/clienttrace"}},
 	{"cluster/tracing/clienttrace", []string{"messages", "actors", "cluster/client"}},
 	// Authenticates clients and decides what they may do.
-	{"cluster/access", []string{"actors", "internal/files"}},
-	{"cluster/api", []string{"messages", "actors", "actors/ring", "actors/node", "cluster/access", "cluster/api/...", "cluster/client/...", "cluster/internal/gate"}},
+	{"cluster/access", []string{"actors", "internal/files", "internal/routes"}},
+	{"cluster/api", []string{"messages", "actors", "cluster/access", "cluster/api/...", "cluster/client/...", "internal/loglimit"}},
+	// The parts of the API. Calls, admin and links build on the others, and don't import each other.
+	{"cluster/api/internal/catalog", []string{"messages", "actors"}},
+	{"cluster/api/internal/headers", nil},
+	{"cluster/api/internal/views", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/client/directory", "internal/english"}},
+	{"cluster/api/internal/respond", []string{"messages", "actors", "cluster/api/internal/catalog", "cluster/api/internal/headers", "cluster/api/internal/views", "cluster/client/directory"}},
+	{"cluster/api/internal/parse", []string{"actors", "cluster/api/internal/headers", "cluster/api/internal/respond", "cluster/client/directory"}},
+	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
+	{"cluster/api/internal/auth", []string{"messages", "cluster/access", "cluster/api/internal/respond"}},
+	{"cluster/api/internal/dispatch", []string{"messages", "actors", "actors/ring", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory", "cluster/client/wire", "cluster/internal/gate"}},
+	{"cluster/api/internal/streams", []string{"messages", "actors", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory"}},
+	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire"}},
+	{"cluster/api/internal/admin", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english"}},
+	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/directory", "cluster/client/wire"}},
 	{"cluster/api/openapi", []string{"actors"}},
 	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
@@ -116,6 +129,7 @@ var importRules = []importRule{
 	{"internal/netyield", nil},
 	{"internal/loglimit", nil},
 	{"internal/english", nil},
+	{"internal/routes", nil},
 	{"internal/sleep", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},
@@ -225,14 +239,14 @@ var dependencies = []dependency{
 	},
 	{
 		"connectrpc.com/connect",
-		[]string{"cluster/api", "cluster/api/service", "cmd", "cluster"},
+		[]string{"cluster/api/...", "cmd", "cluster"},
 		nil,
 		"gRPC, gRPC-Web and plain HTTP with JSON from one handler on one port",
 	},
 	{
 		"connectrpc.com/grpchealth",
+		[]string{"cluster/api/internal/admin"},
 		[]string{"cluster/api"},
-		nil,
 		"the health service that gRPC clients and load balancers use",
 	},
 	{

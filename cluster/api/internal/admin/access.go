@@ -1,0 +1,117 @@
+package admin
+
+import (
+	"bytes"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+)
+
+// AccessFilePath merges the access file of another node into that of this node, and returns the
+// result unless it is the same.
+const AccessFilePath = "/v1/access/file"
+
+// Access serves a client's own rights, the access file and the audit log.
+type Access struct {
+	Callers auth.Callers
+	// Audit may be nil.
+	Audit *access.AuditLog
+	Names *respond.Names
+	// Secure means that the port has TLS.
+	Secure bool
+	// BodyBytes limits an access file.
+	BodyBytes int
+
+	// exposed means that other machines can reach the API.
+	exposed atomic.Bool
+}
+
+// Endpoints returns the paths about access.
+func (a *Access) Endpoints() routing.Endpoints {
+	return routing.Endpoints{
+		"/v1/access":   routing.Get(a.serveAccess),
+		AccessFilePath: routing.Post(a.serveAccessFile),
+		"/v1/audit":    routing.Get(a.serveAudit),
+	}
+}
+
+// ServesAt records a local address of the API. Unless it is a loopback address, the status warns
+// of an API without access rules from then on.
+func (a *Access) ServesAt(local net.Addr) {
+	if at, ok := local.(*net.TCPAddr); ok && !at.IP.IsLoopback() {
+		a.exposed.Store(true)
+	}
+}
+
+func (a *Access) mode() string {
+	if a.Callers.Policy == nil {
+		return views.AccessOpen
+	}
+	return views.AccessRoles
+}
+
+// problem describes what an operator should do about the access to this node.
+func (a *Access) problem() string {
+	switch {
+	case a.Callers.Policy != nil:
+		if err := a.Callers.Policy.Problem(); err != nil {
+			return a.Names.Self() + ": " + err.Error()
+		}
+	case a.Secure:
+		return "open: every client with a certificate may do everything; create roles with 'ringmaster access init'"
+	case a.exposed.Load():
+		return "open: everyone who reaches the client port may do everything; see 'ringmaster certs init'"
+	}
+	return ""
+}
+
+func (a *Access) serveAccess(w http.ResponseWriter, r *http.Request) {
+	c := a.Callers.Of(r.Context())
+	view := views.AccessView{
+		Mode: a.mode(), Name: c.Name, Roles: []string{}, Kinds: c.Kinds, Methods: c.Methods, Permissions: c.Permissions().Names(),
+	}
+	view.Roles = append(view.Roles, c.Roles...)
+	respond.JSON(w, http.StatusOK, view)
+}
+
+func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
+	if a.Callers.Policy == nil {
+		respond.NotReady("this node has no access file; start it with --access-file").Write(w)
+		return
+	}
+	text, p := parse.Body(w, r, a.BodyBytes)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	if _, err := a.Callers.Policy.Adopt(text); err != nil {
+		respond.Invalid("%v", err).Write(w)
+		return
+	}
+	own, revision := a.Callers.Policy.Shared()
+	if revision == 0 || bytes.Equal(own, text) {
+		own = nil
+	}
+	respond.Body(w, http.StatusOK, "application/yaml", own)
+}
+
+func (a *Access) serveAudit(w http.ResponseWriter, r *http.Request) {
+	values, p := parse.Query(r, "since")
+	var since time.Time
+	if p == nil {
+		since, p = parse.TimeParameter(values, "since")
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, views.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
+}

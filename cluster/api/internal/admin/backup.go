@@ -1,0 +1,271 @@
+package admin
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Operations are a node's parts of backups, restores and recoveries, which package operator
+// coordinates. The methods are safe for concurrent use and wait until the context ends.
+type Operations interface {
+	// Hold pauses the master of a partition, if it is here, and returns a view of the
+	// partition, which the caller closes. The view is nil if the answer has a problem.
+	Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, BackupView)
+	// Release ends a pause and reports whether it lasted until now.
+	Release(ctx context.Context, partition uint64, id string) *messages.HeldPartition
+	// Restore passes a chunk to the master of a partition; nil only reads its progress.
+	Restore(ctx context.Context, partition uint64, step *messages.RestoreStep) *messages.RestoreState
+	// Restoring records in the ring's table that a restore begins or ends.
+	Restoring(ctx context.Context, m *messages.RestoreRequest) (*messages.RingChange, error)
+	// Copies describes this node's replicas, even while no partition has a majority.
+	Copies(ctx context.Context) (*messages.CopyReports, error)
+	// Recover makes this node's replica the only voter of its partition.
+	Recover(ctx context.Context, m *messages.RecoverCopy) error
+	// Recovered records the recovered partitions in the ring's table.
+	Recovered(ctx context.Context, m *messages.RecoverRequest) (*messages.RingChange, error)
+}
+
+// BackupView reads the rows of a partition from a snapshot. It is not safe for concurrent
+// use.
+type BackupView interface {
+	// Next reads the next chunk; nil after the last one.
+	Next() (*messages.BackupChunk, error)
+	Close() error
+}
+
+// Paths of the operations. Bodies are messages of backup.proto and ring.proto, in
+// protobuf's binary form (application/proto) or as JSON (application/json). The rows of a
+// backup have the format of its files.
+const (
+	BackupHoldPath    = "/v1/backup/hold"
+	BackupReleasePath = "/v1/backup/release"
+	BackupRowsPath    = "/v1/backup/rows"
+	RestorePath       = "/v1/restore"
+	RestoreChunkPath  = "/v1/restore/chunk"
+	RestoreStatePath  = "/v1/restore/state"
+	RecoverCopiesPath = "/v1/recover/copies"
+	RecoverCopyPath   = "/v1/recover/copy"
+	RecoverPath       = "/v1/recover"
+)
+
+// Backup serves a node's parts of backups, restores and recoveries.
+type Backup struct {
+	// Operations is nil if the paths do not exist.
+	Operations Operations
+	Views      *BackupViews
+	Names      *respond.Names
+	Timeouts   parse.Timeouts
+	// ChunkBytes limits the body of a request.
+	ChunkBytes int
+}
+
+// Endpoints returns the paths of the operations.
+func (b *Backup) Endpoints() routing.Endpoints {
+	ops := b.Operations
+	if ops == nil {
+		return nil
+	}
+	return routing.Endpoints{
+		BackupHoldPath:    operation(b, b.holdAll),
+		BackupReleasePath: operation(b, b.releaseAll),
+		BackupRowsPath:    routing.GetOnly(b.serveRows),
+		RestorePath:       operation(b, ops.Restoring),
+		RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
+			state := ops.Restore(ctx, m.GetStep().GetPartition(), m.GetStep())
+			return &messages.RestoreAnswer{Partitions: []*messages.RestoreState{state}}, nil
+		}),
+		RestoreStatePath:  operation(b, b.restoreStates),
+		RecoverCopiesPath: routing.GetOnly(b.serveCopies),
+		RecoverCopyPath: operation(b, func(ctx context.Context, m *messages.RecoverCopy) (*messages.RecoverDone, error) {
+			if err := ops.Recover(ctx, m); err != nil {
+				return &messages.RecoverDone{Problem: err.Error()}, nil
+			}
+			return &messages.RecoverDone{}, nil
+		}),
+		RecoverPath: operation(b, ops.Recovered),
+	}
+}
+
+// operation is an endpoint that receives one message and returns another.
+func operation[Q any, A proto.Message, PQ interface {
+	*Q
+	proto.Message
+}](b *Backup, do func(context.Context, PQ) (A, error)) routing.Endpoint {
+	return routing.Post(func(w http.ResponseWriter, r *http.Request) {
+		var ask PQ = new(Q)
+		asJSON, p := b.readOperation(w, r, ask)
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), b.Timeouts.Max)
+		defer cancel()
+		answer, err := do(ctx, ask)
+		if err != nil {
+			respond.Error(w, err, b.Names)
+			return
+		}
+		writeMessage(w, answer, asJSON)
+	})
+}
+
+// readOperation reads the body of a request.
+func (b *Backup) readOperation(w http.ResponseWriter, r *http.Request, into proto.Message) (asJSON bool, p *respond.Problem) {
+	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if err != nil || kind != "application/proto" && kind != "application/json" {
+		return false, respond.NewProblem(http.StatusUnsupportedMediaType, "invalid",
+			fmt.Sprintf("%s takes Content-Type application/proto or application/json, not %.40q", r.URL.Path, r.Header.Get("Content-Type")))
+	}
+	// The limit is that of backup chunks, which may be larger than calls.
+	body, p := parse.Body(w, r, b.ChunkBytes)
+	if asJSON = kind == "application/json"; asJSON && p == nil {
+		body, p = parse.JSONText(body)
+	}
+	if p != nil {
+		return asJSON, p
+	}
+	if asJSON {
+		err = protojson.Unmarshal(body, into)
+	} else {
+		err = proto.UnmarshalOptions{RecursionLimit: operationDepth}.Unmarshal(body, into)
+	}
+	if err != nil {
+		return asJSON, respond.Invalid("the body of %s is no %s: %v", r.URL.Path, into.ProtoReflect().Descriptor().FullName(), err)
+	}
+	return asJSON, nil
+}
+
+// operationDepth limits the nesting of messages in a body.
+const operationDepth = 20
+
+func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
+	contentType := "application/proto"
+	body, err := proto.Marshal(m)
+	if asJSON && err == nil {
+		contentType = "application/json"
+		body, err = views.ProtoJSON(m)
+		body = append(body, '\n')
+	}
+	if err != nil {
+		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, fmt.Sprintf("the answer cannot be encoded: %v", err)).Write(w)
+		return
+	}
+	respond.Body(w, http.StatusOK, contentType, body)
+}
+
+// holdAll pauses masters of this node, all at the same time.
+func (b *Backup) holdAll(ctx context.Context, m *messages.BackupHold) (*messages.BackupHeld, error) {
+	if m.GetId() == "" || len(m.GetPartitions()) == 0 {
+		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: "a hold names its attempt and at least one partition"}
+	}
+	return forAllPartitions(m.GetPartitions(), func(p uint64) *messages.HeldPartition {
+		held, view := b.Operations.Hold(ctx, p, m.GetId(), time.Duration(m.GetHoldMs())*time.Millisecond)
+		if view != nil && !b.Views.put(m.GetId(), p, view) {
+			_ = view.Close() // nobody reads it; the store reports its own failures
+			held.Problem = "there is a view for the attempt already"
+		}
+		return held
+	}), nil
+}
+
+// releaseAll ends the pause of masters.
+func (b *Backup) releaseAll(ctx context.Context, m *messages.BackupRelease) (*messages.BackupHeld, error) {
+	answer := forAllPartitions(m.GetPartitions(), func(p uint64) *messages.HeldPartition {
+		return b.Operations.Release(ctx, p, m.GetId())
+	})
+	if m.GetDiscard() {
+		b.Views.drop(m.GetId())
+	}
+	return answer, nil
+}
+
+// forAllPartitions calls ask for all partitions at the same time.
+func forAllPartitions(partitions []uint64, ask func(uint64) *messages.HeldPartition) *messages.BackupHeld {
+	answer := &messages.BackupHeld{Partitions: make([]*messages.HeldPartition, len(partitions))}
+	var wait sync.WaitGroup
+	for i, p := range partitions {
+		wait.Go(func() { answer.Partitions[i] = ask(p) })
+	}
+	wait.Wait()
+	return answer
+}
+
+func (b *Backup) restoreStates(ctx context.Context, m *messages.RestoreAsk) (*messages.RestoreAnswer, error) {
+	answer := &messages.RestoreAnswer{}
+	for _, p := range m.GetPartitions() {
+		answer.Partitions = append(answer.Partitions, b.Operations.Restore(ctx, p, nil))
+	}
+	return answer, nil
+}
+
+func (b *Backup) serveCopies(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), b.Timeouts.Default)
+	defer cancel()
+	copies, err := b.Operations.Copies(ctx)
+	if err != nil {
+		respond.NotReady(err.Error()).Write(w)
+		return
+	}
+	writeMessage(w, copies, r.Header.Get("Accept") == "application/json")
+}
+
+// serveRows streams the view of a partition in the format of a backup's files.
+func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	partition, err := strconv.ParseUint(q.Get("partition"), 10, 64)
+	if err != nil {
+		respond.Invalid("partition %.40q is not a number", q.Get("partition")).Write(w)
+		return
+	}
+	view := b.Views.take(q.Get("id"), partition)
+	if view == nil {
+		respond.NewProblem(http.StatusNotFound, "not_found",
+			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; one that nobody reads is kept for %v", partition, q.Get("id"), b.Views.idle)).Write(w)
+		return
+	}
+	defer b.Views.close(view)
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Cache-Control", "no-store")
+	for {
+		c, err := b.Views.next(view)
+		if err != nil {
+			c = &messages.BackupChunk{Partition: partition, Failure: err.Error()}
+		}
+		if c == nil {
+			return
+		}
+		if writeErr := writeChunk(w, c); writeErr != nil || err != nil {
+			return // the client is gone, or has the failure
+		}
+	}
+}
+
+func writeChunk(w io.Writer, c *messages.BackupChunk) error {
+	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(c)
+	if err != nil {
+		return err
+	}
+	if _, err := w.Write(binary.AppendUvarint(nil, uint64(len(body)))); err != nil {
+		return err
+	}
+	_, err = w.Write(body)
+	return err
+}

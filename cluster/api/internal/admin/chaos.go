@@ -1,0 +1,166 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+)
+
+// NodeFaults injects faults into any node of a cluster whose nodes allow it. Errors are
+// *actors.Error.
+type NodeFaults interface {
+	// Faults returns the members with their faults.
+	Faults(ctx context.Context) []views.NodeFault
+	// Inject injects one of the faults below for a limited time, or ends it with FaultHeal.
+	// A delay is for FaultSlow. authorization is the header of the request, for other nodes.
+	Inject(ctx context.Context, member, fault string, duration, delay time.Duration, authorization string) error
+}
+
+var nodeFaults = []string{views.FaultStop, views.FaultPause, views.FaultIsolate, views.FaultSlow, views.FaultHeal}
+
+// Faults end by themselves, so that a forgotten one does not cripple a test cluster.
+const (
+	faultForDefault, faultForMax     = time.Minute, time.Hour
+	faultDelayDefault, faultDelayMax = 100 * time.Millisecond, time.Minute
+)
+
+// Chaos injects faults into nodes that allow it.
+type Chaos struct {
+	// Local serves /v1/chaos, and NodeFaults the paths below it. The requests for one that is nil
+	// are forbidden.
+	Local      http.Handler
+	NodeFaults NodeFaults
+	Engine     Ring
+	Names      *respond.Names
+}
+
+// Endpoints returns the fixed paths of fault injection.
+func (c *Chaos) Endpoints() routing.Endpoints {
+	local := c.Local
+	if local == nil {
+		local = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { noChaos().Write(w) })
+	}
+	return routing.Endpoints{
+		"/v1/chaos":            {Methods: []string{http.MethodGet, http.MethodPost, http.MethodDelete}, Handler: local},
+		routing.ChaosNodesPath: routing.Get(c.serveNodeFaults),
+	}
+}
+
+func noChaos() *respond.Problem {
+	return respond.NewProblem(http.StatusForbidden, catalog.CodeForbidden,
+		"fault injection is disabled on this node; enable it with --allow-chaos on test clusters only")
+}
+
+// serveNodeFaults answers GET /v1/chaos/nodes.
+func (c *Chaos) serveNodeFaults(w http.ResponseWriter, r *http.Request) {
+	if c.NodeFaults == nil {
+		noChaos().Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, views.NodeFaultsView{Nodes: c.NodeFaults.Faults(r.Context())})
+}
+
+// Match returns the route of a request; rest is its percent-encoded path after /v1/chaos/nodes/.
+func (c *Chaos) Match(r *http.Request, rest string) routing.Match {
+	given, fault, _ := strings.Cut(rest, "/")
+	name, err := url.PathUnescape(given)
+	route := routing.Fault
+	switch {
+	case err != nil:
+		return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+	case !slices.Contains(nodeFaults, fault):
+		return routing.Reject(respond.NotFound(respond.Unknown("fault", fault, "POST "+routing.ChaosNodesPath+"/{name}/ takes", nodeFaults)))
+	case r.Method == http.MethodGet:
+		route = routing.FaultPreview
+	case r.Method != http.MethodPost:
+		return routing.Reject(respond.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
+	}
+	return routing.To(route, routing.Target{Name: name + " (" + fault + ")"}, func(w http.ResponseWriter, r *http.Request) {
+		view, p := c.inject(r, name, fault)
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		respond.JSON(w, http.StatusOK, view)
+	})
+}
+
+// inject injects a fault, or describes it for a GET request.
+func (c *Chaos) inject(r *http.Request, name, fault string) (any, *respond.Problem) {
+	if c.NodeFaults == nil {
+		return nil, noChaos()
+	}
+	values, p := parse.Query(r, "for", "delay")
+	if p != nil {
+		return nil, p
+	}
+	duration, p := parse.DurationParameter(values, "for", faultForDefault, faultForMax)
+	if p != nil {
+		return nil, p
+	}
+	delay, p := parse.DurationParameter(values, "delay", faultDelayDefault, faultDelayMax)
+	if p != nil {
+		return nil, p
+	}
+	member, p := memberOf(c.Engine.Table(), name)
+	if p != nil {
+		return nil, p
+	}
+	name = member.GetName()
+	stake := faultText(name, fault, duration, delay)
+	parameters := "for=" + shortDuration(duration)
+	if values.Has("delay") {
+		parameters += "&delay=" + shortDuration(delay)
+	}
+	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?%s'", ownURL(r), routing.ChaosNodesPath, url.PathEscape(name), fault, parameters)
+	if r.Method == http.MethodGet {
+		return views.StakeView{Stake: stake, Command: command}, nil
+	}
+	if err := c.NodeFaults.Inject(r.Context(), name, fault, duration, delay, r.Header.Get("Authorization")); err != nil {
+		return nil, respond.ProblemOf(err, c.Names)
+	}
+	return views.InjectView{Node: c.Names.Self(), Member: name, Fault: fault, Message: stake, Command: command}, nil
+}
+
+// ownURL is the address at which the client reached this node.
+func ownURL(r *http.Request) string {
+	if r.TLS != nil {
+		return "https://" + r.Host
+	}
+	return "http://" + r.Host
+}
+
+func faultText(name, fault string, duration, delay time.Duration) string {
+	switch fault {
+	case views.FaultStop:
+		return fmt.Sprintf("%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name)
+	case views.FaultPause:
+		return fmt.Sprintf("%s freezes for %s. Other nodes take over its masterships; until then, calls to their actors wait.", name, shortDuration(duration))
+	case views.FaultIsolate:
+		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
+	case views.FaultSlow:
+		return fmt.Sprintf("%s sends everything to other nodes %s later, for %s. Calls to actors on it get slower.", name, shortDuration(delay), shortDuration(duration))
+	}
+	return fmt.Sprintf("All injected faults of %s end. If it was stopped, it starts again.", name)
+}
+
+// shortDuration writes 1m instead of 1m0s.
+func shortDuration(d time.Duration) string {
+	text := d.String()
+	for _, zero := range []string{"m0s", "h0m"} {
+		if strings.HasSuffix(text, zero) {
+			text = text[:len(text)-2]
+		}
+	}
+	return text
+}

@@ -1,0 +1,97 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+)
+
+// Dashboard computes what the dashboard shows. Its methods are safe for concurrent use.
+type Dashboard interface {
+	// Watch returns the messages of a stream, each a server-sent event that is ready to be
+	// written. They continue after the event with the given ID if it is known, else they
+	// begin with a snapshot. The channel is closed if its reader is too slow, and when the
+	// node stops. The caller calls stop at the end.
+	Watch(lastEventID string) (messages <-chan []byte, stop func())
+	// Report returns what this node adds to the dashboards of other nodes.
+	Report(ctx context.Context) (*views.NodeReport, error)
+}
+
+const (
+	dashboardPath = "/v1/dashboard"
+	// DashboardNodePath is the path of a NodeReport.
+	DashboardNodePath = dashboardPath + "/node"
+	// dashboardBeat is the interval of keepalives on a stream without other messages. A page
+	// that receives nothing for longer assumes that the node is down.
+	dashboardBeat = 2 * time.Second
+)
+
+// DashboardFeed serves the data of the dashboard.
+type DashboardFeed struct {
+	// Dashboard is nil if the paths do not exist.
+	Dashboard Dashboard
+	Watches   *streams.Watches
+	Callers   auth.Callers
+	// Timeout limits the wait for the engine.
+	Timeout time.Duration
+}
+
+// Endpoints returns the paths below /v1/dashboard.
+func (d *DashboardFeed) Endpoints() routing.Endpoints {
+	if d.Dashboard == nil {
+		return nil
+	}
+	return routing.Endpoints{DashboardNodePath: routing.Get(d.serveNode), dashboardPath + "/watch": routing.GetOnly(d.serveWatch)}
+}
+
+// serveNode answers GET /v1/dashboard/node.
+func (d *DashboardFeed) serveNode(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), d.Timeout)
+	defer cancel()
+	report, err := d.Dashboard.Report(ctx)
+	if err != nil {
+		respond.NotReady(err.Error()).Write(w)
+		return
+	}
+	redactStatus(d.Callers.Of(r.Context()), report.Status)
+	respond.JSON(w, http.StatusOK, report)
+}
+
+// serveWatch answers GET /v1/dashboard/watch with server-sent events: a snapshot of
+// the cluster, then its changes.
+func (d *DashboardFeed) serveWatch(w http.ResponseWriter, r *http.Request) {
+	ctx, release, p := d.Watches.Begin(r.Context())
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	defer release()
+	updates, stop := d.Dashboard.Watch(r.Header.Get(headers.LastEventID))
+	defer stop()
+	stream := d.Watches.NewSSE(w, nil)
+	stream.Begin()
+	beat := time.NewTicker(dashboardBeat)
+	defer beat.Stop()
+	for stream.Flush() == nil {
+		select {
+		case update, ok := <-updates:
+			update, err := redactUpdate(d.Callers.Of(ctx), update)
+			if !ok || err != nil {
+				return
+			}
+			stream.Append(update)
+			beat.Reset(dashboardBeat)
+		case <-beat.C:
+			stream.Comment("alive")
+		case <-ctx.Done():
+			return
+		}
+	}
+}

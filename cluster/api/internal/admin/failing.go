@@ -1,0 +1,167 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// FailingPath lists failing timers, sends and tasks. POST to FailingPath + "/retry" or
+// "/discard" acts on those with the given id parameters, or with all=true on all of them.
+// The parameters kind and key narrow the selection, and limit the list.
+const FailingPath = "/v1/failing"
+
+// failingID matches the ID of failing work, which starts with its partition.
+var failingID = regexp.MustCompile(`^(\d{1,9})-[0-9a-f]{12}$`)
+
+// Failing lists, retries and discards failing timers, sends and tasks.
+type Failing struct {
+	Kinds    *dispatch.Kinds
+	Reader   *directory.Reader
+	Callers  auth.Callers
+	Names    *respond.Names
+	Timeouts parse.Timeouts
+}
+
+// Endpoints returns the paths below FailingPath.
+func (f *Failing) Endpoints() routing.Endpoints {
+	serve := func(action messages.FailingAction) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) { f.serve(w, r, action) }
+	}
+	return routing.Endpoints{
+		FailingPath:              routing.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
+		FailingPath + "/retry":   routing.Post(serve(messages.FailingAction_FAILING_ACTION_RETRY)),
+		FailingPath + "/discard": routing.Post(serve(messages.FailingAction_FAILING_ACTION_DISCARD)),
+	}
+}
+
+func (f *Failing) serve(w http.ResponseWriter, r *http.Request, action messages.FailingAction) {
+	count := uint64(f.Reader.Partitions())
+	if count == 0 {
+		respond.Error(w, directory.NoCluster(), f.Names)
+		return
+	}
+	ask, partitions, p := parseFailing(r, action, count)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	timeout, p := f.Timeouts.OfHeader(r.Header)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, f.ask(r.Context(), ask, partitions, timeout))
+}
+
+// parseFailing returns the question of a request and the partitions to ask, out of count.
+func parseFailing(r *http.Request, action messages.FailingAction, count uint64) (*messages.AskFailing, []uint64, *respond.Problem) {
+	query, rest := r.URL.Query(), r.Clone(r.Context())
+	ids := query["id"]
+	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool { return strings.HasPrefix(p, "id=") }), "&")
+	values, p := parse.Query(rest, "id", "all", "kind", "key", "limit")
+	if p != nil {
+		return nil, nil, p
+	}
+	limit, err := strconv.ParseUint(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault)), 10, 32)
+	switch all := values.Get("all") == "true"; {
+	case err != nil || limit > directory.ListLimitMax:
+		return nil, nil, respond.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
+	case action != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED && all == (len(ids) > 0):
+		return nil, nil, respond.Invalid("select the work with id=ID or with all=true")
+	case values.Has("kind") && values.Get("kind") == "", values.Has("key") && values.Get("key") == "":
+		return nil, nil, respond.Invalid("kind or key is empty; leave it out to select all")
+	}
+	ask := &messages.AskFailing{Action: action, Kind: values.Get("kind"), Key: values.Get("key"), Limit: uint32(limit)}
+	var partitions []uint64
+	for _, id := range ids {
+		id = strings.ToLower(strings.TrimSpace(id))
+		var partition uint64
+		if parts := failingID.FindStringSubmatch(id); parts != nil {
+			partition, _ = strconv.ParseUint(parts[1], 10, 64)
+		}
+		if partition == 0 || partition > count {
+			return nil, nil, respond.Invalid("%.40q is not the ID of failing work in this cluster; 'ringmaster failing' lists them", id)
+		}
+		ask.Ids, partitions = append(ask.Ids, id), append(partitions, partition)
+	}
+	for partition := uint64(1); len(ids) == 0 && partition <= count; partition++ {
+		partitions = append(partitions, partition)
+	}
+	return ask, slices.Compact(slices.Sorted(slices.Values(partitions))), nil
+}
+
+// ask asks all partitions at once, and merges their answers.
+func (f *Failing) ask(ctx context.Context, ask *messages.AskFailing, partitions []uint64, timeout time.Duration) *views.FailingView {
+	lists, problems := make([]messages.FailingList, len(partitions)), make([]error, len(partitions))
+	var asked sync.WaitGroup
+	for i, partition := range partitions {
+		asked.Go(func() {
+			reply := f.Reader.Ask(ctx, &messages.Call{
+				Question:  &messages.Question{Question: &messages.Question_Failing{Failing: ask}},
+				Partition: partition, Query: true, TimeoutMs: uint32(max(timeout.Milliseconds(), 1)),
+			})
+			if problems[i] = actors.FromReply(reply); problems[i] == nil {
+				problems[i] = proto.Unmarshal(reply.GetPayload(), &lists[i])
+			}
+		})
+	}
+	asked.Wait()
+	view := &views.FailingView{Work: []views.FailingWork{}}
+	var work []*messages.FailingWork
+	for i, partition := range partitions {
+		if problems[i] != nil {
+			view.Unanswered, view.Problem = append(view.Unanswered, partition), problems[i].Error()
+			continue
+		}
+		l := &lists[i]
+		view.Total, view.Pending, view.Failed = view.Total+l.GetTotal(), view.Pending+l.GetPending(), view.Failed+l.GetFailed()
+		view.Succeeded, view.Discarded = view.Succeeded+l.GetSucceeded(), view.Discarded+l.GetDiscarded()
+		work = append(work, l.GetWork()...)
+		for _, id := range ask.GetIds() {
+			acts := ask.GetAction() != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED
+			if acts && strings.HasPrefix(id, strconv.FormatUint(partition, 10)+"-") && !slices.Contains(l.GetFound(), id) {
+				view.NotFound = append(view.NotFound, id)
+			}
+		}
+	}
+	slices.SortStableFunc(work, func(a, b *messages.FailingWork) int { return cmp.Compare(a.GetSince(), b.GetSince()) })
+	for _, w := range work[:min(len(work), int(ask.GetLimit()))] {
+		view.Work = append(view.Work, f.view(ctx, w))
+	}
+	return view
+}
+
+func (f *Failing) view(ctx context.Context, w *messages.FailingWork) views.FailingWork {
+	v := views.FailingWork{
+		ID: w.GetId(), Type: strings.TrimPrefix(strings.ToLower(w.GetType().String()), "work_type_"),
+		Actor: w.GetKind() + "/" + w.GetKey(), Method: w.GetMethod(), Name: w.GetName(),
+		Attempts: w.GetAttempts(), Since: time.Unix(0, w.GetSince()).UTC(), Reason: handlerText(f.Callers.Of(ctx), w.GetKind(), w.GetReason()),
+		NeedsProgram: w.GetNeedsProgram(), Behind: w.GetBehind(),
+	}
+	if k := f.Kinds.Get(w.GetKind()); k != nil && len(w.GetPayload()) > 0 && f.Callers.Of(ctx).Allows(access.ReadState, w.GetKind(), "") {
+		if m := k.Methods[w.GetMethod()]; m != nil {
+			v.Request = views.ContentOf("", m.Request.New().Interface(), w.GetPayload()).JSON
+		}
+	}
+	return v
+}

@@ -1,0 +1,239 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// decision is a change that an operator can make to the state of a member.
+type decision struct {
+	name  string
+	state messages.StandingState
+	// undoes are the states that the decision ends; nil if it sets one.
+	undoes []messages.StandingState
+	// opposite is the decision that reverts it.
+	opposite string
+}
+
+// decisions are all decisions, in the order in which errors list them.
+var decisions = [...]decision{
+	{name: "drain", state: messages.StandingState_STANDING_STATE_DRAINED, opposite: "undrain"},
+	{name: "undrain", undoes: []messages.StandingState{messages.StandingState_STANDING_STATE_DRAINED}},
+	{name: "decommission", state: messages.StandingState_STANDING_STATE_LEAVING, opposite: "recommission"},
+	{name: "recommission", undoes: []messages.StandingState{
+		messages.StandingState_STANDING_STATE_LEAVING, messages.StandingState_STANDING_STATE_DEAD,
+		messages.StandingState_STANDING_STATE_QUARANTINED,
+	}},
+}
+
+// Members changes the states of members, with requests such as POST /v1/members/{name}/drain.
+type Members struct {
+	Engine Ring
+	Status *Status
+	Names  *respond.Names
+	// Timeout limits the wait for the ring owner.
+	Timeout time.Duration
+}
+
+// Match returns the route of a request; rest is its percent-encoded path after /v1/members/.
+func (ms *Members) Match(r *http.Request, rest string) routing.Match {
+	given, verb, _ := strings.Cut(rest, "/")
+	name, err := url.PathUnescape(given)
+	d, p := decisionOf(verb)
+	on := routing.Target{Name: name}
+	switch {
+	case err != nil:
+		return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+	case p != nil:
+		return routing.Reject(p)
+	case r.Method == http.MethodGet:
+		return routing.To(routing.DecisionPreview, on, func(w http.ResponseWriter, r *http.Request) { ms.servePreview(w, r, name, d) })
+	case r.Method != http.MethodPost:
+		return routing.Reject(respond.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
+	}
+	return routing.To(routing.Decision(d.name), on, func(w http.ResponseWriter, r *http.Request) {
+		view, p := ms.decide(r, name, d)
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		respond.JSON(w, http.StatusOK, view)
+	})
+}
+
+func decisionOf(verb string) (*decision, *respond.Problem) {
+	var names []string
+	for i := range decisions {
+		if decisions[i].name == verb {
+			return &decisions[i], nil
+		}
+		names = append(names, decisions[i].name)
+	}
+	return nil, respond.NotFound(respond.Unknown("decision about a member", verb, "POST "+routing.MembersPath+"{name}/ takes", names))
+}
+
+func (ms *Members) decide(r *http.Request, name string, d *decision) (*views.StandView, *respond.Problem) {
+	values, p := parse.Query(r, "reason")
+	if p != nil {
+		return nil, p
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), ms.Timeout)
+	defer cancel()
+	table, p := newestTable(ctx, ms.Engine, ms.Names)
+	if p != nil {
+		return nil, p
+	}
+	member, p := memberOf(table, name)
+	if p != nil {
+		return nil, ms.newcomer(ctx, name, p)
+	}
+	return ms.setMemberState(ctx, table, member, d, values.Get("reason"))
+}
+
+// newcomer returns the problem of a node that is up but not a member yet; for others it
+// returns p.
+func (ms *Members) newcomer(ctx context.Context, name string, p *respond.Problem) *respond.Problem {
+	status, err := ms.Status.read(ctx)
+	if err != nil {
+		return p
+	}
+	for i := range status.Members {
+		if m := &status.Members[i]; m.Name == name && m.State == "alive" && m.Standing == "" {
+			p := respond.NotReady(fmt.Sprintf("%s is running but not a member yet; retry in a few seconds", name))
+			p.Code = actors.CodeName(messages.Code_CODE_UNAVAILABLE)
+			return p
+		}
+	}
+	return p
+}
+
+func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name string, d *decision) {
+	table := ms.Engine.Table()
+	if _, p := parse.Query(r); p != nil {
+		p.Write(w)
+		return
+	}
+	m, p := memberOf(table, name)
+	if p == nil {
+		p = d.against(m.GetName(), ring.MemberState(table, m.GetNodeId()))
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	masters := 0
+	for _, node := range ms.Engine.Route().GetMasters() {
+		if node == m.GetNodeId() {
+			masters++
+		}
+	}
+	view := views.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
+	switch d.name {
+	case "drain":
+		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. Its replicas stay, and it gets no masterships until you end the drain.",
+			english.Count(masters, "mastership"), m.GetName())
+	case "decommission":
+		view.Stake = fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. Then the node is removed from the cluster for good. You can cancel until then.",
+			english.Count(masters, "mastership"), english.Count(len(ring.PartitionsOn(table, m.GetNodeId())), "replica"), m.GetName())
+	case "undrain":
+		view.Stake = m.GetName() + " gets its share of the masterships again, within seconds. Calls to their actors wait for some milliseconds; none fails."
+	default:
+		view.Stake = m.GetName() + " stays a member and receives replicas and masterships again."
+	}
+	respond.JSON(w, http.StatusOK, view)
+}
+
+// setMemberState applies a decision through the ring owner, unless it conflicts with the current
+// state of the member.
+func (ms *Members) setMemberState(ctx context.Context, table *messages.Table, m *messages.Member, d *decision, reason string) (*views.StandView, *respond.Problem) {
+	before := ring.MemberState(table, m.GetNodeId())
+	view := &views.StandView{
+		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(), Standing: views.StandingName(d.state), Epoch: table.GetEpoch(),
+		Copies: len(ring.PartitionsOn(table, m.GetNodeId())),
+	}
+	for _, node := range ms.Engine.Route().GetMasters() {
+		if node == m.GetNodeId() {
+			view.Masters++
+		}
+	}
+	if p := d.against(m.GetName(), before); p != nil {
+		return nil, p
+	}
+	if reason == "" {
+		reason = "requested by an operator"
+	}
+	change, err := ms.Engine.Stand(ctx, &messages.StandRequest{Node: m.GetNodeId(), State: d.state, Reason: reason})
+	if err != nil {
+		return nil, respond.ProblemOf(err, ms.Names)
+	}
+	view.Changed = before.GetState() != d.state
+	view.Epoch = change.GetEpoch()
+	view.Message = d.next(view)
+	return view, nil
+}
+
+// against returns the conflict between a decision and the current state, or nil.
+func (d *decision) against(name string, current *messages.Standing) *respond.Problem {
+	state := current.GetState()
+	conflict := func(format string, args ...any) *respond.Problem {
+		return respond.Conflict(fmt.Sprintf(format, args...))
+	}
+	switch {
+	case slices.Contains(d.undoes, state):
+		return nil
+	case d.undoes != nil && state == 0, state == d.state:
+		return nil
+	case d.undoes != nil:
+		undo := "recommission"
+		if state == messages.StandingState_STANDING_STATE_DRAINED {
+			undo = "undrain"
+		}
+		return conflict("%s is %s (%s); %s does not end that, use %s", name, views.StandingName(state), views.ReasonOrUnknown(current.GetReason()), d.name, undo)
+	case state == messages.StandingState_STANDING_STATE_LEAVING && d.name == "drain":
+		return conflict("%s is already being decommissioned (%s), which includes a drain", name, views.ReasonOrUnknown(current.GetReason()))
+	}
+	return nil
+}
+
+// next describes what happens after a decision.
+func (d *decision) next(v *views.StandView) string {
+	again := ""
+	if !v.Changed {
+		again = " already"
+	}
+	undo := "ringmaster node " + d.opposite + " " + ring.Quoted(v.Member)
+	switch d.name {
+	case "drain":
+		if v.Masters == 0 {
+			return fmt.Sprintf("%s is%s drained. To undo: %s", v.Member, again, undo)
+		}
+		return fmt.Sprintf("%s is%s being drained: its %s move to other nodes, its %s stay. To undo: %s",
+			v.Member, again, english.Count(v.Masters, "mastership"), english.Count(v.Copies, "replica"), undo)
+	case "decommission":
+		return fmt.Sprintf("%s is%s being decommissioned: its %s move to other nodes, then it is removed. To undo until then: %s",
+			v.Member, again, english.Count(v.Copies, "replica"), undo)
+	case "undrain":
+		if !v.Changed {
+			return v.Member + " was not drained"
+		}
+		return v.Member + " accepts masterships again and gets its share within seconds"
+	}
+	if !v.Changed {
+		return v.Member + " stays a member; nothing changed"
+	}
+	return v.Member + " stays a member and accepts replicas and masterships again; moves away from it are canceled"
+}

@@ -1,0 +1,181 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Node is a node's own view of itself and its cluster; see api.Engine.
+type Node interface {
+	Route() *messages.Route
+	Table() *messages.Table
+	Status(ctx context.Context) (*views.Status, error)
+	Kinds() []*actors.Behavior
+}
+
+// Status serves the probes and the node's view of the cluster.
+type Status struct {
+	Engine  Node
+	Access  *Access
+	Callers auth.Callers
+	// SeesDetails reports whether the client of a probe may learn why it failed.
+	SeesDetails func(*http.Request) bool
+	// Timeout limits the wait for the engine.
+	Timeout time.Duration
+}
+
+// Endpoints returns the paths of probes and views.
+func (s *Status) Endpoints() routing.Endpoints {
+	return routing.Endpoints{
+		"/healthz":        routing.Get(s.serveHealth),
+		routing.ReadyPath: routing.Get(s.serveReady),
+		"/v1/status":      routing.Get(s.serveStatus),
+		"/v1/members":     routing.Get(s.serveMembers),
+		"/v1/ring":        routing.Get(s.serveRing),
+	}
+}
+
+// read reads the status of the engine and adds whether the node is ready.
+func (s *Status) read(ctx context.Context) (*views.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	status, err := s.Engine.Status(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the engine of this node does not answer: %w; its log may say why", err)
+	}
+	if status.Members == nil {
+		status.Members = []views.MemberStatus{}
+	}
+	if status.Partitions == nil {
+		status.Partitions = []views.PartitionStatus{}
+	}
+	status.Kinds = []string{}
+	for _, b := range s.Engine.Kinds() {
+		status.Kinds = append(status.Kinds, b.Kind())
+	}
+	slices.Sort(status.Kinds)
+	status.Access, status.AccessProblem = s.Access.mode(), s.Access.problem()
+	status.Reasons = status.Unready()
+	status.Ready = len(status.Reasons) == 0
+	if status.Reasons == nil {
+		status.Reasons = []string{}
+	}
+	return status, nil
+}
+
+func (s *Status) serveStatus(w http.ResponseWriter, r *http.Request) {
+	status, err := s.read(r.Context())
+	if err != nil {
+		respond.NotReady(err.Error()).Write(w)
+		return
+	}
+	redactStatus(s.Callers.Of(r.Context()), status)
+	respond.JSON(w, http.StatusOK, status)
+}
+
+func (s *Status) serveMembers(w http.ResponseWriter, r *http.Request) {
+	status, err := s.read(r.Context())
+	if err != nil {
+		respond.NotReady(err.Error()).Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, views.MembersView{Node: status.Name, Members: status.Members})
+}
+
+func (s *Status) serveRing(w http.ResponseWriter, _ *http.Request) {
+	table := s.Engine.Table()
+	if table == nil || table.GetEpoch() == 0 {
+		respond.NotReady("this node has no ring table yet; see GET /readyz").Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, views.RingOf(table, s.Engine.Route()))
+}
+
+// serveHealth reports whether the engine of this process runs. It never depends on other
+// nodes: a failing liveness probe restarts the process, and must not restart a whole
+// cluster.
+func (s *Status) serveHealth(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), s.Timeout)
+	defer cancel()
+	status, err := s.Engine.Status(ctx)
+	if err == nil && status.Failure != "" {
+		s.refuseProbe(w, r, "the engine stopped", status.Failure)
+		return
+	}
+	respond.Body(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+}
+
+// refuseProbe answers a failed probe. Strangers may probe, but don't get the reasons.
+func (s *Status) refuseProbe(w http.ResponseWriter, r *http.Request, message, reasons string) {
+	if s.SeesDetails(r) {
+		message += ": " + reasons
+	}
+	respond.NotReady(message).Write(w)
+}
+
+// serveReady answers 200 if this node can serve. With ?verbose it lists its checks, one
+// per line.
+func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
+	status, err := s.read(r.Context())
+	var reasons []string
+	if err != nil {
+		reasons = []string{err.Error()}
+	} else {
+		reasons = status.Reasons
+	}
+	if r.URL.Query().Has("verbose") {
+		serveChecks(w, status, reasons)
+		return
+	}
+	if len(reasons) > 0 {
+		s.refuseProbe(w, r, "not ready", strings.Join(reasons, "; "))
+		return
+	}
+	respond.Body(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+}
+
+func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) {
+	var text bytes.Buffer
+	check := func(name string, ok bool) {
+		sign, word := "-", "failed"
+		if ok {
+			sign, word = "+", "ok"
+		}
+		fmt.Fprintf(&text, "[%s]%s %s\n", sign, name, word)
+	}
+	check("engine", status != nil && status.Failure == "")
+	if status != nil {
+		check("cluster", status.ClusterID != "")
+		check("table", status.Epoch > 0)
+		check("not draining", !status.Draining)
+		ready := true
+		for _, p := range status.Partitions {
+			ready = ready && (p.Role == views.RoleNone || p.Master != "" && p.Role != views.RoleStopped)
+		}
+		check("masters", ready && status.Epoch > 0)
+		check("replicas", status.Lacks == "" && status.Epoch > 0)
+	}
+	for _, reason := range reasons {
+		fmt.Fprintf(&text, "not ready: %s\n", reason)
+	}
+	if status != nil && status.Cluster != nil {
+		fmt.Fprintf(&text, "cluster: %s, failure tolerance: %s\n", status.Cluster.Word, status.Cluster.FailureTolerance)
+	}
+	code := http.StatusOK
+	if len(reasons) > 0 {
+		code = http.StatusServiceUnavailable
+	}
+	respond.Body(w, code, "text/plain; charset=utf-8", text.Bytes())
+}

@@ -1,0 +1,105 @@
+package admin
+
+import (
+	"context"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+)
+
+// TimelinePath is the path of a TimelineView.
+const TimelinePath = "/v1/history"
+
+// MastershipsPath is the path of a MastershipsView.
+const MastershipsPath = "/v1/masterships"
+
+// Timeline merges the ring's events with what the nodes recorded themselves.
+type Timeline struct {
+	// Recorded and Masterships are Timeline and Masterships of api.Config. The path of one that is
+	// nil does not exist.
+	Recorded    func(ctx context.Context, q views.TimelineQuery) (events []views.TimelineEvent, missing []string)
+	Masterships func() []views.MastershipChange
+	Events      *Events
+	Callers     auth.Callers
+	Names       *respond.Names
+	// Timeout limits the wait for the ring's events, which need a majority.
+	Timeout time.Duration
+}
+
+// Endpoints returns the paths of the cluster's history.
+func (t *Timeline) Endpoints() routing.Endpoints {
+	endpoints := routing.Endpoints{}
+	if t.Recorded != nil {
+		endpoints[TimelinePath] = routing.Get(t.serveTimeline)
+	}
+	if t.Masterships != nil {
+		endpoints[MastershipsPath] = routing.Get(t.serveMasterships)
+	}
+	return endpoints
+}
+
+// serveTimeline answers GET /v1/history. Without a majority, it has what the nodes recorded
+// by themselves.
+func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
+	f, p := parseEventFilter(r)
+	if p == nil && f.from != "" {
+		p = respond.Invalid("the history has no positions; select events with since and until")
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
+	defer cancel()
+	var stored *views.RingEventsView
+	var err error
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		all := *f
+		all.limit = math.MaxInt
+		stored, err = t.Events.read(ctx, &all)
+	})
+	events, missing := t.Recorded(r.Context(), views.TimelineQuery{Node: f.node, Partition: f.partition, Actions: t.Callers.Of(ctx).Has(access.Operate)})
+	events = slices.DeleteFunc(events, func(e views.TimelineEvent) bool { return !f.matches(e) })
+	reading.Wait()
+
+	view := views.TimelineView{Node: t.Names.Self(), Notes: []string{}}
+	if len(missing) > 0 {
+		view.Notes = append(view.Notes, "No answer from "+strings.Join(missing, ", ")+": events that no other node saw are missing.")
+	}
+	if err != nil {
+		view.Notes = append(view.Notes, "No answer from partition 0: changes of members and moves are missing.")
+	} else {
+		for i := range stored.Events {
+			events = append(events, stored.Events[i].InTimeline())
+		}
+	}
+	view.Events, view.More = append([]views.TimelineEvent{}, views.NewestFirst(events, f.limit)...), len(events) > f.limit
+	respond.JSON(w, http.StatusOK, view)
+}
+
+// serveMasterships answers GET /v1/masterships: the newest changes since this node started,
+// oldest first.
+func (t *Timeline) serveMasterships(w http.ResponseWriter, r *http.Request) {
+	values, p := parse.Query(r, "since")
+	var since time.Time
+	if p == nil {
+		since, p = parse.TimeParameter(values, "since")
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	changes := slices.DeleteFunc(t.Masterships(), func(c views.MastershipChange) bool { return c.Time.Before(since) })
+	respond.JSON(w, http.StatusOK, views.MastershipsView{Node: t.Names.Self(), Changes: changes})
+}

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// GET UpgradePath returns the progress of an upgrade; POST FinalizePath ends the upgrade.
+const (
+	UpgradePath  = "/v1/upgrade"
+	FinalizePath = UpgradePath + "/finalize"
+)
+
+// Upgrade shows and finalizes a rolling upgrade.
+type Upgrade struct {
+	Engine Ring
+	// Finalize is nil if the paths do not exist.
+	Finalize func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error)
+	Names    *respond.Names
+	// Timeout limits the wait for the ring owner.
+	Timeout time.Duration
+}
+
+// Endpoints returns the paths of upgrades.
+func (u *Upgrade) Endpoints() routing.Endpoints {
+	if u.Finalize == nil {
+		return nil
+	}
+	return routing.Endpoints{UpgradePath: routing.Get(u.serve), FinalizePath: routing.Post(u.serve)}
+}
+
+func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), u.Timeout)
+	defer cancel()
+	table, p := newestTable(ctx, u.Engine, u.Names)
+	if p == nil && r.Method == http.MethodPost {
+		if _, err := u.Finalize(ctx, &messages.FinalizeUpgradeRequest{Reason: "an operator finalized it"}); err != nil {
+			p = respond.ProblemOf(err, u.Names)
+		} else {
+			table, p = newestTable(ctx, u.Engine, u.Names)
+		}
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	view := views.UpgradeOf(table)
+	view.Node = u.Names.Self()
+	respond.JSON(w, http.StatusOK, view)
+}

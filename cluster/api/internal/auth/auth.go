@@ -1,0 +1,92 @@
+// Package auth carries the authenticated client of a request to its handler, and follows the
+// client's rights while a stream is open.
+//
+// It fails closed: if the node has access rules, a request that did not pass the server's guard
+// has no permissions.
+package auth
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Caller is the client of a request.
+type Caller struct {
+	*access.Identity
+	Credentials access.Credentials
+	// Needs are the permissions of the request that is being served.
+	Needs access.Permission
+	// Kind is the kind of actors that it concerns, or "".
+	Kind string
+}
+
+type callerKey struct{}
+
+// WithCaller returns the context of a request that the guard has admitted.
+func WithCaller(ctx context.Context, c *Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// Callers finds the clients of requests.
+type Callers struct {
+	// Policy is nil if every client may do everything.
+	Policy *access.Policy
+}
+
+// Of returns the client of a request. Without roles, every client may do everything.
+func (cs Callers) Of(ctx context.Context) *Caller {
+	if cs.Policy == nil {
+		return &Caller{Identity: access.Everyone()}
+	}
+	if c, ok := ctx.Value(callerKey{}).(*Caller); ok {
+		return c
+	}
+	return &Caller{Identity: access.Nobody()}
+}
+
+// Permit checks the client of an RPC for the kind and method in its message, which the guard
+// cannot see.
+func (cs Callers) Permit(ctx context.Context, p access.Permission, kind, method string) error {
+	c := cs.Of(ctx)
+	if c.Allows(p, kind, method) {
+		c.Kind = kind
+		return nil
+	}
+	return respond.RPCError(ForbiddenReply(c.Identity, p, kind, method))
+}
+
+// ForbiddenReply is the reply to a client that lacks a permission.
+func ForbiddenReply(i *access.Identity, p access.Permission, kind, method string) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf("%.80s needs %s", i.Name, i.Lacks(p, kind, method))}
+}
+
+// ErrAccessEnded ends the watch of a client that lost its rights.
+var ErrAccessEnded = errors.New("the certificate or token is no longer valid for this")
+
+// FollowAccess ends a watch when its client loses the permission for it.
+func (cs Callers) FollowAccess(ctx context.Context, end func(error)) (stop func()) {
+	if cs.Policy == nil {
+		return func() {}
+	}
+	c := cs.Of(ctx)
+	needs, kind := c.Needs, c.Kind
+	return cs.Policy.Follow(c.Credentials, c.Identity, func(now *access.Identity) {
+		if !now.Allows(needs, kind, "") {
+			end(ErrAccessEnded)
+		}
+	})
+}
+
+// FollowRights ends a forwarded request when the rights with which it was sent change.
+func (cs Callers) FollowRights(ctx context.Context, end func(error)) (stop func()) {
+	c := cs.Of(ctx)
+	if cs.Policy == nil || c.Credentials.Token != "" { // the other node follows a token itself
+		return func() {}
+	}
+	return cs.Policy.Follow(c.Credentials, c.Identity, func(*access.Identity) { end(ErrAccessEnded) })
+}

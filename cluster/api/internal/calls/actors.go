@@ -1,0 +1,129 @@
+package calls
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Placement knows where partitions are; see api.Engine.
+type Placement interface {
+	Route() *messages.Route
+	Table() *messages.Table
+}
+
+// Actors serves the paths below /v1/actors/.
+type Actors struct {
+	Kinds      *dispatch.Kinds
+	Dispatcher *dispatch.Dispatcher
+	Reader     *directory.Reader
+	Watches    *streams.Watches
+	Names      *respond.Names
+	Parser     Parser
+	Lists      *Lists
+	Forwarder  *Forwarder
+	// History is nil if the node cannot read its logs.
+	History *History
+	// BodyBytes limits the body of a call.
+	BodyBytes int
+}
+
+// Match returns the route of a request; rest is its percent-encoded path after /v1/actors/.
+func (a *Actors) Match(r *http.Request, rest string) routing.Match {
+	if kind, _, _ := strings.Cut(rest, "/"); a.Kinds.Get(kind) == nil {
+		if node := a.Forwarder.nodeFor(r, kind); node != "" {
+			return routing.To(access.RouteForward, routing.Target{}, func(w http.ResponseWriter, r *http.Request) {
+				a.Forwarder.forward(w, r, kind, node)
+			})
+		}
+	}
+	path, p := parsePath(a.Kinds, rest)
+	if p != nil && path != nil {
+		return a.matchLeftover(r, path, p)
+	}
+	if p != nil {
+		return routing.Reject(p)
+	}
+	route, serve := a.route(r, path)
+	return routing.To(route, path.target(route), func(w http.ResponseWriter, r *http.Request) { serve(a, w, r, path) })
+}
+
+// matchLeftover lists, reads or deletes actors of a kind that no node serves. If there are no such
+// actors, and for all other requests, the answer is the problem unknown.
+func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *respond.Problem) routing.Match {
+	name := path.names[0]
+	path.kind = &dispatch.Kind{}
+	route, serve := a.route(r, path)
+	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) || route != routing.List && route != routing.Read && route != routing.Delete {
+		return routing.Reject(unknown)
+	}
+	return routing.To(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {
+		if !a.Lists.stored(r.Context(), path, route == routing.List) {
+			unknown.Write(w)
+			return
+		}
+		if route == routing.Delete {
+			path.kind.Deletion = a.Kinds.LeftoverDeletion()
+		}
+		serve(a, w, r, path)
+	})
+}
+
+// serveActor answers a request for an actor or a kind. It is a method expression, because a
+// method value would cost an allocation for each call.
+type serveActor func(*Actors, http.ResponseWriter, *http.Request, *actorPath)
+
+// route returns the route of a request below /v1/actors/, and its handler.
+func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve serveActor) {
+	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
+	switch {
+	case path.kind == nil || path.parts > 3:
+		return routing.Call, (*Actors).serveCall
+	case path.parts == 1 || path.parts == 2 && path.raw[1] == "":
+		return orNotAllowed(r, path, http.MethodGet, reads, listRoute(r), (*Actors).serveList)
+	case path.parts == 2 && path.raw[1] == routing.WatchName && r.Method != http.MethodDelete:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.WatchKind, (*Actors).serveWatch)
+	case path.parts == 2 && r.Method == http.MethodDelete:
+		return routing.Delete, (*Actors).serveDelete
+	case path.parts == 2:
+		return orNotAllowed(r, path, "GET, DELETE", reads, routing.Read, (*Actors).serveRead)
+	case path.raw[2] == routing.WatchName && path.kind.Methods[routing.WatchName] == nil:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.Watch, (*Actors).serveWatch)
+	case path.raw[2] == routing.WatchName && r.Method == http.MethodGet:
+		return routing.Watch, (*Actors).serveWatch
+	case path.raw[2] == historyName && reads && a.History != nil:
+		return routing.History, (*Actors).serveHistory
+	}
+	return routing.Call, (*Actors).serveCall
+}
+
+// orNotAllowed returns the given route if the HTTP method fits the path, else a handler that
+// lists the allowed ones. A POST that names no method of the actor gets the explanation of a
+// call.
+func orNotAllowed(r *http.Request, path *actorPath, allow string, ok bool, route string, serve serveActor) (string, serveActor) {
+	switch {
+	case ok:
+		return route, serve
+	case r.Method == http.MethodPost && path.parts < 3:
+		return access.RouteKnown, (*Actors).serveCall
+	}
+	return access.RouteKnown, func(_ *Actors, w http.ResponseWriter, r *http.Request, _ *actorPath) {
+		respond.NotAllowed(r.Method, r.URL.Path, allow).Write(w)
+	}
+}
+
+func (a *Actors) serveList(w http.ResponseWriter, r *http.Request, path *actorPath) {
+	a.Lists.serve(w, r, path)
+}
+
+func (a *Actors) serveHistory(w http.ResponseWriter, r *http.Request, path *actorPath) {
+	a.History.serve(w, r, path)
+}

@@ -1,0 +1,269 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// ActorServiceName is the full name of the service.
+const ActorServiceName = "ringmaster.ActorService"
+
+// ActorService serves the service that reaches actors of any kind, with payloads in binary form.
+type ActorService struct {
+	Kinds      *dispatch.Kinds
+	Dispatcher *dispatch.Dispatcher
+	Reader     *directory.Reader
+	Watches    *streams.Watches
+	Callers    auth.Callers
+	Names      *respond.Names
+	Parser     Parser
+	Outcomes   *Outcomes
+}
+
+// Endpoints returns the methods of the service.
+func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoints {
+	const path = "/" + ActorServiceName + "/"
+	return routing.Endpoints{
+		path + "Invoke":  routing.RPC(connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)),
+		path + "Delete":  routing.RPC(connect.NewUnaryHandler(path+"Delete", s.delete, options...)),
+		path + "Read":    routing.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),
+		path + "List":    routing.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
+		path + "Find":    routing.RPC(connect.NewUnaryHandler(path+"Find", s.find, options...)),
+		path + "Outcome": routing.RPC(connect.NewUnaryHandler(path+"Outcome", s.outcome, options...)),
+		path + "Watch":   routing.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"Watch", s.watch, options...))),
+	}
+}
+
+// invoke serves ringmaster.ActorService.Invoke.
+func (s *ActorService) invoke(ctx context.Context, req *connect.Request[messages.InvokeRequest]) (*connect.Response[messages.InvokeResponse], error) {
+	in := req.Msg
+	if err := s.Callers.Permit(ctx, access.Call, in.GetKind(), in.GetMethod()); err != nil {
+		return nil, err
+	}
+	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), in.GetMaxLagMs() > 0)
+	if u != nil {
+		return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+	}
+	if err := actors.ValidateKey(in.GetKey()); err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	call := &messages.Call{
+		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
+		Query: m.Query, TimeoutMs: s.Parser.Timeouts.Millis(s.timeout(ctx)), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
+	}
+	if call.GetMaxLagMs() > 0 && !m.Query {
+		return nil, respond.RPCError(respond.InvalidReply(m.String() + " is a command; only queries accept stale reads"))
+	}
+	if err := s.Parser.setRequestID(call, in); err != nil {
+		return nil, err
+	}
+	call.Trace = s.Dispatcher.TraceOf(req.Header())
+	reply := s.Dispatcher.Call(ctx, m, call)
+	if reply.GetCode() != messages.Code_CODE_OK {
+		return nil, s.tracedError(call, respond.RPCError(reply))
+	}
+	response := connect.NewResponse(&messages.InvokeResponse{
+		Payload: reply.GetPayload(), Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(),
+		Node: s.Names.Of(reply.GetMasterNode()), Replayed: reply.GetReplayed(),
+		LagMs: reply.GetLagMs(), Version: reply.GetVersion(),
+	})
+	s.Dispatcher.ReportTrace(call, response.Header())
+	return response, nil
+}
+
+// delete serves ringmaster.ActorService.Delete.
+func (s *ActorService) delete(ctx context.Context, req *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.DeleteResponse], error) {
+	in := req.Msg
+	k, err := s.actor(ctx, access.Call, in.GetKind(), in.GetKey(), dispatch.DeletionName)
+	if err != nil {
+		return nil, err
+	}
+	call := &messages.Call{Kind: in.GetKind(), Key: in.GetKey(), Delete: true, TimeoutMs: s.Parser.Timeouts.Millis(s.timeout(ctx))}
+	if err := s.Parser.setRequestID(call, in); err != nil {
+		return nil, err
+	}
+	call.Trace = s.Dispatcher.TraceOf(req.Header())
+	reply := s.Dispatcher.Call(ctx, k.Deletion, call)
+	if reply.GetCode() != messages.Code_CODE_OK {
+		return nil, s.tracedError(call, respond.RPCError(reply))
+	}
+	return connect.NewResponse(&messages.DeleteResponse{
+		Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(),
+		Node: s.Names.Of(reply.GetMasterNode()), Replayed: reply.GetReplayed(),
+	}), nil
+}
+
+// read serves ringmaster.ActorService.Read.
+func (s *ActorService) read(ctx context.Context, req *connect.Request[messages.ReadRequest]) (*connect.Response[messages.ReadResponse], error) {
+	in := req.Msg
+	k, err := s.actor(ctx, access.ReadState, in.GetKind(), in.GetKey(), "")
+	if err != nil {
+		return nil, err
+	}
+	id := actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}
+	state, reply, err := s.Reader.Actor(ctx, id, directory.Freshness{MaxLagMillis: in.GetMaxLagMs(), MinIndex: in.GetMinIndex()}, s.timeout(ctx))
+	if err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	return connect.NewResponse(&messages.ReadResponse{
+		Actor: state, StateType: string(k.Behavior.State().Descriptor().FullName()), Partition: reply.GetPartition(),
+		Index: reply.GetIndex(), Node: s.Names.Of(reply.GetMasterNode()), LagMs: reply.GetLagMs(),
+	}), nil
+}
+
+// list serves ringmaster.ActorService.List.
+func (s *ActorService) list(ctx context.Context, req *connect.Request[messages.ListRequest]) (*connect.Response[messages.ListResponse], error) {
+	in := req.Msg
+	if _, err := s.kind(ctx, access.View, in.GetKind(), ""); err != nil {
+		return nil, err
+	}
+	limit, err := rpcPageSize(in.GetLimit())
+	if err != nil {
+		return nil, err
+	}
+	ask := &messages.ListActors{Kind: in.GetKind(), Prefix: in.GetPrefix(), After: in.GetAfter(), Limit: limit, Count: in.GetCount()}
+	list, err := s.Reader.List(ctx, ask, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
+	if err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	return connect.NewResponse(&messages.ListResponse{Actors: list.Actors, Next: list.Next, Count: list.Count, LagMs: list.LagMillis}), nil
+}
+
+// find serves ringmaster.ActorService.Find.
+func (s *ActorService) find(ctx context.Context, req *connect.Request[messages.FindRequest]) (*connect.Response[messages.FindResponse], error) {
+	in := req.Msg
+	if _, err := s.kind(ctx, access.ReadState, in.GetKind(), ""); err != nil {
+		return nil, err
+	}
+	limit, err := rpcPageSize(in.GetLimit())
+	if err != nil {
+		return nil, err
+	}
+	q := actors.ListQuery{
+		Kind: in.GetKind(), Where: in.GetWhere(), After: in.GetAfter(), Limit: int(limit), MaxLag: time.Duration(in.GetMaxLagMs()) * time.Millisecond,
+	}
+	list, err := s.Reader.Find(ctx, q, in.GetCount(), s.timeout(ctx))
+	if err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	return connect.NewResponse(&messages.FindResponse{
+		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
+	}), nil
+}
+
+// rpcPageSize checks the limit of a request and applies the default.
+func rpcPageSize(limit uint32) (uint32, error) {
+	if limit > directory.ListLimitMax {
+		return 0, respond.RPCError(respond.InvalidReply(fmt.Sprintf("limit %d: at most %d actors make a page", limit, directory.ListLimitMax)))
+	}
+	return cmp.Or(limit, parse.PageSizeDefault), nil
+}
+
+// ageMaxMillis is older than anything: a hundred years.
+const ageMaxMillis = 100 * 365 * 24 * 3600 * 1000
+
+// outcome serves ringmaster.ActorService.Outcome.
+func (s *ActorService) outcome(ctx context.Context, req *connect.Request[messages.OutcomeRequest]) (*connect.Response[messages.OutcomeResponse], error) {
+	in := req.Msg
+	if _, err := s.actor(ctx, access.Call, in.GetKind(), in.GetKey(), ""); err != nil {
+		return nil, err
+	}
+	call, err := s.Parser.outcomeCall(in)
+	if err != nil {
+		return nil, connect.NewError(connect.CodeInvalidArgument, err)
+	}
+	age := time.Duration(min(in.GetAgeMs(), ageMaxMillis)) * time.Millisecond
+	outcome, reply, err := s.Outcomes.resolve(ctx, call, age, s.timeout(ctx))
+	if err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	return connect.NewResponse(&messages.OutcomeResponse{
+		State: outcome.GetState(), Payload: outcome.GetReply(), ReplyDropped: outcome.GetReplyDropped(),
+		Rejection: outcome.GetRejection(), Partition: reply.GetPartition(), Index: outcome.GetIndex(), Method: outcome.GetMethod(),
+	}), nil
+}
+
+// watch serves ringmaster.ActorService.Watch.
+func (s *ActorService) watch(ctx context.Context, req *connect.Request[messages.WatchRequest], stream *connect.ServerStream[messages.WatchResponse]) error {
+	in := req.Msg
+	_, err := s.kind(ctx, access.ReadState, in.GetKind(), "")
+	if err == nil && in.GetKey() != "" {
+		_, err = s.actor(ctx, access.ReadState, in.GetKind(), in.GetKey(), "")
+	}
+	if err != nil {
+		return err
+	}
+	ctx, release, p := s.Watches.Begin(ctx)
+	if p != nil {
+		return connect.NewError(connect.CodeResourceExhausted, errors.New(p.Message))
+	}
+	defer release()
+	out := streams.WriterOf(ctx)
+	err = s.Reader.Watch(ctx, s.Watches.Request(in.GetKind(), in.GetKey(), actors.Position(in.GetFrom())), func(i *directory.WatchItem) error {
+		if i.Note != "" {
+			return nil // notes are for humans
+		}
+		out.BeginEncoding()
+		defer out.EndEncoding()
+		return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
+	})
+	var wrong *actors.Error
+	switch {
+	case errors.Is(context.Cause(ctx), streams.ErrShutdown):
+		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
+	case errors.As(err, &wrong):
+		return respond.RPCError(actors.ToReply(wrong))
+	}
+	return err // the stream ended
+}
+
+// kind returns a kind. It fails if the caller lacks a permission for the kind, or if the
+// kind does not exist. Calls also have a method.
+func (s *ActorService) kind(ctx context.Context, needs access.Permission, name, method string) (*dispatch.Kind, error) {
+	if err := s.Callers.Permit(ctx, needs, name, method); err != nil {
+		return nil, err
+	}
+	if k := s.Kinds.Get(name); k != nil {
+		return k, nil
+	}
+	return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(name).Message})
+}
+
+// actor returns the kind of an actor, as kind does, after checking its key.
+func (s *ActorService) actor(ctx context.Context, needs access.Permission, kindName, key, method string) (*dispatch.Kind, error) {
+	k, err := s.kind(ctx, needs, kindName, method)
+	if err == nil {
+		if wrong := actors.ValidateKey(key); wrong != nil {
+			err = respond.RPCError(actors.ToReply(wrong))
+		}
+	}
+	return k, err
+}
+
+func (s *ActorService) timeout(ctx context.Context) time.Duration {
+	return s.Parser.Timeouts.OfContext(ctx)
+}
+
+// tracedError adds the span of a call to its error.
+func (s *ActorService) tracedError(c *messages.Call, err error) error {
+	if e, ok := errors.AsType[*connect.Error](err); ok {
+		s.Dispatcher.ReportTrace(c, e.Meta())
+	}
+	return err
+}

@@ -1,0 +1,100 @@
+package calls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httputil"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Forwarder sends requests to other nodes that this node cannot answer.
+type Forwarder struct {
+	// Transport is nil if nothing is forwarded. Secure selects https.
+	Transport http.RoundTripper
+	Secure    bool
+	Engine    Placement
+	Kinds     *dispatch.Kinds
+	Callers   auth.Callers
+	Names     *respond.Names
+	Logger    *slog.Logger
+}
+
+// mayForward reports whether a request may go to another node. None is forwarded twice.
+func (f *Forwarder) mayForward(r *http.Request) bool {
+	return f.Transport != nil && r.Header.Get(headers.Forwarded) == ""
+}
+
+// nodeFor returns the node that answers a request for a kind that this node does not serve:
+// only a program that has the kind can convert its messages from and to JSON. It returns ""
+// if no node can.
+func (f *Forwarder) nodeFor(r *http.Request, kind string) (node string) {
+	nodes := f.Kinds.NodesWith(kind)
+	if len(nodes) == 0 || !f.mayForward(r) {
+		return ""
+	}
+	return nodes[rand.IntN(len(nodes))]
+}
+
+// forward sends a request to another node that serves its kind.
+func (f *Forwarder) forward(w http.ResponseWriter, r *http.Request, kind, name string) {
+	f.proxy(w, r, name, func(w http.ResponseWriter, r *http.Request, err error) {
+		f.notForwarded(r, kind, name, err).Write(w)
+	})
+}
+
+// proxy sends a request to another node, with the rights of its caller.
+func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, failed func(http.ResponseWriter, *http.Request, error)) {
+	scheme := "http"
+	if f.Secure {
+		scheme = "https"
+	}
+	proxy := &httputil.ReverseProxy{
+		Transport: f.Transport, FlushInterval: -1, ErrorLog: slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug),
+		Rewrite: func(p *httputil.ProxyRequest) {
+			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.Host = scheme, ring.MemberByName(f.Engine.Table(), name).GetApiAddress(), ""
+			p.Out.Header.Set(headers.Forwarded, name)
+			p.Out.Header.Del(access.HeaderIdentity)
+			if f.Callers.Policy != nil && p.In.Header.Get("Authorization") == "" {
+				p.Out.Header.Set(access.HeaderIdentity, f.Callers.Of(p.In.Context()).HeaderText())
+			}
+			// This node has checked the origin of the page.
+			for _, h := range []string{headers.Origin, headers.FetchSite} {
+				p.Out.Header.Del(h)
+			}
+		},
+		ErrorHandler: failed,
+	}
+	// The other node cannot see when the certificate of a watching client is revoked.
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	defer f.Callers.FollowRights(ctx, cancel)()
+	proxy.ServeHTTP(w, r.WithContext(ctx))
+}
+
+// notForwarded is the problem of a forwarded request that got no answer; it says whether
+// the request may have run.
+func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) *respond.Problem {
+	e := &actors.Error{
+		Code:    messages.Code_CODE_UNAVAILABLE,
+		Message: fmt.Sprintf("this node's program has no kind %q, and %s, which has it, is unreachable: %v; retry", kind, node, err),
+	}
+	var dial *net.OpError
+	if reads := r.Method == http.MethodGet || r.Method == http.MethodHead; !reads && !(errors.As(err, &dial) && dial.Op == "dial") {
+		e.Code = messages.Code_CODE_OUTCOME_UNKNOWN
+		e.Message = fmt.Sprintf("%s, which serves the kind %q, did not answer: %v; the request may have taken effect", node, kind, err)
+	}
+	return respond.ProblemOf(e, f.Names)
+}

@@ -1,0 +1,138 @@
+package calls
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Parser reads what all protocols send with a request: its timeout, freshness and request ID.
+type Parser struct {
+	Timeouts parse.Timeouts
+	// IdempotencyKeyBytes limits an idempotency key.
+	IdempotencyKeyBytes int
+}
+
+// callHeaders reads all headers that apply to the call of a method.
+func (ps Parser) callHeaders(h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
+	read, p := parse.Freshness(h)
+	switch {
+	case p != nil:
+		return p
+	case read.MaxLagMillis > 0 && !m.Query:
+		return respond.Invalid("%s: %s is a command; only queries accept stale reads", headers.Read, m)
+	}
+	call.MaxLagMs, call.MinIndex = read.MaxLagMillis, read.MinIndex
+	return ps.requestHeaders(h, call)
+}
+
+// requestHeaders reads the caller's timeout and the idempotency key of a command.
+func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *respond.Problem {
+	timeout, p := ps.Timeouts.OfHeader(h)
+	if p != nil {
+		return p
+	}
+	call.TimeoutMs = ps.Timeouts.Millis(timeout)
+	if call.GetQuery() {
+		return nil // a query changes nothing: retries need no key
+	}
+	key, given, p := idempotencyKey(h)
+	if p != nil || !given {
+		return p
+	}
+	return ps.setIdempotencyKey(call, key)
+}
+
+// readRequest parses the headers and parameters of a read-only request.
+func (ps Parser) readRequest(r *http.Request, parameters ...string) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *respond.Problem) {
+	if values, p = parse.Query(r, parameters...); p != nil {
+		return
+	}
+	if read, p = parse.Freshness(r.Header); p != nil {
+		return
+	}
+	timeout, p = ps.Timeouts.OfHeader(r.Header)
+	return read, timeout, values, p
+}
+
+// idempotencyKey reads the header and reports whether it is present.
+func idempotencyKey(h http.Header) (key string, given bool, p *respond.Problem) {
+	keys, given := h[headers.IdempotencyKey]
+	if !given {
+		return "", false, nil
+	}
+	if len(keys) != 1 {
+		return "", true, respond.Invalid("%s is given %d times; give it once", headers.IdempotencyKey, len(keys))
+	}
+	return keys[0], true, nil
+}
+
+// setIdempotencyKey gives a call the request ID of its key.
+func (ps Parser) setIdempotencyKey(call *messages.Call, key string) *respond.Problem {
+	if p := ps.checkIdempotencyKey(key); p != nil {
+		return p
+	}
+	call.Request = wire.KeyRequestID(call.GetKind(), call.GetKey(), key)
+	call.IdempotencyKey, call.KeyAlias = true, wire.KeyAlias(call.GetKind(), call.GetKey(), key)
+	return nil
+}
+
+func (ps Parser) checkIdempotencyKey(key string) *respond.Problem {
+	if n, most := len(wire.BareKey(key)), ps.IdempotencyKeyBytes; n == 0 || n > most {
+		return respond.Invalid("%s has %d bytes; it must have 1 to %d", headers.IdempotencyKey, n, most)
+	}
+	return nil
+}
+
+// identifiedRequest is a message in which a caller may choose the request ID.
+type identifiedRequest interface {
+	GetIdempotencyKey() string
+	GetSession() []byte
+	GetSequence() uint64
+	GetLowWater() uint64
+}
+
+// setRequestID gives a command the request ID that its caller chose, if any.
+func (ps Parser) setRequestID(call *messages.Call, in identifiedRequest) error {
+	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
+	case call.GetQuery():
+	case key != "" && len(session) > 0:
+		return respond.RPCError(respond.InvalidReply("idempotency_key and session both name the request; give one of them"))
+	case key != "":
+		if p := ps.setIdempotencyKey(call, key); p != nil {
+			return respond.RPCError(respond.InvalidReply(p.Message))
+		}
+	case len(session) > 0:
+		id := &messages.RequestID{Client: session, Sequence: in.GetSequence(), LowWater: in.GetLowWater()}
+		if err := dispatch.CheckRequestID(id, false); err != nil {
+			return respond.RPCError(respond.InvalidReply(err.Error()))
+		}
+		call.Request = id
+	}
+	return nil
+}
+
+// outcomeCall identifies the call whose outcome the caller wants.
+func (ps Parser) outcomeCall(in *messages.OutcomeRequest) (*messages.Call, error) {
+	call := &messages.Call{Kind: in.GetKind(), Key: in.GetKey()}
+	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
+	case key != "" && len(session) > 0:
+		return nil, errors.New("idempotency_key and session both name the request; give one of them")
+	case len(session) > 0:
+		call.Request = &messages.RequestID{Client: session, Sequence: in.GetSequence()}
+		return call, dispatch.CheckRequestID(call.GetRequest(), false)
+	default:
+		if p := ps.setIdempotencyKey(call, key); p != nil {
+			return nil, errors.New(p.Message)
+		}
+		return call, nil
+	}
+}

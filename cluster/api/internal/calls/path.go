@@ -1,0 +1,67 @@
+package calls
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+)
+
+// actorPath is what follows /v1/actors/ in a path: kind, key and method.
+type actorPath struct {
+	// raw are the parts as received, names the decoded ones; at most three each.
+	raw, names [3]string
+	// parts counts all parts of the path.
+	parts int
+	kind  *dispatch.Kind
+}
+
+// parsePath parses what follows /v1/actors/, percent-encoded. For an unknown kind, it returns
+// both the path and a problem.
+func parsePath(kinds *dispatch.Kinds, rest string) (*actorPath, *respond.Problem) {
+	parts := strings.Split(rest, "/")
+	path := &actorPath{parts: len(parts)}
+	for i := range min(len(parts), len(path.names)) {
+		name, err := url.PathUnescape(parts[i])
+		if err != nil {
+			return nil, respond.Invalid("invalid percent-encoding in the path: %v", err)
+		}
+		path.raw[i], path.names[i] = parts[i], name
+	}
+	path.kind = kinds.Get(path.names[0])
+	if path.names[0] != "" && path.kind == nil {
+		return path, respond.NotFound(kinds.Unknown(path.names[0]))
+	}
+	return path, nil
+}
+
+// id is the actor of a path, or the error of an invalid key.
+func (p *actorPath) id() (actors.ActorID, error) {
+	return actors.ActorID{Kind: p.names[0], Key: p.names[1]}, actors.ValidateKey(p.names[1])
+}
+
+// target returns what a request with this path and a route concerns.
+func (p *actorPath) target(route string) routing.Target {
+	on := routing.Target{Kind: p.names[0]}
+	switch route {
+	case routing.Call:
+		on.Method = p.names[2]
+	case routing.Delete:
+		on.Method = dispatch.DeletionName
+	}
+	return on
+}
+
+// noCallPath explains the path of a call.
+func noCallPath(kinds *dispatch.Kinds, path *actorPath) *respond.UnknownName {
+	u := &respond.UnknownName{Known: kinds.Names(), Message: "the path of a call is " + routing.ActorsPath + "{kind}/{key}/{method}; a / within the key is written %2F"}
+	if path.kind != nil {
+		u.Known = path.kind.Callable
+		u.Message += fmt.Sprintf("; %s has %s", path.names[0], strings.Join(path.kind.Callable, ", "))
+	}
+	return u
+}

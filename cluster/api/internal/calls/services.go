@@ -1,0 +1,145 @@
+package calls
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/service"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// replyMargin is the most that a call ends before its caller's deadline. A client reports its own
+// timeout at the deadline, and would miss the answer that says whether the call ran.
+const replyMargin = 200 * time.Millisecond
+
+// Services serves the protobuf services that behaviors declare.
+type Services struct {
+	Kinds      *dispatch.Kinds
+	Dispatcher *dispatch.Dispatcher
+	Names      *respond.Names
+	Parser     Parser
+	Outcomes   *Outcomes
+	// BodyBytes limits a request message.
+	BodyBytes int
+}
+
+// Endpoints returns the methods of all services, and the full names of the services.
+func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing.Endpoints, names []string) {
+	endpoints = routing.Endpoints{}
+	for _, name := range s.Kinds.Names() {
+		k := s.Kinds.Get(name)
+		if declared := k.Behavior.Service(); declared != nil {
+			names = append(names, declared.Name)
+			for _, m := range declared.Methods {
+				endpoints[m.Path] = s.endpoint(declared.KeyHeader, m, k.Methods[m.Name], options)
+			}
+		}
+	}
+	return endpoints, names
+}
+
+func (s *Services) endpoint(keyHeader string, declared actors.ServiceMethod, m *dispatch.Method, options []connect.HandlerOption) routing.Endpoint {
+	e := &service.Endpoint{
+		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
+		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.call(ctx, m, r) },
+		Error:     func(err error) *connect.Error { return respond.ConnectError(actors.ToReply(err)) },
+		ReplyJSON: func(reply []byte) ([]byte, error) { return replyJSON(m, reply) },
+		JSONText: func(body []byte) ([]byte, error) {
+			text, p := parse.JSONText(body)
+			if p == nil && len(bytes.TrimSpace(text)) == 0 && m.Request.Descriptor().Fields().Len() > 0 {
+				p = respond.Invalid("the body is empty; send the request there as JSON. %s", actors.Describe(m.Method))
+			}
+			return text, invalidCall(p)
+		},
+	}
+	options = append(slices.Clip(options), connect.WithReadMaxBytes(s.BodyBytes))
+	return routing.Endpoint{
+		Methods: []string{http.MethodPost}, Handler: e.Handler(options...), RPC: true,
+		Service: &routing.Target{Kind: m.Kind, Method: m.Name},
+	}
+}
+
+// call runs a call. Its headers mean the same as below /v1/actors/.
+func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Request) ([]byte, error) {
+	call := &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Query: m.Query, Payload: r.Payload}
+	if p := s.Parser.callHeaders(r.Header, m, call); p != nil {
+		return nil, invalidCall(p)
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		left := time.Until(deadline)
+		if millis := s.Parser.Timeouts.Millis(left - min(left/10, replyMargin)); millis < call.TimeoutMs || r.Header.Get(headers.RequestTimeout) == "" {
+			call.TimeoutMs = millis
+		}
+	}
+	if _, given := r.Header[headers.Outcome]; given {
+		return s.outcome(ctx, m, call, r)
+	}
+	call.Trace = s.Dispatcher.TraceOf(r.Header)
+	reply := s.Dispatcher.Call(ctx, m, call)
+	s.Dispatcher.ReportTrace(call, r.ResponseHeader)
+	receiptHeaders(r.ResponseHeader, s.Names, reply, s.Dispatcher.PartitionOf(call), call.GetMaxLagMs() > 0)
+	return reply.GetPayload(), actors.FromReply(reply)
+}
+
+// outcome returns the reply or error of an earlier call, and fences it if it did not run.
+func (s *Services) outcome(ctx context.Context, m *dispatch.Method, call *messages.Call, r *service.Request) ([]byte, error) {
+	age, p := parseOutcome(r.Header.Get(headers.Outcome))
+	switch {
+	case m.Query:
+		p = respond.Invalid("%s is a query and has no outcome; repeat the query", m)
+	case call.GetRequest() == nil:
+		p = respond.Invalid("%s is missing; it identifies the command", headers.IdempotencyKey)
+	}
+	if p != nil {
+		return nil, invalidCall(p)
+	}
+	timeout := time.Duration(call.GetTimeoutMs()) * time.Millisecond
+	outcome, reply, err := s.Outcomes.resolve(ctx, call, age, timeout)
+	if err != nil {
+		return nil, err
+	}
+	r.ResponseHeader.Set(headers.Partition, strconv.FormatUint(reply.GetPartition(), 10))
+	r.ResponseHeader.Set(headers.Index, strconv.FormatUint(outcome.GetIndex(), 10))
+	if state := outcome.GetState(); state == messages.OutcomeState_OUTCOME_STATE_COMMITTED || state == messages.OutcomeState_OUTCOME_STATE_REJECTED {
+		r.ResponseHeader.Set(headers.Replayed, "true")
+	}
+	return outcome.GetReply(), actors.OutcomeError(outcome)
+}
+
+// parseOutcome reads the header Outcome: "resolve" or "resolve; age=2h".
+func parseOutcome(text string) (age time.Duration, p *respond.Problem) {
+	compact := strings.ToLower(strings.Join(strings.Fields(text), ""))
+	if compact == "resolve" {
+		return 0, nil
+	}
+	value, ok := strings.CutPrefix(compact, "resolve;age=")
+	if !ok {
+		return 0, respond.Invalid("%s: %.60q is neither \"resolve\" nor \"resolve; age=2h\"", headers.Outcome, text)
+	}
+	age, err := parse.Duration(value)
+	if err != nil {
+		return 0, respond.Invalid("%s: %.60q: %v", headers.Outcome, text, err)
+	}
+	return age, nil
+}
+
+// invalidCall converts the problem of an invalid request, if there is one.
+func invalidCall(p *respond.Problem) error {
+	if p == nil {
+		return nil
+	}
+	return &actors.Error{Code: actors.CodeInvalid, Message: p.Message}
+}

@@ -1,0 +1,148 @@
+// Package dispatch passes the requests of clients to the engine, whichever protocol carried them.
+// It knows the kinds and methods that clients may call, and records metrics and traces.
+//
+// It guarantees:
+//
+//  1. Dispatcher.Call and the questions of a Reader return within their timeout plus one second,
+//     even if the engine is stuck. A command without a reply gets "outcome unknown", never an
+//     error that promises that it did not run.
+//  2. Only a few lists and reads of events are in the engine at a time, so they cannot starve
+//     calls. The others wait, and that time counts toward their timeout.
+//
+// It assumes that its caller has checked the client's permissions.
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Engine runs calls; see api.Engine.
+type Engine interface {
+	Submit(call *messages.Call, done func(*messages.Reply))
+	Route() *messages.Route
+}
+
+// Dispatcher runs calls of actors. Its methods are safe for concurrent use.
+type Dispatcher struct {
+	Engine  Engine
+	Metrics *Metrics
+	Callers auth.Callers
+	// Tracer is nil if calls are not traced.
+	Tracer Tracer
+}
+
+// Call runs one call and waits for its reply.
+func (d *Dispatcher) Call(ctx context.Context, m *Method, c *messages.Call) *messages.Reply {
+	if d.Engine.Route().GetPartitionCount() == 0 {
+		return NoCluster()
+	}
+	running := d.Begin(m, c)
+	d.Metrics.CountStale(c)
+	if d.Callers.Policy != nil {
+		c.Caller = d.Callers.Of(ctx).Name
+	}
+	reply := d.wait(ctx, c, m.Query)
+	running.End(reply)
+	return reply
+}
+
+// Running is a call in flight.
+type Running struct {
+	method  *Method
+	started time.Time
+	span    actors.TraceSpan
+}
+
+// Begin counts a call as in flight and starts its span, for callers that submit it themselves.
+func (d *Dispatcher) Begin(m *Method, c *messages.Call) Running {
+	m.inFlight.Inc()
+	return Running{method: m, started: time.Now(), span: d.startSpan(m, c)}
+}
+
+// End records the result of the call.
+func (r Running) End(reply *messages.Reply) {
+	actors.EndSpan(r.span, reply)
+	r.method.inFlight.Dec()
+	r.method.duration.Observe(time.Since(r.started).Seconds())
+	code := reply.GetCode()
+	if code < 0 || int(code) >= codesMax {
+		code = 0
+	}
+	r.method.calls[code].Inc()
+}
+
+// wait submits a call and waits for its reply. repeatable means that the call changes
+// nothing, so the caller can simply repeat it.
+func (d *Dispatcher) wait(ctx context.Context, c *messages.Call, repeatable bool) *messages.Reply {
+	replies := make(chan *messages.Reply, 1)
+	d.Engine.Submit(c, func(r *messages.Reply) { replies <- r })
+	stuck := time.NewTimer(stuckAfter(c))
+	defer stuck.Stop()
+	var reply *messages.Reply
+	select {
+	case reply = <-replies:
+	case <-ctx.Done():
+		reply = unanswered(repeatable, "the caller disconnected")
+	case <-stuck.C:
+		reply = unanswered(repeatable, engineStuck)
+	}
+	return wire.CheckReplay(reply)
+}
+
+// PartitionOf is the partition that answers a call; 0 while the node has no cluster.
+func (d *Dispatcher) PartitionOf(call *messages.Call) uint64 {
+	count := d.Engine.Route().GetPartitionCount()
+	if count == 0 {
+		return 0
+	}
+	return ring.Partition(call.GetKind(), call.GetKey(), count)
+}
+
+// stuckAfter is how long to wait for the reply to a call. The engine enforces the call's timeout;
+// this limit is for an engine that is stuck.
+func stuckAfter(c *messages.Call) time.Duration {
+	return time.Duration(c.GetTimeoutMs())*time.Millisecond + time.Second
+}
+
+const engineStuck = "this node did not answer in time"
+
+// unanswered is the reply to a call that may still run.
+func unanswered(repeatable bool, why string) *messages.Reply {
+	if repeatable {
+		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why + "; nothing was changed, retry"}
+	}
+	return &messages.Reply{
+		Code:    messages.Code_CODE_OUTCOME_UNKNOWN,
+		Message: why + "; it may have run: retry with the same idempotency key, or read the actor first",
+	}
+}
+
+// NoCluster is the reply of a node that has not joined a cluster yet.
+func NoCluster() *messages.Reply { return actors.ToReply(directory.NoCluster()) }
+
+// CheckRequestID checks a request ID from a client. byKey means that it is the digest of
+// an idempotency key.
+func CheckRequestID(id *messages.RequestID, byKey bool) error {
+	switch {
+	case len(id.GetClient()) != wire.SessionBytes:
+		return fmt.Errorf("the session has %d bytes; draw %d random ones for each client", len(id.GetClient()), wire.SessionBytes)
+	case byKey && (id.GetSequence() != 0 || id.GetLowWater() != 0):
+		return errors.New("an idempotency key needs no sequence and no low_water")
+	case byKey:
+	case id.GetSequence() == 0:
+		return errors.New("the sequence is 0; number the requests of a session and partition 1, 2, 3 and so on")
+	case id.GetLowWater() > id.GetSequence():
+		return fmt.Errorf("low_water %d is above the request's sequence %d", id.GetLowWater(), id.GetSequence())
+	}
+	return nil
+}

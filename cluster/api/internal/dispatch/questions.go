@@ -1,0 +1,115 @@
+package dispatch
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The limits of questions in the engine. They run on its loop, so these limit the work of one pass.
+const (
+	// Small reads have their own gate: watches that have caught up must not wait behind those that
+	// have not. A large read costs more, so fewer may run.
+	smallReadsMax, largeReadsMax = 32, 8
+	listsMax                     = 64
+)
+
+// Questions submits questions to partitions, such as lists and reads of events. It paces them, so
+// that they do not delay calls, however many there are. Its methods are safe for concurrent use.
+type Questions struct {
+	engine                        Engine
+	metrics                       *Metrics
+	smallReads, largeReads, lists *gate.Gate
+}
+
+// NewQuestions returns the questions of one node.
+func NewQuestions(engine Engine, m *Metrics) *Questions {
+	return &Questions{
+		engine: engine, metrics: m,
+		smallReads: gate.New(smallReadsMax), largeReads: gate.New(largeReadsMax), lists: gate.New(listsMax),
+	}
+}
+
+// Reader returns a reader whose watches share a budget of watchBytes.
+func (qs *Questions) Reader(watchBytes int) *directory.Reader {
+	return &directory.Reader{
+		Ask: qs.ask, Submit: qs.submit, Budget: directory.NewWatchBudget(watchBytes),
+		Partitions: func() uint32 { return qs.engine.Route().GetPartitionCount() },
+	}
+}
+
+// ask sends a question to its partition and waits for the reply.
+func (qs *Questions) ask(ctx context.Context, c *messages.Call) *messages.Reply {
+	if qs.engine.Route().GetPartitionCount() == 0 {
+		return NoCluster()
+	}
+	qs.metrics.CountStale(c)
+	replies := make(chan *messages.Reply, 1)
+	qs.submit(ctx, c, func(r *messages.Reply) { replies <- r })
+	select {
+	case reply := <-replies:
+		return reply
+	case <-ctx.Done():
+		return unanswered(true, "the caller disconnected")
+	}
+}
+
+// submit is like ask, but does not wait. done must not block.
+func (qs *Questions) submit(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
+	var answered atomic.Bool
+	answer := func(r *messages.Reply) {
+		if answered.CompareAndSwap(false, true) {
+			done(r)
+		}
+	}
+	stuck := time.AfterFunc(stuckAfter(c), func() { answer(unanswered(true, engineStuck)) })
+	qs.SubmitPaced(c, func() bool { return ctx.Err() != nil }, func(r *messages.Reply) {
+		stuck.Stop()
+		answer(r)
+	})
+}
+
+// SubmitPaced submits a question once its gate has room, unless it is abandoned by then. The wait
+// counts towards its timeout.
+func (qs *Questions) SubmitPaced(c *messages.Call, abandoned func() bool, done func(*messages.Reply)) {
+	g := qs.gateOf(c.GetQuestion())
+	if g == nil {
+		qs.engine.Submit(c, done)
+		return
+	}
+	arrived := time.Now()
+	g.Enter(func(leave func()) {
+		answer := func(r *messages.Reply) {
+			leave()
+			done(r)
+		}
+		left := int64(c.GetTimeoutMs()) - time.Since(arrived).Milliseconds()
+		if left <= 0 || abandoned() {
+			answer(&messages.Reply{
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
+				Message: "the request timed out behind other lists and watches on this node; retry later, or use another node",
+			})
+			return
+		}
+		c.TimeoutMs = uint32(left)
+		qs.engine.Submit(c, answer)
+	})
+}
+
+// gateOf returns the gate of a question; nil if it needs none.
+func (qs *Questions) gateOf(q *messages.Question) *gate.Gate {
+	switch w := q.GetWatch(); {
+	case q.GetList() != nil:
+		return qs.lists
+	case w == nil || w.GetFromNow() || w.GetWaitMs() > 0:
+		return nil
+	case w.GetMaxBytes() == 0 || w.GetMaxBytes() > directory.SmallReadBytes:
+		return qs.largeReads
+	default:
+		return qs.smallReads
+	}
+}

@@ -1,0 +1,141 @@
+package links
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// read reads and submits calls until the link ends.
+func (l *link) read() {
+	defer func() {
+		if cause := recover(); cause != nil {
+			l.cfg.Logger.Error("link failed by a panic", "client", l.conn.RemoteAddr(), "cause", cause)
+			l.end(true, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "this node failed while it read the link; its log has the details"})
+		}
+	}()
+	for {
+		if err := l.conn.SetReadDeadline(time.Now().Add(l.cfg.Limits.Idle)); err != nil {
+			l.end(true, nil)
+			return
+		}
+		if l.isEnding() { // end may have set its own deadline before ours
+			return
+		}
+		body, err := l.frames.Next()
+		if err == nil && len(body) == 0 {
+			l.pongBack()
+			continue
+		}
+		if err != nil {
+			l.readFailed(err)
+			return
+		}
+		if err := wire.DecodeCalls(body, l.take); err != nil {
+			l.malformed(err)
+			return
+		}
+		if !l.awaitDrained() {
+			return
+		}
+	}
+}
+
+// readFailed ends the link after a read error.
+func (l *link) readFailed(err error) {
+	if l.isEnding() {
+		return
+	}
+	var broken net.Error
+	switch {
+	case errors.Is(err, wire.ErrFrameTooLarge):
+		l.malformed(err)
+	case errors.As(err, &broken) && broken.Timeout():
+		l.end(true, &messages.Reply{
+			Code:    messages.Code_CODE_INVALID,
+			Message: fmt.Sprintf("nothing came over this link for %v; a client sends empty frames while it has nothing to say", l.cfg.Limits.Idle),
+		})
+	default: // the client went away
+		l.end(true, nil)
+	}
+}
+
+// malformed ends the link after an invalid frame.
+func (l *link) malformed(err error) {
+	l.cfg.Logger.Warn("client sent a malformed frame; closing link", "client", l.conn.RemoteAddr(), "cause", err)
+	l.end(true, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: strings.ToValidUTF8(err.Error(), "?") + "; the link ends here"})
+}
+
+// take checks and submits one call.
+func (l *link) take(c *messages.Call) {
+	id, weight := c.GetId(), len(c.GetPayload())
+	m, problem := l.check(c)
+	if problem == nil {
+		problem = l.count(weight)
+	}
+	if problem != nil {
+		problem.Id = id
+		l.reply(problem, 0, nil)
+		return
+	}
+	l.cfg.Metrics.CountStale(c)
+	if m == nil {
+		l.takeQuestion(c) // l.check found no method
+		return
+	}
+	c.Caller = l.caller.Load().Name
+	c.Trace = checkTrace(c.GetTrace())
+	running := l.cfg.Dispatcher.Begin(m, c)
+	l.cfg.Engine.Submit(c, func(r *messages.Reply) {
+		r = wire.CheckReplay(r)
+		running.End(r)
+		l.answer(withID(r, id), weight)
+	})
+}
+
+// withID returns a reply with the ID of its call.
+func withID(r *messages.Reply, id uint64) *messages.Reply {
+	if r.GetId() != id {
+		r = proto.CloneOf(r)
+		r.Id = id
+	}
+	return r
+}
+
+// count counts a call as in flight, unless there are too many.
+func (l *link) count(weight int) *messages.Reply {
+	limits := &l.cfg.Limits
+	if l.calls.Load() >= int64(limits.Calls) || l.bytes.Load()+int64(weight) > int64(limits.Bytes) {
+		return &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 100,
+			Message: fmt.Sprintf("this link has %d calls with %d bytes in flight, the limit; wait for replies", l.calls.Load(), l.bytes.Load()),
+		}
+	}
+	l.calls.Add(1)
+	l.bytes.Add(int64(weight))
+	return nil
+}
+
+// awaitDrained blocks the reader while too many replies wait for the client to read them.
+// It reports false when the link ended.
+func (l *link) awaitDrained() bool {
+	for {
+		l.mu.Lock()
+		full, ended := l.readyBytes > l.cfg.Limits.Unread/8, l.closed || l.ending
+		l.mu.Unlock()
+		if ended {
+			return false
+		}
+		if !full {
+			return true
+		}
+		<-l.drained
+	}
+}

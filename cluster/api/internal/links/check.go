@@ -1,0 +1,205 @@
+package links
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// check returns the method of a call, or the reply to an invalid call. A question to a
+// partition has no method.
+func (l *link) check(c *messages.Call) (*dispatch.Method, *messages.Reply) {
+	var m *dispatch.Method
+	var problem *messages.Reply
+	switch {
+	case c.GetCause() != nil:
+		// Only partitions send for actors; a client that could would be any actor.
+		problem = respond.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
+	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes:
+		problem = respond.InvalidReply(respond.TooLarge(l.cfg.Limits.PayloadBytes).Message)
+	case c.GetQuestion() != nil:
+		if problem = checkQuestion(l.cfg.Kinds, l.partitions(), c); problem == nil {
+			problem = l.permitQuestion(c)
+		}
+	default:
+		if problem = l.permitCall(c); problem != nil {
+			break
+		}
+		m, problem = checkMethod(l.cfg.Kinds, c)
+	}
+	if problem != nil {
+		return nil, problem
+	}
+	if c.GetTimeoutMs() == 0 {
+		c.TimeoutMs = l.cfg.Timeouts.Millis(l.cfg.Timeouts.Default)
+	} else if most := uint32(l.cfg.Timeouts.Max.Milliseconds()); c.GetTimeoutMs() > most {
+		c.TimeoutMs = most
+	}
+	if l.partitions() == 0 {
+		return nil, dispatch.NoCluster()
+	}
+	return m, nil
+}
+
+// permitCall returns the reply to a call that the client may not make, else nil.
+func (l *link) permitCall(c *messages.Call) *messages.Reply {
+	method := c.GetMethod()
+	if c.GetDelete() {
+		method = dispatch.DeletionName
+	}
+	return l.permit(access.RouteLinkCall, c.GetKind(), method)
+}
+
+// permitQuestion returns the reply to a question that the client may not ask, else nil.
+func (l *link) permitQuestion(c *messages.Call) *messages.Reply {
+	switch q := c.GetQuestion().GetQuestion().(type) {
+	case *messages.Question_List:
+		return l.permit(access.RouteLinkList, q.List.GetKind(), "")
+	case *messages.Question_Find:
+		return l.permit(access.RouteLinkRead, q.Find.GetKind(), "")
+	case *messages.Question_Indexes:
+		return l.permit(access.RouteLinkList, q.Indexes.GetKind(), "")
+	case *messages.Question_Read:
+		return l.permit(access.RouteLinkRead, q.Read.GetKind(), "")
+	case *messages.Question_Watch:
+		return l.permit(access.RouteLinkWatch, q.Watch.GetKind(), "")
+	case *messages.Question_Outcome:
+		// It names no kind. A client with limits may ask for requests of a session, whose ID is
+		// random and so known only to its owner, but not for idempotency keys, which it could guess.
+		if q.Outcome.GetRequest().GetSequence() > 0 && l.caller.Load().Has(access.Call) {
+			return nil
+		}
+		if i := l.caller.Load(); i.Methods != nil && i.Has(access.Call) {
+			return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf(
+				"%.80s may call only some methods, so it cannot resolve idempotency keys over a link; retry the command with its key", i.Name)}
+		}
+		return l.permit(access.RouteLinkOutcome, "", "")
+	}
+	return l.permit("link question", "", "") // a kind of question without a rule
+}
+
+func (l *link) permit(route, kind, method string) *messages.Reply {
+	i := l.caller.Load()
+	if i == access.Everyone() {
+		return nil
+	}
+	rule, _ := access.RuleOf(route)
+	if i.Allows(rule.Needs, kind, method) {
+		return nil
+	}
+	return auth.ForbiddenReply(i, rule.Needs, kind, method)
+}
+
+// checkMethod checks a call of an actor.
+func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *messages.Reply) {
+	var m *dispatch.Method
+	var u *respond.UnknownName
+	if k := kinds.Get(c.GetKind()); k != nil && c.GetDelete() {
+		m = k.Deletion
+	} else {
+		m, u = kinds.Callable(c.GetKind(), c.GetMethod(), c.GetQuery())
+	}
+	if u != nil {
+		return nil, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message}
+	}
+	if err := actors.ValidateKey(c.GetKey()); err != nil {
+		return nil, actors.ToReply(err)
+	}
+	switch {
+	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
+		return nil, respond.InvalidReply("a delete has no method and no payload")
+	case c.GetQuery() && !m.Query:
+		return nil, respond.InvalidReply(m.String() + " is a command, and the call says that it is a query")
+	case c.GetMaxLagMs() > 0 && !m.Query:
+		return nil, respond.InvalidReply(m.String() + " is a command; only queries accept stale reads")
+	}
+	c.Query, c.Partition = m.Query, 0
+	if id := c.GetRequest(); id != nil && !m.Query {
+		if err := dispatch.CheckRequestID(id, c.GetIdempotencyKey()); err != nil {
+			return nil, respond.InvalidReply("the request ID: " + err.Error())
+		}
+	}
+	return m, nil
+}
+
+// checkQuestion returns the reply to an invalid question to a partition, else nil. The
+// system partition answers no questions.
+func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *messages.Reply {
+	kind, key := "", ""
+	switch q := c.GetQuestion().GetQuestion().(type) {
+	case *messages.Question_List:
+		kind = q.List.GetKind()
+	case *messages.Question_Find:
+		kind = q.Find.GetKind()
+	case *messages.Question_Indexes:
+		kind = q.Indexes.GetKind()
+	case *messages.Question_Read:
+		kind, key = q.Read.GetKind(), q.Read.GetKey()
+	case *messages.Question_Watch:
+		kind, key = q.Watch.GetKind(), q.Watch.GetKey()
+	case *messages.Question_Outcome:
+		id := q.Outcome.GetRequest()
+		if err := dispatch.CheckRequestID(id, id.GetSequence() == 0); err != nil {
+			return respond.InvalidReply("the request ID: " + err.Error())
+		}
+	default:
+		return respond.InvalidReply("the question is empty or unknown to this version; upgrade this node")
+	}
+	if kind != "" && kinds.Get(kind) == nil || kind == "" && c.GetQuestion().GetOutcome() == nil {
+		return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: kinds.Unknown(kind).Message}
+	}
+	if key != "" {
+		if err := actors.ValidateKey(key); err != nil {
+			return actors.ToReply(err)
+		}
+	}
+	if c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil {
+		return respond.InvalidReply("a question names only a partition: no actor, method or request ID")
+	}
+	count := uint64(partitions)
+	if count == 0 {
+		return dispatch.NoCluster()
+	}
+	if c.GetPartition() == 0 || c.GetPartition() > count {
+		return respond.InvalidReply(fmt.Sprintf("there is no partition %d to ask; there are 1 to %d", c.GetPartition(), count))
+	}
+	return nil
+}
+
+// traceStateMax is the length up to which the standard requires that tracestate is passed on.
+const traceStateMax = 512
+
+// checkTrace returns the span that a client sent over its link, or nil if it is invalid.
+func checkTrace(c *messages.TraceContext) *messages.TraceContext {
+	if len(c.GetTraceId()) != 16 || len(c.GetSpanId()) != 8 {
+		return nil
+	}
+	c.Hops, c.State = 0, truncateState(c.GetState())
+	return c
+}
+
+// truncateState shortens a tracestate as the standard says: it removes long members first, then
+// the last ones.
+func truncateState(state string) string {
+	const longMember = 128
+	if len(state) <= traceStateMax {
+		return state
+	}
+	var kept []byte
+	for member := range strings.SplitSeq(state, ",") {
+		if len(member) > longMember {
+			continue
+		}
+		if len(kept)+len(member) > traceStateMax {
+			break
+		}
+		kept = append(append(kept, member...), ',')
+	}
+	return strings.TrimSuffix(string(kept), ",")
+}

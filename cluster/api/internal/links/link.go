@@ -1,0 +1,121 @@
+package links
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// link is the connection of one Go client. One goroutine reads and submits calls. The
+// engine queues their replies, and another goroutine writes the whole queue at once.
+type link struct {
+	cfg    *Config
+	conn   net.Conn
+	frames *wire.FrameReader
+	// caller is the client. A change of the access rules replaces it.
+	caller atomic.Pointer[access.Identity]
+
+	// calls and bytes count the calls in flight and their payloads.
+	calls, bytes atomic.Int64
+
+	mu sync.Mutex
+	// ready are the replies to be written, readyBytes their approximate size.
+	ready      []*messages.Reply
+	readyBytes int
+	// reserved is their part of the budget of watches.
+	reserved int
+	pong     bool
+	// ending means that no more calls are read; the link closes once all calls in flight
+	// are answered, or immediately if hurry is set.
+	ending, hurry bool
+	closed        bool
+	// polls are the long polls in flight.
+	polls map[*longPoll]struct{}
+
+	// wake signals the writer, drained the reader.
+	wake, drained chan struct{}
+}
+
+// serve runs the link until it ends.
+func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
+	l.mu.Lock()
+	l.conn = conn
+	ending := l.ending
+	l.mu.Unlock()
+	defer conn.Close()
+	if conn.SetDeadline(time.Time{}) != nil || ending {
+		return
+	}
+	in := io.Reader(conn)
+	if buffered > 0 {
+		first := make([]byte, buffered)
+		if _, err := io.ReadFull(early, first); err != nil {
+			return
+		}
+		in = io.MultiReader(bytes.NewReader(first), conn)
+	}
+	l.frames = wire.NewFrameReader(in, l.cfg.Limits.FrameBytes)
+	if _, err := io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+wire.LinkProtocol+"\r\n\r\n"); err != nil {
+		return
+	}
+	var writer sync.WaitGroup
+	writer.Go(l.write)
+	l.read()
+	writer.Wait()
+}
+
+// setCaller changes the rights of the client. Without any, the link ends.
+func (l *link) setCaller(i *access.Identity) {
+	l.caller.Store(i)
+	if !i.Has(access.Describe) {
+		l.end(false, &messages.Reply{Code: messages.Code_CODE_UNAUTHENTICATED, Message: auth.ErrAccessEnded.Error()})
+	}
+}
+
+func (l *link) partitions() uint32 { return l.cfg.Engine.Route().GetPartitionCount() }
+
+func (l *link) isEnding() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ending || l.closed
+}
+
+// end closes the link once all calls in flight are answered, or, in a hurry, after one
+// last reply.
+func (l *link) end(hurry bool, last *messages.Reply) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ending && !hurry || l.closed {
+		return
+	}
+	l.ending, l.hurry = true, hurry
+	l.endPolls()
+	if last != nil {
+		l.ready = append(l.ready, last)
+	}
+	if l.conn != nil {
+		_ = l.conn.SetReadDeadline(time.Unix(1, 0)) // wakes the reader
+	}
+	notify(l.wake)
+	notify(l.drained)
+}
+
+// abort closes the link immediately.
+func (l *link) abort() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ending, l.hurry, l.closed = true, true, true
+	if l.conn != nil {
+		l.conn.Close()
+	}
+	notify(l.wake)
+	notify(l.drained)
+}

@@ -1,0 +1,168 @@
+package links
+
+import (
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// replyFrameBytes is where a frame of replies is closed and the next begun.
+	replyFrameBytes = 256 << 10
+	// replyOverheadBytes is the size of a reply without its payload, for the limits.
+	replyOverheadBytes = 128
+	// bufferKeptMax is the size up to which a written buffer is reused.
+	bufferKeptMax = 1 << 20
+	// linkWriteTimeout ends a link whose client does not read its replies.
+	linkWriteTimeout = 20 * time.Second
+)
+
+// answer queues the reply to a call in flight.
+func (l *link) answer(r *messages.Reply, weight int) {
+	// Under the lock of the queue: a link that ends waits for both.
+	l.reply(r, 0, func() {
+		l.calls.Add(-1)
+		l.bytes.Add(-int64(weight))
+	})
+}
+
+// reply queues a reply and calls also under the same lock. It never blocks. The reply keeps
+// its reserved part of the budget of watches until it is written.
+func (l *link) reply(r *messages.Reply, reserved int, also func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if also != nil {
+		also()
+	}
+	if l.closed {
+		l.cfg.Budget.Release(reserved)
+		return
+	}
+	l.reserved += reserved
+	first := len(l.ready) == 0
+	l.ready = append(l.ready, r)
+	l.readyBytes += replyOverheadBytes + len(r.GetPayload()) + len(r.GetMessage())
+	if l.readyBytes > l.cfg.Limits.Unread {
+		l.cfg.Logger.Warn("client is not reading replies; closing link", "client", l.conn.RemoteAddr(), "bytes", l.readyBytes)
+		l.closed = true
+		l.conn.Close()
+	}
+	if first || l.closed || l.ending {
+		notify(l.wake)
+	}
+}
+
+// pongBack answers a keepalive.
+func (l *link) pongBack() {
+	l.mu.Lock()
+	l.pong = true
+	l.mu.Unlock()
+	notify(l.wake)
+}
+
+// write sends queued replies until the link is closed.
+func (l *link) write() {
+	var (
+		taken []*messages.Reply
+		buf   []byte
+		route *messages.Route
+	)
+	for {
+		l.mu.Lock()
+		taken, l.ready = l.ready, taken[:0]
+		reserved := l.reserved
+		l.readyBytes, l.reserved = 0, 0
+		pong, closed := l.pong, l.closed
+		l.pong = false
+		done := l.ending && len(taken) == 0 && (l.hurry || l.calls.Load() == 0)
+		l.closed = closed || done
+		l.mu.Unlock()
+		notify(l.drained)
+		if closed || done {
+			l.cfg.Budget.Release(reserved)
+			l.conn.Close()
+			return
+		}
+		var err error
+		buf = buf[:0]
+		if now := l.cfg.Engine.Route(); now != route {
+			route = now
+			buf, err = appendFrames(buf, route, taken)
+		} else if len(taken) > 0 {
+			buf, err = appendFrames(buf, nil, taken)
+		} else if pong {
+			buf, _ = wire.BeginFrame(buf)
+		}
+		clear(taken) // lets the replies be collected
+		if err == nil && len(buf) > 0 {
+			err = l.send(buf)
+		}
+		l.cfg.Budget.Release(reserved)
+		if err != nil {
+			l.abort()
+			continue
+		}
+		if cap(buf) > bufferKeptMax || reserved > 0 {
+			buf = nil
+		}
+		if len(taken) > 0 {
+			continue // more may have arrived during the write
+		}
+		<-l.wake
+	}
+}
+
+func (l *link) send(buf []byte) error {
+	if err := l.conn.SetWriteDeadline(time.Now().Add(linkWriteTimeout)); err != nil {
+		return err
+	}
+	_, err := l.conn.Write(buf)
+	return err
+}
+
+// appendFrames encodes a route, unless it is nil, and replies.
+func appendFrames(buf []byte, route *messages.Route, replies []*messages.Reply) ([]byte, error) {
+	buf, at := wire.BeginFrame(buf)
+	var err error
+	if route != nil {
+		if buf, err = wire.AppendRoute(buf, route); err != nil {
+			return buf, err
+		}
+	}
+	for _, r := range replies {
+		if len(buf)-at > replyFrameBytes {
+			wire.EndFrame(buf, at)
+			buf, at = wire.BeginFrame(buf)
+		}
+		before := len(buf)
+		if buf, err = wire.AppendReply(buf, r); err == nil {
+			continue
+		}
+		if buf, err = wire.AppendReply(buf[:before], withValidText(r)); err != nil {
+			return buf, err
+		}
+	}
+	wire.EndFrame(buf, at)
+	return buf, nil
+}
+
+// withValidText returns a reply with the same result whose texts are valid UTF-8, which protobuf
+// requires.
+func withValidText(r *messages.Reply) *messages.Reply {
+	r = proto.CloneOf(r)
+	texts := []*string{&r.Message, &r.MasterNode}
+	for i := range r.Missing {
+		texts = append(texts, &r.Missing[i])
+	}
+	if r.Rejection != nil {
+		texts = append(texts, &r.Rejection.Code, &r.Rejection.Message)
+	}
+	for _, text := range texts {
+		*text = strings.ToValidUTF8(*text, "?")
+	}
+	return r
+}

@@ -1,0 +1,90 @@
+package parse
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+)
+
+// Timeouts are the limits of the timeouts that callers set.
+type Timeouts struct {
+	// Default applies to callers that set none. Longer ones than Max are shortened.
+	Default, Max time.Duration
+}
+
+// OfHeader reads the caller's timeout from the headers of a request.
+func (t Timeouts) OfHeader(h http.Header) (time.Duration, *respond.Problem) {
+	text := h.Get(headers.RequestTimeout)
+	if text == "" {
+		return min(t.Default, t.Max), nil
+	}
+	if d, ok := secondsOf(text); ok {
+		return min(d, t.Max), nil
+	}
+	d, err := Duration(text)
+	if err != nil || d == 0 {
+		return 0, respond.Invalid("%s: %.40q is not a positive duration; say \"1.5s\" or \"250ms\"", headers.RequestTimeout, text)
+	}
+	return min(d, t.Max), nil
+}
+
+// OfContext returns the timeout of an RPC.
+func (t Timeouts) OfContext(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(time.Until(deadline), t.Max)
+	}
+	return t.Default
+}
+
+// Millis converts a timeout for a Call: it is at least 1 and at most Max.
+func (t Timeouts) Millis(d time.Duration) uint32 {
+	return uint32(min(max(d, time.Millisecond), t.Max).Milliseconds())
+}
+
+// staleMax is the highest accepted max-lag: more is a mistake.
+const staleMax = 24 * time.Hour
+
+// Freshness reads the header Read: "linearizable", or
+// "stale; max-lag=500ms; min-index=17" where min-index is optional.
+func Freshness(h http.Header) (directory.Freshness, *respond.Problem) {
+	var read directory.Freshness
+	text := h.Get(headers.Read)
+	mode, rest, _ := strings.Cut(text, ";")
+	switch mode = strings.TrimSpace(mode); {
+	case text == "" || mode == "linearizable" && rest == "":
+		return read, nil
+	case mode != "stale":
+		return read, respond.Invalid("%s: %.60q is neither \"linearizable\" nor \"stale; max-lag=500ms\"", headers.Read, text)
+	}
+	for part := range strings.SplitSeq(rest, ";") {
+		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		var err error
+		switch name {
+		case "max-lag":
+			var lag time.Duration
+			if lag, err = Duration(value); err == nil && (lag <= 0 || lag > staleMax) {
+				err = fmt.Errorf("it is not between 1ms and %v", staleMax)
+			}
+			read.MaxLagMillis = uint32(max(lag.Milliseconds(), 1))
+		case "min-index":
+			read.MinIndex, err = strconv.ParseUint(value, 10, 64)
+		case "":
+		default:
+			err = fmt.Errorf("there is no %.40q; there are max-lag and min-index", name)
+		}
+		if err != nil {
+			return read, respond.Invalid("%s: %.60q: %v", headers.Read, text, err)
+		}
+	}
+	if read.MaxLagMillis == 0 {
+		return read, respond.Invalid("%s: max-lag is missing; write \"stale; max-lag=500ms\"", headers.Read)
+	}
+	return read, nil
+}

@@ -1,0 +1,70 @@
+// Package parse reads the parts of HTTP requests that many routes share: URL parameters, headers
+// and bodies. It rejects what it does not understand, with a problem that says how to fix it.
+package parse
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+)
+
+// PageSizeDefault is the size of a page whose request sets no limit.
+const PageSizeDefault = 100
+
+// Query reads the parameters of a URL. It accepts only the given names, each once.
+func Query(r *http.Request, names ...string) (url.Values, *respond.Problem) {
+	values, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return nil, respond.Invalid("invalid encoding of the URL parameters: %v", err)
+	}
+	for name, given := range values {
+		switch {
+		case !slices.Contains(names, name):
+			text := fmt.Sprintf("there is no parameter %.40q; there is %s", name, strings.Join(names, ", "))
+			if near := actors.Nearest(name, names); near != "" {
+				text += fmt.Sprintf(". Did you mean %q?", near)
+			}
+			return nil, respond.Invalid("%s", text)
+		case len(given) > 1:
+			return nil, respond.Invalid("the parameter %s is given %d times; give it once", name, len(given))
+		}
+	}
+	return values, nil
+}
+
+// TimeParameter parses an age such as "10m", or a time. It returns the zero time if the
+// parameter is missing.
+func TimeParameter(values url.Values, name string) (time.Time, *respond.Problem) {
+	text := values.Get(name)
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if ago, err := Duration(text); err == nil {
+		return time.Now().Add(-ago), nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return time.Time{}, respond.Invalid("%s=%.40q is neither how long ago (10m) nor a time (2026-01-02T15:04:05Z)", name, text)
+	}
+	return at, nil
+}
+
+// DurationParameter parses a positive duration up to most. It returns otherwise if the
+// parameter is missing.
+func DurationParameter(values url.Values, name string, otherwise, most time.Duration) (time.Duration, *respond.Problem) {
+	text := values.Get(name)
+	if text == "" {
+		return otherwise, nil
+	}
+	d, err := Duration(text)
+	if err != nil || d <= 0 || d > most {
+		return 0, respond.Invalid("%s=%.20q is not a duration of at most %v, such as 10s", name, text, most)
+	}
+	return d, nil
+}

@@ -1,0 +1,103 @@
+// Package routing is what handlers and the server have in common. A handler says which route a
+// request takes and what it concerns; the server checks the client's permissions for that route,
+// and only then runs the handler.
+package routing
+
+import (
+	"net/http"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+)
+
+// Paths that several packages use. Those that end in a slash are prefixes.
+const (
+	ActorsPath      = "/v1/actors/"
+	OutcomePath     = "/v1/outcome/"
+	MembersPath     = "/v1/members/"
+	ChaosNodesPath  = "/v1/chaos/nodes"
+	ReadyPath       = "/readyz"
+	HealthCheckPath = "/grpc.health.v1.Health/Check"
+	HealthWatchPath = "/grpc.health.v1.Health/Watch"
+)
+
+// WatchName in place of a key or a method requests events. An actor with this key is
+// read as %77atch.
+const WatchName = "watch"
+
+// The routes with variable parts, as [access.RuleOf] knows them.
+const (
+	List            = "GET /v1/actors/{kind}"
+	Find            = "GET /v1/actors/{kind}?where"
+	Read            = "GET /v1/actors/{kind}/{key}"
+	Delete          = "DELETE /v1/actors/{kind}/{key}"
+	WatchKind       = "GET /v1/actors/{kind}/watch"
+	Watch           = "GET /v1/actors/{kind}/{key}/watch"
+	History         = "GET /v1/actors/{kind}/{key}/history"
+	Call            = "POST /v1/actors/{kind}/{key}/{method}"
+	Outcome         = "POST /v1/outcome/{kind}/{key}"
+	Service         = "POST /{service}/{method}"
+	DecisionPreview = "GET /v1/members/{name}/{decision}"
+	Fault           = "POST /v1/chaos/nodes/{name}/{fault}"
+	FaultPreview    = "GET /v1/chaos/nodes/{name}/{fault}"
+)
+
+// Decision returns the route that changes the state of a member, for a verb such as "drain".
+func Decision(verb string) string { return "POST " + MembersPath + "{name}/" + verb }
+
+// Match is a request's route, with the handler that answers if the client may use it.
+type Match struct {
+	Route   string
+	Target  Target
+	Handler http.Handler
+}
+
+// Target is what a request concerns. Requests for actors have a Kind, and calls also a Method.
+// Name is for the audit log.
+type Target struct{ Kind, Method, Name string }
+
+// To returns the match of a handler function.
+func To(route string, on Target, serve http.HandlerFunc) Match {
+	return Match{Route: route, Target: on, Handler: serve}
+}
+
+// Reject returns the match of a malformed request. Problems list the names that exist, so only
+// authenticated clients get them.
+func Reject(p *respond.Problem) Match {
+	return To(access.RouteKnown, Target{}, func(w http.ResponseWriter, _ *http.Request) { p.Write(w) })
+}
+
+// Endpoints are the endpoints of fixed paths, by path.
+type Endpoints map[string]Endpoint
+
+// Endpoint serves one path.
+type Endpoint struct {
+	Methods []string
+	Handler http.Handler
+	// RPC means that connect serves it, which accepts only some content types.
+	RPC bool
+	// Streams means that a request has no end: its client keeps sending.
+	Streams bool
+	// Service is set for the method of a behavior's service, whose route is [Service].
+	Service *Target
+}
+
+// Get returns an endpoint for GET and HEAD.
+func Get(serve http.HandlerFunc) Endpoint {
+	return Endpoint{Methods: []string{http.MethodGet, http.MethodHead}, Handler: serve}
+}
+
+// GetOnly returns an endpoint for GET without HEAD, such as that of a stream.
+func GetOnly(serve http.HandlerFunc) Endpoint {
+	return Endpoint{Methods: []string{http.MethodGet}, Handler: serve}
+}
+
+// Post returns an endpoint for POST.
+func Post(serve http.HandlerFunc) Endpoint {
+	return Endpoint{Methods: []string{http.MethodPost}, Handler: serve}
+}
+
+// RPC returns the endpoint of a handler of connect.
+func RPC(h http.Handler) Endpoint {
+	return Endpoint{Methods: []string{http.MethodPost}, Handler: h, RPC: true}
+}

@@ -1,0 +1,35 @@
+package views
+
+// Problem is the body of every error response. Code is one of a fixed set: those of
+// [messages.Code] in lower case without their prefix ("rejected",
+// "unavailable", "outcome_unknown", ...), and besides them "method_not_allowed",
+// "too_large", "not_ready" and "internal".
+type Problem struct {
+	Code string `json:"code"`
+	// Message describes the failure, its subject and the next step.
+	Message string `json:"message"`
+	// Explain is an error ID: 'ringmaster explain ID' has the details.
+	Explain string `json:"explain"`
+	// Rejection is set with the code "rejected".
+	Rejection *RejectionProblem `json:"rejection,omitempty"`
+	// Committed means, with the code "outcome_unknown", that the command took effect and only
+	// its reply is missing.
+	Committed bool `json:"committed,omitempty"`
+	// DidYouMean is the most similar of the names in Known, which exist.
+	DidYouMean string   `json:"did_you_mean,omitempty"`
+	Known      []string `json:"known,omitempty"`
+	// Partition is the partition of the call.
+	Partition *uint64 `json:"partition,omitempty"`
+	// Master is the name of the node believed to be its master.
+	Master string `json:"master,omitempty"`
+	// Missing are the unreachable nodes.
+	Missing []string `json:"missing,omitempty"`
+	// RetryAfterMillis is how long to wait before another attempt.
+	RetryAfterMillis int64 `json:"retry_after_ms,omitempty"`
+}
+
+// RejectionProblem is the rejection of a command by its behavior.
+type RejectionProblem struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}

@@ -1,0 +1,133 @@
+package api
+
+import (
+	"fmt"
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/service"
+)
+
+// router finds the route and the handler of a request. Paths match exactly: a ServeMux would
+// redirect, and answer errors in plain text.
+type router struct {
+	endpoints routing.Endpoints
+	// paths are the sorted paths of endpoints, for suggestions.
+	paths []string
+	// These serve the paths with variable parts.
+	actors   *calls.Actors
+	outcomes *calls.Outcomes
+	members  *admin.Members
+	chaos    *admin.Chaos
+
+	rpcErrors *connect.ErrorWriter
+}
+
+// match has no effects, because the client is not authenticated yet.
+func (rt *router) match(r *http.Request) routing.Match {
+	path := r.URL.EscapedPath()
+	if rest, ok := cutPath(path, routing.ActorsPath); ok {
+		return rt.actors.Match(r, rest)
+	}
+	if rest, ok := cutPath(path, routing.OutcomePath); ok {
+		return rt.outcomes.Match(r, rest)
+	}
+	if rest, ok := strings.CutPrefix(path, routing.MembersPath); ok {
+		return rt.members.Match(r, rest)
+	}
+	if rest, ok := strings.CutPrefix(path, routing.ChaosNodesPath+"/"); ok {
+		return rt.chaos.Match(r, rest)
+	}
+	e, ok := rt.endpoints[r.URL.Path]
+	if !ok {
+		return routing.To(access.RouteKnown, routing.Target{}, rt.serveUnknownPath)
+	}
+	if e.Service != nil {
+		service.DefaultToJSON(r.Header)
+	}
+	if p := checkRequest(r, e); p != nil {
+		return routing.Reject(p)
+	}
+	if e.Service != nil {
+		return routing.Match{Route: routing.Service, Target: *e.Service, Handler: e.Handler}
+	}
+	return routing.Match{Route: routeOf(r), Handler: e.Handler}
+}
+
+// cutPath returns the rest of a path after a prefix, whose last slash is optional.
+func cutPath(path, prefix string) (rest string, ok bool) {
+	if path == strings.TrimSuffix(prefix, "/") {
+		return "", true
+	}
+	return strings.CutPrefix(path, prefix)
+}
+
+// routeOf is the route of a request to an endpoint, as in the table of package access.
+func routeOf(r *http.Request) string {
+	switch {
+	case r.URL.Path == routing.ReadyPath && r.URL.Query().Has("verbose"):
+		return access.RouteReadyVerbose
+	case r.Method == http.MethodHead:
+		return http.MethodGet + " " + r.URL.Path
+	}
+	return r.Method + " " + r.URL.Path
+}
+
+// checkRequest returns the problem of a request that an endpoint does not accept, or nil.
+func checkRequest(r *http.Request, e routing.Endpoint) *respond.Problem {
+	if !slices.Contains(e.Methods, r.Method) {
+		return respond.NotAllowed(r.Method, r.URL.Path, strings.Join(e.Methods, ", "))
+	}
+	if !e.RPC {
+		return nil
+	}
+	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if err == nil && (strings.HasPrefix(kind, "application/grpc") || strings.HasPrefix(kind, "application/connect+") ||
+		kind == "application/json" || kind == "application/proto") {
+		return nil
+	}
+	return respond.NewProblem(http.StatusUnsupportedMediaType, "invalid", fmt.Sprintf(
+		"%s takes Content-Type application/json, application/proto or application/grpc, not %.40q; for plain JSON use %s",
+		r.URL.Path, r.Header.Get("Content-Type"), routing.Call))
+}
+
+// serveUnknownPath answers gRPC clients in their protocol, because they discard other bodies.
+func (rt *router) serveUnknownPath(w http.ResponseWriter, r *http.Request) {
+	near, hint := actors.Nearest(r.URL.Path, rt.paths), ""
+	if near != "" {
+		hint = fmt.Sprintf(". Did you mean %s?", near)
+	}
+	if !strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+		message := fmt.Sprintf("there is nothing at %.200q; call an actor with %s%s", r.URL.Path, routing.Call, hint)
+		respond.NotFound(&respond.UnknownName{Message: message, Near: near, Known: rt.paths}).Write(w)
+		return
+	}
+	e := connect.NewError(connect.CodeUnimplemented, fmt.Errorf("this node's program has no method %.200q%s", r.URL.Path, hint))
+	e.Meta().Set(HeaderCode, actors.CodeName(actors.CodeNotFound))
+	e.Meta().Set(HeaderExplain, ErrorIDNotFound)
+	_ = rt.rpcErrors.Write(w, r, e) // fails only if the client is gone
+}
+
+// isPage reports whether a browser requests a page of the dashboard. Deep links have paths that
+// the API does not know.
+func (rt *router) isPage(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return false
+	}
+	path := r.URL.Path
+	if strings.HasPrefix(path, "/assets/") {
+		return true
+	}
+	_, api := rt.endpoints[path]
+	return (path == "/" || !api && !strings.HasPrefix(path, "/v1/")) && strings.Contains(r.Header.Get("Accept"), "text/html")
+}

@@ -1,0 +1,227 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"slices"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpcreflect"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
+)
+
+// rpcOverheadBytes is the allowed size of an RPC's request without its payload.
+const rpcOverheadBytes = 16 << 10
+
+// parts are what the handlers share. They exist only while New connects the handlers.
+type parts struct {
+	names      *respond.Names
+	callers    auth.Callers
+	timeouts   parse.Timeouts
+	metrics    *dispatch.Metrics
+	kinds      *dispatch.Kinds
+	dispatcher *dispatch.Dispatcher
+	questions  *dispatch.Questions
+	reader     *directory.Reader
+	watches    *streams.Watches
+	openLinks  prometheus.Gauge
+	rpcOptions []connect.HandlerOption
+}
+
+// newParts creates the shared parts and registers their metrics. Watches end with life.
+func newParts(life context.Context, cfg *Config) (*parts, error) {
+	p := &parts{
+		names:    respond.NewNames(cfg.Engine.Route),
+		callers:  auth.Callers{Policy: cfg.Access},
+		timeouts: parse.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
+		metrics:  dispatch.NewMetrics(),
+		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "ringmaster_client_links",
+			Help: "Go clients connected to this node.",
+		}),
+		rpcOptions: rpcOptions(cfg.Limits.BodyBytes, cfg.Logger),
+	}
+	openWatches := prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "ringmaster_watches",
+		Help: "Open event streams over HTTP and gRPC.",
+	})
+	for _, c := range append(p.metrics.Collectors(), p.openLinks, openWatches) {
+		if err := cfg.Registry.Register(c); err != nil {
+			return nil, fmt.Errorf("metrics of the api: %w", err)
+		}
+	}
+	nodesWith := func(string) []string { return nil }
+	if f, ok := cfg.Engine.(KindFinder); ok {
+		nodesWith = f.NodesWith
+	}
+	p.kinds = dispatch.NewKinds(cfg.Engine.Kinds(), p.metrics, nodesWith)
+	p.dispatcher = &dispatch.Dispatcher{Engine: cfg.Engine, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer}
+	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics)
+	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
+	p.watches = streams.New(life, streams.Config{
+		Reader: p.reader, Callers: p.callers, Names: p.names, Max: cfg.Limits.Watches, Open: openWatches,
+		WriteTimeout: cfg.Limits.WriteTimeout, Wait: cfg.Limits.WatchWait, Heartbeat: cfg.Limits.Heartbeat,
+	})
+	return p, nil
+}
+
+func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
+	return []connect.HandlerOption{
+		connect.WithReadMaxBytes(bodyBytes + rpcOverheadBytes),
+		connect.WithRecover(func(_ context.Context, spec connect.Spec, _ http.Header, cause any) error {
+			logger.Error("request failed by a panic", "path", spec.Procedure, "cause", cause)
+			// INTERNAL is the status of a failed handler, which promises that nothing changed.
+			e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
+			e.Meta().Set(HeaderCode, CodeInternal)
+			e.Meta().Set(HeaderExplain, ErrorIDInternal)
+			return e
+		}),
+	}
+}
+
+// wire creates all handlers and adds them to the router.
+func (s *Server) wire(life context.Context, p *parts) {
+	services := s.wireCalls(p)
+	status := s.wireAdmin(p)
+	s.wireLinks(p)
+	s.add(admin.HealthEndpoints(life, status, services, p.rpcOptions), reflectionEndpoints(services, p.rpcOptions))
+	s.add(routing.Endpoints{
+		"/": routing.Get(func(w http.ResponseWriter, _ *http.Request) {
+			respond.JSON(w, http.StatusOK, index{"ringmaster", p.names.Self(), routing.Call, p.kinds.Names(), s.router.paths})
+		}),
+		"/metrics": routing.Get(promhttp.HandlerFor(s.cfg.Registry, promhttp.HandlerOpts{EnableOpenMetrics: true}).ServeHTTP),
+	})
+	s.add(configEndpoints(s.cfg.Routes))
+	s.router.paths = slices.Sorted(maps.Keys(s.router.endpoints))
+}
+
+// index is the response of GET /.
+type index struct {
+	Name  string   `json:"name"`
+	Node  string   `json:"node"`
+	Call  string   `json:"call"`
+	Kinds []string `json:"kinds"`
+	Paths []string `json:"paths"`
+}
+
+func (s *Server) add(sets ...routing.Endpoints) {
+	for _, endpoints := range sets {
+		maps.Copy(s.router.endpoints, endpoints)
+	}
+}
+
+// wireCalls adds the requests for actors. It returns the names of the gRPC services.
+func (s *Server) wireCalls(p *parts) []string {
+	cfg := &s.cfg
+	parser := calls.Parser{Timeouts: p.timeouts, IdempotencyKeyBytes: cfg.Limits.IdempotencyKeyBytes}
+	forwarder := &calls.Forwarder{
+		Transport: cfg.Forward, Secure: cfg.TLS != nil, Engine: cfg.Engine, Kinds: p.kinds, Callers: p.callers,
+		Names: p.names, Logger: cfg.Logger,
+	}
+	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}
+	s.router.outcomes = outcomes
+	s.router.actors = &calls.Actors{
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
+		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
+		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser},
+	}
+	if cfg.Turns != nil {
+		s.router.actors.History = &calls.History{Engine: cfg.Engine, Turns: cfg.Turns, Forwarder: forwarder, Names: p.names}
+	}
+	descriptions := &calls.Descriptions{
+		Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser, Forwarder: forwarder,
+	}
+	actorService := &calls.ActorService{
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
+		Names: p.names, Parser: parser, Outcomes: outcomes,
+	}
+	services := &calls.Services{
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Names: p.names, Parser: parser, Outcomes: outcomes,
+		BodyBytes: cfg.Limits.BodyBytes,
+	}
+	methods, names := services.Endpoints(p.rpcOptions)
+	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))
+	return append(names, calls.ActorServiceName)
+}
+
+// wireAdmin adds the requests of operators. It returns the source of the node's status.
+func (s *Server) wireAdmin(p *parts) *admin.Status {
+	cfg := &s.cfg
+	callTimeout, statusTimeout := cfg.Limits.CallTimeout, cfg.Limits.StatusTimeout
+	s.access = &admin.Access{
+		Callers: p.callers, Audit: cfg.Audit, Names: p.names, Secure: cfg.TLS != nil, BodyBytes: cfg.Limits.BodyBytes,
+	}
+	s.events = &admin.Events{
+		Reader: p.reader, Watches: p.watches, Names: p.names, Timeout: callTimeout, StatusTimeout: statusTimeout,
+	}
+	s.backupViews = admin.NewBackupViews(cfg.Limits.BackupIdle)
+	status := &admin.Status{
+		Engine: cfg.Engine, Access: s.access, Callers: p.callers, SeesDetails: s.guard.seesDetails, Timeout: statusTimeout,
+	}
+	s.router.members = &admin.Members{Engine: cfg.Engine, Status: status, Names: p.names, Timeout: callTimeout}
+	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Engine: cfg.Engine, Names: p.names}
+	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
+		status, s.access, s.events, s.router.chaos,
+		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},
+		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
+		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
+		&admin.DashboardFeed{Dashboard: cfg.Dashboard, Watches: p.watches, Callers: p.callers, Timeout: statusTimeout},
+		&admin.Timeline{
+			Recorded: cfg.Timeline, Masterships: cfg.Masterships, Events: s.events, Callers: p.callers,
+			Names: p.names, Timeout: statusTimeout,
+		},
+		&admin.Backup{
+			Operations: cfg.Operations, Views: s.backupViews, Names: p.names, Timeouts: p.timeouts,
+			ChunkBytes: cfg.Limits.RestoreChunkBytes,
+		},
+	} {
+		s.add(subject.Endpoints())
+	}
+	return status
+}
+
+// wireLinks adds the links of Go clients.
+func (s *Server) wireLinks(p *parts) {
+	limits := &s.cfg.Limits
+	s.links = links.NewServer(links.Config{
+		Engine: s.cfg.Engine, Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics,
+		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
+		Limits: links.Limits{
+			Links: limits.Links, Calls: limits.LinkCalls, Bytes: limits.LinkBytes, PayloadBytes: limits.BodyBytes,
+			FrameBytes: limits.LinkFrameBytes, Unread: limits.LinkUnread, Idle: limits.LinkIdle,
+		},
+	})
+	s.add(routing.Endpoints{wire.LinkPath: routing.GetOnly(s.links.ServeHTTP)})
+}
+
+// reflectionEndpoints returns both versions of gRPC's reflection service. It has the only method
+// whose clients send many requests in one stream.
+func reflectionEndpoints(services []string, options []connect.HandlerOption) routing.Endpoints {
+	endpoints := routing.Endpoints{}
+	add := func(path string, h http.Handler) {
+		e := routing.RPC(h)
+		e.Streams = true
+		endpoints[path+"ServerReflectionInfo"] = e
+	}
+	reflector := grpcreflect.NewStaticReflector(services...)
+	add(grpcreflect.NewHandlerV1(reflector, options...))
+	add(grpcreflect.NewHandlerV1Alpha(reflector, options...))
+	return endpoints
+}
