@@ -4,6 +4,8 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,6 +19,7 @@ var update = flag.Bool("update", false, "regenerate the pages in docs/reference 
 // checkGenerated compares a page with its generated text. With -update, it writes the page first.
 func checkGenerated(t *testing.T, page, want string) {
 	t.Helper()
+	want += generatedNote
 	file := filepath.Join(sourcetree.Root, page)
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
@@ -31,3 +34,40 @@ func checkGenerated(t *testing.T, page, want string) {
 		t.Errorf("%s does not match the source; run 'make reference' (-page +source):\n%s", page, diff)
 	}
 }
+
+// generatedNote ends each generated page.
+const generatedNote = "\n<!-- Generated from the source by 'make reference'. Do not edit. -->\n"
+
+// inMarkdown escapes characters that Markdown would interpret.
+func inMarkdown(text string) string {
+	return strings.NewReplacer("<", "&lt;", "*", `\*`, "_", `\_`).Replace(text)
+}
+
+// code formats a text as code. An empty text stays empty.
+func code(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "`" + text + "`"
+}
+
+// codeList formats names as code, separated by commas.
+func codeList(names []string) string { return code(strings.Join(names, "`, `")) }
+
+// table formats a Markdown table. It leaves out columns that are empty in every row.
+func table(header []string, rows [][]string) string {
+	var b strings.Builder
+	rule := slices.Repeat([]string{"---"}, len(header))
+	for _, row := range slices.Concat([][]string{header, rule}, rows) {
+		for i, cell := range row {
+			if slices.ContainsFunc(rows, func(r []string) bool { return r[i] != "" }) {
+				b.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
+			}
+		}
+		b.WriteString("|\n")
+	}
+	return b.String()
+}
+
+// backquoted turns {{x}} into code. The raw strings of the pages' prose cannot hold backquotes.
+var backquoted = strings.NewReplacer("{{", "`", "}}", "`").Replace

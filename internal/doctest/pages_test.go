@@ -352,7 +352,11 @@ var link = regexp.MustCompile(`\]\(([^)#:\s"]+)(#[^)]*)?\)`)
 
 // Links within the project lead to existing files.
 func TestLinks(t *testing.T) {
-	for page, text := range pages(t) {
+	for _, f := range sourcetree.Files(t) {
+		page, text := f.Path, f.Text
+		if path.Ext(page) != ".md" && page != "llms.txt" {
+			continue
+		}
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
 			if _, err := os.Stat(filepath.Join(sourcetree.Root, path.Dir(page), m[1])); err != nil {
 				t.Errorf("%s links to %s: %v", page, m[1], err)
