@@ -125,9 +125,18 @@ func (s *Server) Close() error {
 	return err
 }
 
-// ServeHTTP answers one request.
+// ServeHTTP answers one request. It needs no Serve, and works under [http.StripPrefix] with a prefix
+// that does not end in a slash. Links and streams need a ResponseWriter that
+// [http.ResponseController] can unwrap. Shutdown and Close end them on any server.
+//
+// Another server must do the rest of what Serve does. Every client certificate that it has verified
+// counts as one of this cluster, and Shutdown neither rejects nor awaits its other requests. The
+// Handler of a cluster.Node takes care of both.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recovered(w, r)
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
+		s.access.ServesAt(local)
+	}
 	r = withBodyTimeout(w, r, &s.cfg.Limits, s.router.endpoints[r.URL.Path])
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
@@ -157,9 +166,9 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 	if err, ok := cause.(error); ok && errors.Is(err, http.ErrAbortHandler) {
 		panic(cause) // net/http's own way to end a connection
 	}
-	s.cfg.Logger.Error("request failed by a panic", "path", r.URL.Path, "cause", cause, "stack", string(debug.Stack()))
+	s.cfg.Logger.Error("request handler panicked", "path", r.URL.Path, "cause", cause, "stack", string(debug.Stack()))
 	respond.NewProblem(http.StatusInternalServerError, CodeInternal,
-		"this node failed while it handled the request, which may have run. This is a bug of ringmaster; its log has the details").Write(w)
+		"this node failed while it handled the request, which may have run. This is a bug in Ringmaster; the node's log has the details").Write(w)
 }
 
 // Guarded restricts a handler of another port to the clients that may use a route; see

@@ -64,7 +64,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	})
 	for _, c := range append(p.metrics.Collectors(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
-			return nil, fmt.Errorf("metrics of the api: %w", err)
+			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}
 	}
 	nodesWith := func(string) []string { return nil }
@@ -86,7 +86,7 @@ func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 	return []connect.HandlerOption{
 		connect.WithReadMaxBytes(bodyBytes + rpcOverheadBytes),
 		connect.WithRecover(func(_ context.Context, spec connect.Spec, _ http.Header, cause any) error {
-			logger.Error("request failed by a panic", "path", spec.Procedure, "cause", cause)
+			logger.Error("request handler panicked", "path", spec.Procedure, "cause", cause)
 			// INTERNAL is the status of a failed handler, which promises that nothing changed.
 			e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
 			e.Meta().Set(HeaderCode, CodeInternal)
@@ -176,7 +176,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		Engine: cfg.Engine, Access: s.access, Callers: p.callers, SeesDetails: s.guard.seesDetails, Timeout: statusTimeout,
 	}
 	s.router.members = &admin.Members{Engine: cfg.Engine, Status: status, Names: p.names, Timeout: callTimeout}
-	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Engine: cfg.Engine, Names: p.names}
+	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Names: p.names}
 	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
 		status, s.access, s.events, s.router.chaos,
 		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},

@@ -46,7 +46,7 @@ func (a *Access) Endpoints() routing.Endpoints {
 // ServesAt records a local address of the API. Unless it is a loopback address, the status warns
 // of an API without access rules from then on.
 func (a *Access) ServesAt(local net.Addr) {
-	if at, ok := local.(*net.TCPAddr); ok && !at.IP.IsLoopback() {
+	if at, ok := local.(*net.TCPAddr); ok && !at.IP.IsLoopback() && !a.exposed.Load() {
 		a.exposed.Store(true)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // NodeFaults injects faults into any node of a cluster whose nodes allow it. Errors are
@@ -21,7 +22,7 @@ import (
 type NodeFaults interface {
 	// Faults returns the members with their faults.
 	Faults(ctx context.Context) []views.NodeFault
-	// Inject injects one of the faults below for a limited time, or ends it with FaultHeal.
+	// Inject injects a fault, such as FaultStop, for a limited time, or ends it with FaultHeal.
 	// A delay is for FaultSlow. authorization is the header of the request, for other nodes.
 	Inject(ctx context.Context, member, fault string, duration, delay time.Duration, authorization string) error
 }
@@ -40,8 +41,9 @@ type Chaos struct {
 	// are forbidden.
 	Local      http.Handler
 	NodeFaults NodeFaults
-	Engine     Ring
-	Names      *respond.Names
+	// Table returns this node's view of the ring's table.
+	Table func() *messages.Table
+	Names *respond.Names
 }
 
 // Endpoints returns the fixed paths of fault injection.
@@ -112,35 +114,42 @@ func (c *Chaos) inject(r *http.Request, name, fault string) (any, *respond.Probl
 	if p != nil {
 		return nil, p
 	}
-	member, p := memberOf(c.Engine.Table(), name)
+	member, p := memberOf(c.Table(), name)
 	if p != nil {
 		return nil, p
 	}
 	name = member.GetName()
-	stake := faultText(name, fault, duration, delay)
+	consequences := describeFault(name, fault, duration, delay)
 	parameters := "for=" + shortDuration(duration)
 	if values.Has("delay") {
 		parameters += "&delay=" + shortDuration(delay)
 	}
 	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?%s'", ownURL(r), routing.ChaosNodesPath, url.PathEscape(name), fault, parameters)
 	if r.Method == http.MethodGet {
-		return views.StakeView{Stake: stake, Command: command}, nil
+		return views.StakeView{Stake: consequences, Command: command}, nil
 	}
 	if err := c.NodeFaults.Inject(r.Context(), name, fault, duration, delay, r.Header.Get("Authorization")); err != nil {
 		return nil, respond.ProblemOf(err, c.Names)
 	}
-	return views.InjectView{Node: c.Names.Self(), Member: name, Fault: fault, Message: stake, Command: command}, nil
+	return views.InjectView{Node: c.Names.Self(), Member: name, Fault: fault, Message: consequences, Command: command}, nil
 }
 
-// ownURL is the address at which the client reached this node.
+// ownURL is the URL at which the client reached the API, including a prefix that
+// [http.StripPrefix] has removed.
 func ownURL(r *http.Request) string {
+	own := url.URL{Scheme: "http", Host: r.Host}
 	if r.TLS != nil {
-		return "https://" + r.Host
+		own.Scheme = "https"
 	}
-	return "http://" + r.Host
+	if sent, err := url.ParseRequestURI(r.RequestURI); err == nil {
+		if prefix, ok := strings.CutSuffix(sent.Path, r.URL.Path); ok {
+			own.Path = prefix
+		}
+	}
+	return own.String()
 }
 
-func faultText(name, fault string, duration, delay time.Duration) string {
+func describeFault(name, fault string, duration, delay time.Duration) string {
 	switch fault {
 	case views.FaultStop:
 		return fmt.Sprintf("%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name)
@@ -149,7 +158,7 @@ func faultText(name, fault string, duration, delay time.Duration) string {
 	case views.FaultIsolate:
 		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
 	case views.FaultSlow:
-		return fmt.Sprintf("%s sends everything to other nodes %s later, for %s. Calls to actors on it get slower.", name, shortDuration(delay), shortDuration(duration))
+		return fmt.Sprintf("%s delays all messages to other nodes by %s, for %s. Calls to actors on it get slower.", name, shortDuration(delay), shortDuration(duration))
 	}
 	return fmt.Sprintf("All injected faults of %s end. If it was stopped, it starts again.", name)
 }
