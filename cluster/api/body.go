@@ -61,7 +61,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 		// The server continues to read, to notice when the client disconnects.
 		_ = b.control.SetReadDeadline(time.Time{})
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		err = fmt.Errorf("the rest of it did not come within %v", b.timeout)
+		err = fmt.Errorf("timed out after %v while waiting for the rest", b.timeout)
 		if b.rpc {
 			err = connect.NewError(connect.CodeInvalidArgument, err)
 		}

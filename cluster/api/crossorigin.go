@@ -30,10 +30,10 @@ import (
 //     requests, and every GET.
 
 const (
-	headerAllowOrigin  = "Access-Control-Allow-Origin"
-	headerAskedMethod  = "Access-Control-Request-Method"
-	headerAskedHeaders = "Access-Control-Request-Headers"
-	headerAskedLocal   = "Access-Control-Request-Private-Network"
+	headerAllowOrigin    = "Access-Control-Allow-Origin"
+	headerRequestMethod  = "Access-Control-Request-Method"
+	headerRequestHeaders = "Access-Control-Request-Headers"
+	headerRequestPrivate = "Access-Control-Request-Private-Network"
 )
 
 // preflightAge is how long a browser caches the answer to a preflight request.
@@ -80,23 +80,23 @@ var defaultPorts = map[string]string{"http": "80", "https": "443"}
 // it as browsers write it.
 func ParseOrigin(text string) (string, error) {
 	text = strings.TrimSpace(text)
-	wrong := func(format string, args ...any) (string, error) {
+	invalid := func(format string, args ...any) (string, error) {
 		return "", fmt.Errorf("%.100q is not an origin: %s", text, fmt.Sprintf(format, args...))
 	}
 	u, err := url.Parse(text)
 	switch {
 	case strings.Contains(text, "*"):
-		return wrong("any web page could call and delete actors; name each origin, such as https://app.example")
+		return invalid("any web page could call and delete actors; name each origin, such as https://app.example")
 	case err != nil || !strings.Contains(text, "://") || u.Host == "":
-		return wrong("write scheme and host, such as https://app.example")
+		return invalid("write scheme and host, such as https://app.example")
 	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil:
-		return wrong("it has only a scheme, a host and a port; write %s://%s", u.Scheme, u.Host)
+		return invalid("it has only a scheme, a host and a port; write %s://%s", u.Scheme, u.Host)
 	case strings.ContainsFunc(u.Host, func(r rune) bool { return r > '~' }):
-		return wrong("write the host as browsers send it, beginning with xn--")
+		return invalid("write the host as browsers send it, beginning with xn--")
 	}
 	port := u.Port()
 	if n, err := strconv.Atoi(port); port != "" && (err != nil || n < 1 || n > 65535) {
-		return wrong("its port is not between 1 and 65535")
+		return invalid("its port is not between 1 and 65535")
 	}
 	host := strings.ToLower(u.Host)
 	if port == "" || port == defaultPorts[u.Scheme] {
@@ -111,7 +111,7 @@ func (c *crossOrigin) serve(w http.ResponseWriter, r *http.Request) (answered bo
 	h := w.Header()
 	h.Add("Vary", headers.Origin)
 	origin := r.Header.Get(headers.Origin)
-	preflight := r.Method == http.MethodOptions && origin != "" && r.Header.Get(headerAskedMethod) != ""
+	preflight := r.Method == http.MethodOptions && origin != "" && r.Header.Get(headerRequestMethod) != ""
 	member := c.ofMember(r, origin)
 	if !member && !slices.Contains(c.allowed, origin) {
 		why := c.refuses(r, preflight || changes(r))
@@ -129,11 +129,11 @@ func (c *crossOrigin) serve(w http.ResponseWriter, r *http.Request) (answered bo
 		return false
 	}
 	h.Set("Access-Control-Allow-Methods", "GET, POST, DELETE")
-	if asked := r.Header.Get(headerAskedHeaders); asked != "" {
+	if requested := r.Header.Get(headerRequestHeaders); requested != "" {
 		// An allowed origin may make every call, so any header is harmless.
-		h.Set("Access-Control-Allow-Headers", asked)
+		h.Set("Access-Control-Allow-Headers", requested)
 	}
-	if r.Header.Get(headerAskedLocal) == "true" {
+	if r.Header.Get(headerRequestPrivate) == "true" {
 		h.Set("Access-Control-Allow-Private-Network", "true")
 	}
 	h.Set("Access-Control-Max-Age", strconv.Itoa(int(preflightAge.Seconds())))
@@ -248,8 +248,8 @@ func hostName(address string) string {
 // fromBrowser reports whether a request may come from a browser. Browsers send
 // Accept-Language; other programs seldom do.
 func fromBrowser(r *http.Request) bool {
-	_, speaks := r.Header["Accept-Language"]
-	return speaks || r.Header.Get(headers.Origin) != ""
+	_, hasLanguage := r.Header["Accept-Language"]
+	return hasLanguage || r.Header.Get(headers.Origin) != ""
 }
 
 // overLoopback reports whether a request came over a loopback address.

@@ -1,6 +1,31 @@
-// Package api serves the clients of a node, all on one port: HTTP with JSON, Connect and
-// gRPC (HTTP/1.1, and HTTP/2 with and without TLS), links of Go clients, health, metrics,
-// and the node's view of the cluster.
+// Package api is part of the engine: it serves the clients of a node, all on one port. The port
+// speaks HTTP with JSON, Connect and gRPC (over HTTP/1.1, and HTTP/2 with and without TLS), and the
+// link protocol of Go clients.
+//
+// It guarantees:
+//
+//  1. No handler runs before the client's permissions for its route are checked, except for the
+//     dashboard's pages. A route without a rule needs the role admin.
+//  2. Web pages of other origins cannot change anything or open a stream, unless Config.AllowOrigins
+//     names them.
+//  3. [Limits] bound the memory of each request, link and watch, and the wait for a slow client.
+//  4. If a command gets no reply in time, or the API panics while it serves it, the error says that
+//     the command may have run.
+//
+// It assumes that the [Engine] answers every call once and enforces its timeout.
+//
+// A request takes these steps:
+//
+//  1. The server limits the time for its body, and checks its certificate and its origin.
+//  2. The router finds its route, such as "GET /v1/actors/{kind}/{key}", and its handler.
+//  3. The guard authenticates the client and checks its permissions. It writes rejections and
+//     administrative actions to the audit log.
+//  4. The handler answers. Requests for actors are in package internal/calls, those of operators in
+//     internal/admin, and links in internal/links.
+//
+// The types of responses are aliases. To read about their fields, run
+//
+//	go doc github.com/ringmaster/ringmaster/cluster/api/internal/views Status
 //
 // # Actors
 //

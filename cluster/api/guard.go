@@ -62,7 +62,9 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 }
 
 // recorded serves a request. If it is an administrative action, the audit log gets its result.
-func (g *guard) recorded(w http.ResponseWriter, r *http.Request, identity, action string, on routing.Target, h http.Handler) {
+func (g *guard) recorded(
+	w http.ResponseWriter, r *http.Request, identity, action string, on routing.Target, h http.Handler,
+) {
 	if action == "" {
 		h.ServeHTTP(w, r)
 		return
@@ -78,8 +80,7 @@ func (g *guard) recorded(w http.ResponseWriter, r *http.Request, identity, actio
 	h.ServeHTTP(recorded, r)
 }
 
-// audit records an action of a route whose rule has none, such as one with tokens of its own.
-// Cause is for the operator.
+// audit writes an entry to the audit log. cause is for the operator.
 func (g *guard) audit(r *http.Request, identity, action, target, result, cause string) {
 	g.log.Record(access.Entry{Identity: identity, Address: r.RemoteAddr, Action: action, Target: target, Result: result, Cause: cause})
 }
@@ -127,7 +128,7 @@ func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on routing
 }
 
 // unauthenticated is the problem of every client without valid credentials. The cause is in
-// the node's log: a stranger must not learn which names and tokens exist.
+// the node's log: an anonymous client must not learn which names and tokens exist.
 func unauthenticated() *respond.Problem {
 	return respond.NewProblem(http.StatusUnauthorized, CodeUnauthenticated,
 		"this cluster needs a valid client certificate or token; the node's log has the cause of a rejection")

@@ -251,7 +251,7 @@ func TestLinkEndsAfterInvalidFrames(t *testing.T) {
 
 func TestLinkEndsWhenIdle(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Limits.LinkIdle = 50 * time.Millisecond })
-	if last := n.link().ended(); !strings.Contains(last, "nothing came") {
+	if last := n.link().ended(); !strings.Contains(last, "was idle") {
 		t.Errorf("reason: %q", last)
 	}
 }

@@ -316,7 +316,7 @@ func TestRingEvents(t *testing.T) {
 		t.Errorf("of the future: %+v", none)
 	}
 	for path, says := range map[string]string{
-		"/v1/events?since=soon": "how long ago", "/v1/events?limit=0": "between 1 and", "/v1/events?form=x": `Did you mean "from"`,
+		"/v1/events?since=soon": "neither an age", "/v1/events?limit=0": "between 1 and", "/v1/events?form=x": `Did you mean "from"`,
 		"/v1/events?from=x": "position",
 	} {
 		if p := n.problem(n.do(http.MethodGet, path, "")); !strings.Contains(p.Message, says) {

@@ -189,7 +189,7 @@ func TestWatchUnknownTypesAndGaps(t *testing.T) {
 	n.engine.feeds.emit("counter", "a", "chat.Said", []byte{3, 4})
 	n.engine.feeds.cut[partition("counter", "a")] = 1
 	w := n.watch("/v1/actors/counter/a/watch?from=start")
-	if got := w.event(); got.name != api.EventGap || !strings.Contains(got.data, "not kept any more") || got.id == "" {
+	if got := w.event(); got.name != api.EventGap || !strings.Contains(got.data, "were deleted") || got.id == "" {
 		t.Errorf("gap: %+v", got)
 	}
 	if got := w.event(); got.name != "chat.Said" || !strings.Contains(got.data, `"payload":"AwQ=","note":"this node does not know the type chat.Said`) {

@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The bodies of responses. Package internal/views documents their fields.
+// The bodies of responses, and the functions that compute them.
 
 // Problem is the body of every error response.
 type Problem = views.Problem

@@ -1,5 +1,5 @@
-// Package openapi describes the methods of behaviors as an OpenAPI 3.1 document. Methods of a
-// service appear under its paths, all others below /v1/actors/.
+// Package openapi is part of the engine: it describes the methods of behaviors as an OpenAPI 3.1
+// document. Methods of a service appear under its paths, all others below /v1/actors/.
 package openapi
 
 import (

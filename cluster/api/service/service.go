@@ -1,6 +1,6 @@
-// Package service serves the methods of a behavior's protobuf service over gRPC, gRPC-Web,
-// Connect and plain HTTP. It converts messages and finds the actor's key. Package api
-// authorizes the calls and runs them.
+// Package service is part of the engine: it serves the methods of a behavior's protobuf service
+// over gRPC, gRPC-Web, Connect and plain HTTP. It converts messages and finds the actor's key.
+// Package api authorizes the calls and runs them.
 package service
 
 import (

@@ -26,7 +26,7 @@ import (
 // Operations are a node's parts of backups, restores and recoveries, which package operator
 // coordinates. The methods are safe for concurrent use and wait until the context ends.
 type Operations interface {
-	// Hold pauses the master of a partition, if it is here, and returns a view of the
+	// Hold pauses the master of a partition, if it is on this node, and returns a view of the
 	// partition, which the caller closes. The view is nil if the answer has a problem.
 	Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, BackupView)
 	// Release ends a pause and reports whether it lasted until now.
@@ -37,7 +37,7 @@ type Operations interface {
 	Restoring(ctx context.Context, m *messages.RestoreRequest) (*messages.RingChange, error)
 	// Copies describes this node's replicas, even while no partition has a majority.
 	Copies(ctx context.Context) (*messages.CopyReports, error)
-	// Recover makes this node's replica the only voter of its partition.
+	// Recover makes this node's replica the only voter of its group.
 	Recover(ctx context.Context, m *messages.RecoverCopy) error
 	// Recovered records the recovered partitions in the ring's table.
 	Recovered(ctx context.Context, m *messages.RecoverRequest) (*messages.RingChange, error)
@@ -128,7 +128,9 @@ func operation[Q any, A proto.Message, PQ interface {
 }
 
 // readOperation reads the body of a request.
-func (b *Backup) readOperation(w http.ResponseWriter, r *http.Request, into proto.Message) (asJSON bool, p *respond.Problem) {
+func (b *Backup) readOperation(
+	w http.ResponseWriter, r *http.Request, into proto.Message,
+) (asJSON bool, p *respond.Problem) {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "application/proto" && kind != "application/json" {
 		return false, respond.NewProblem(http.StatusUnsupportedMediaType, "invalid",
@@ -148,12 +150,13 @@ func (b *Backup) readOperation(w http.ResponseWriter, r *http.Request, into prot
 		err = proto.UnmarshalOptions{RecursionLimit: operationDepth}.Unmarshal(body, into)
 	}
 	if err != nil {
-		return asJSON, respond.Invalid("the body of %s is no %s: %v", r.URL.Path, into.ProtoReflect().Descriptor().FullName(), err)
+		return asJSON, respond.Invalid("the body of %s is not a valid %s: %v", r.URL.Path, into.ProtoReflect().Descriptor().FullName(), err)
 	}
 	return asJSON, nil
 }
 
-// operationDepth limits the nesting of messages in a body.
+// operationDepth limits the nesting of messages in a body, so that a small one cannot exhaust the
+// stack.
 const operationDepth = 20
 
 func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
@@ -165,7 +168,7 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 		body = append(body, '\n')
 	}
 	if err != nil {
-		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, fmt.Sprintf("the answer cannot be encoded: %v", err)).Write(w)
+		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
 		return
 	}
 	respond.Body(w, http.StatusOK, contentType, body)
@@ -174,13 +177,13 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 // holdAll pauses masters of this node, all at the same time.
 func (b *Backup) holdAll(ctx context.Context, m *messages.BackupHold) (*messages.BackupHeld, error) {
 	if m.GetId() == "" || len(m.GetPartitions()) == 0 {
-		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: "a hold names its attempt and at least one partition"}
+		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: "a hold needs the ID of its attempt and at least one partition"}
 	}
 	return forAllPartitions(m.GetPartitions(), func(p uint64) *messages.HeldPartition {
 		held, view := b.Operations.Hold(ctx, p, m.GetId(), time.Duration(m.GetHoldMs())*time.Millisecond)
 		if view != nil && !b.Views.put(m.GetId(), p, view) {
 			_ = view.Close() // nobody reads it; the store reports its own failures
-			held.Problem = "there is a view for the attempt already"
+			held.Problem = "the attempt already has a view of this partition"
 		}
 		return held
 	}), nil
@@ -238,7 +241,7 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 	view := b.Views.take(q.Get("id"), partition)
 	if view == nil {
 		respond.NewProblem(http.StatusNotFound, "not_found",
-			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; one that nobody reads is kept for %v", partition, q.Get("id"), b.Views.idle)).Write(w)
+			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; an unread view is closed after %v", partition, q.Get("id"), b.Views.idle)).Write(w)
 		return
 	}
 	defer b.Views.close(view)

@@ -147,7 +147,7 @@ type eventFilter struct {
 	from      actors.Position
 }
 
-// parseEventFilter reads the parameters of a URL: from, since, type and limit.
+// parseEventFilter reads the filter from the parameters of a URL.
 func parseEventFilter(r *http.Request) (*eventFilter, *respond.Problem) {
 	values, p := parse.Query(r, "from", "since", "until", "type", "node", "partition", "limit")
 	if p != nil {
@@ -184,7 +184,7 @@ func parseEventFilter(r *http.Request) (*eventFilter, *respond.Problem) {
 func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *views.RingEventView {
 	e := new(messages.RingEvent)
 	if err := proto.Unmarshal(row.GetPayload(), e); err != nil {
-		e.Kind, e.Text = row.GetType(), fmt.Sprintf("an event that this version of ringmaster does not read: %v", err)
+		e.Kind, e.Text = row.GetType(), fmt.Sprintf("this version of Ringmaster cannot decode the event: %v", err)
 	}
 	v := &views.RingEventView{
 		Position: string(at), Time: time.Unix(0, row.GetTime()).UTC(), Type: e.GetKind(), Epoch: e.GetEpoch(),

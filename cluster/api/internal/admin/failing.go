@@ -70,11 +70,13 @@ func (f *Failing) serve(w http.ResponseWriter, r *http.Request, action messages.
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, f.ask(r.Context(), ask, partitions, timeout))
+	respond.JSON(w, http.StatusOK, f.askAll(r.Context(), ask, partitions, timeout))
 }
 
 // parseFailing returns the question of a request and the partitions to ask, out of count.
-func parseFailing(r *http.Request, action messages.FailingAction, count uint64) (*messages.AskFailing, []uint64, *respond.Problem) {
+func parseFailing(
+	r *http.Request, action messages.FailingAction, count uint64,
+) (*messages.AskFailing, []uint64, *respond.Problem) {
 	query, rest := r.URL.Query(), r.Clone(r.Context())
 	ids := query["id"]
 	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool { return strings.HasPrefix(p, "id=") }), "&")
@@ -110,8 +112,10 @@ func parseFailing(r *http.Request, action messages.FailingAction, count uint64) 
 	return ask, slices.Compact(slices.Sorted(slices.Values(partitions))), nil
 }
 
-// ask asks all partitions at once, and merges their answers.
-func (f *Failing) ask(ctx context.Context, ask *messages.AskFailing, partitions []uint64, timeout time.Duration) *views.FailingView {
+// askAll asks all partitions at once, and merges their answers.
+func (f *Failing) askAll(
+	ctx context.Context, ask *messages.AskFailing, partitions []uint64, timeout time.Duration,
+) *views.FailingView {
 	lists, problems := make([]messages.FailingList, len(partitions)), make([]error, len(partitions))
 	var asked sync.WaitGroup
 	for i, partition := range partitions {

@@ -25,7 +25,9 @@ const (
 )
 
 // HealthEndpoints returns the methods of gRPC's health service. Its streams end with life.
-func HealthEndpoints(life context.Context, status *Status, services []string, options []connect.HandlerOption) routing.Endpoints {
+func HealthEndpoints(
+	life context.Context, status *Status, services []string, options []connect.HandlerOption,
+) routing.Endpoints {
 	c := checker{status, services}
 	_, check := grpchealth.NewHandler(c, options...)
 	_, watch := grpchealth.NewHandler(&healthWatcher{checker: c, life: life, watches: make(map[*func()]struct{})}, options...)

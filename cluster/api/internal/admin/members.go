@@ -99,14 +99,14 @@ func (ms *Members) decide(r *http.Request, name string, d *decision) (*views.Sta
 	}
 	member, p := memberOf(table, name)
 	if p != nil {
-		return nil, ms.newcomer(ctx, name, p)
+		return nil, ms.notMemberYet(ctx, name, p)
 	}
 	return ms.setMemberState(ctx, table, member, d, values.Get("reason"))
 }
 
-// newcomer returns the problem of a node that is up but not a member yet; for others it
+// notMemberYet returns the problem of a node that is up but not a member yet; for others it
 // returns p.
-func (ms *Members) newcomer(ctx context.Context, name string, p *respond.Problem) *respond.Problem {
+func (ms *Members) notMemberYet(ctx context.Context, name string, p *respond.Problem) *respond.Problem {
 	status, err := ms.Status.read(ctx)
 	if err != nil {
 		return p
@@ -129,7 +129,7 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 	}
 	m, p := memberOf(table, name)
 	if p == nil {
-		p = d.against(m.GetName(), ring.MemberState(table, m.GetNodeId()))
+		p = d.conflict(m.GetName(), ring.MemberState(table, m.GetNodeId()))
 	}
 	if p != nil {
 		p.Write(w)
@@ -159,7 +159,9 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 
 // setMemberState applies a decision through the ring owner, unless it conflicts with the current
 // state of the member.
-func (ms *Members) setMemberState(ctx context.Context, table *messages.Table, m *messages.Member, d *decision, reason string) (*views.StandView, *respond.Problem) {
+func (ms *Members) setMemberState(
+	ctx context.Context, table *messages.Table, m *messages.Member, d *decision, reason string,
+) (*views.StandView, *respond.Problem) {
 	before := ring.MemberState(table, m.GetNodeId())
 	view := &views.StandView{
 		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(), Standing: views.StandingName(d.state), Epoch: table.GetEpoch(),
@@ -170,7 +172,7 @@ func (ms *Members) setMemberState(ctx context.Context, table *messages.Table, m 
 			view.Masters++
 		}
 	}
-	if p := d.against(m.GetName(), before); p != nil {
+	if p := d.conflict(m.GetName(), before); p != nil {
 		return nil, p
 	}
 	if reason == "" {
@@ -182,14 +184,14 @@ func (ms *Members) setMemberState(ctx context.Context, table *messages.Table, m 
 	}
 	view.Changed = before.GetState() != d.state
 	view.Epoch = change.GetEpoch()
-	view.Message = d.next(view)
+	view.Message = d.message(view)
 	return view, nil
 }
 
-// against returns the conflict between a decision and the current state, or nil.
-func (d *decision) against(name string, current *messages.Standing) *respond.Problem {
+// conflict returns the conflict between a decision and the current state, or nil.
+func (d *decision) conflict(name string, current *messages.Standing) *respond.Problem {
 	state := current.GetState()
-	conflict := func(format string, args ...any) *respond.Problem {
+	conflictf := func(format string, args ...any) *respond.Problem {
 		return respond.Conflict(fmt.Sprintf(format, args...))
 	}
 	switch {
@@ -202,30 +204,30 @@ func (d *decision) against(name string, current *messages.Standing) *respond.Pro
 		if state == messages.StandingState_STANDING_STATE_DRAINED {
 			undo = "undrain"
 		}
-		return conflict("%s is %s (%s); %s does not end that, use %s", name, views.StandingName(state), views.ReasonOrUnknown(current.GetReason()), d.name, undo)
+		return conflictf("%s is %s (%s); %s does not end that, use %s", name, views.StandingName(state), views.ReasonOrUnknown(current.GetReason()), d.name, undo)
 	case state == messages.StandingState_STANDING_STATE_LEAVING && d.name == "drain":
-		return conflict("%s is already being decommissioned (%s), which includes a drain", name, views.ReasonOrUnknown(current.GetReason()))
+		return conflictf("%s is already being decommissioned (%s), which includes a drain", name, views.ReasonOrUnknown(current.GetReason()))
 	}
 	return nil
 }
 
-// next describes what happens after a decision.
-func (d *decision) next(v *views.StandView) string {
-	again := ""
+// message describes what happens after a decision.
+func (d *decision) message(v *views.StandView) string {
+	already := ""
 	if !v.Changed {
-		again = " already"
+		already = " already"
 	}
 	undo := "ringmaster node " + d.opposite + " " + ring.Quoted(v.Member)
 	switch d.name {
 	case "drain":
 		if v.Masters == 0 {
-			return fmt.Sprintf("%s is%s drained. To undo: %s", v.Member, again, undo)
+			return fmt.Sprintf("%s is%s drained. To undo: %s", v.Member, already, undo)
 		}
 		return fmt.Sprintf("%s is%s being drained: its %s move to other nodes, its %s stay. To undo: %s",
-			v.Member, again, english.Count(v.Masters, "mastership"), english.Count(v.Copies, "replica"), undo)
+			v.Member, already, english.Count(v.Masters, "mastership"), english.Count(v.Copies, "replica"), undo)
 	case "decommission":
 		return fmt.Sprintf("%s is%s being decommissioned: its %s move to other nodes, then it is removed. To undo until then: %s",
-			v.Member, again, english.Count(v.Copies, "replica"), undo)
+			v.Member, already, english.Count(v.Copies, "replica"), undo)
 	case "undrain":
 		if !v.Changed {
 			return v.Member + " was not drained"

@@ -117,7 +117,7 @@ func (s *Status) serveHealth(w http.ResponseWriter, r *http.Request) {
 	respond.Body(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-// refuseProbe answers a failed probe. Strangers may probe, but don't get the reasons.
+// refuseProbe answers a failed probe. Anonymous clients may probe, but don't get the reasons.
 func (s *Status) refuseProbe(w http.ResponseWriter, r *http.Request, message, reasons string) {
 	if s.SeesDetails(r) {
 		message += ": " + reasons

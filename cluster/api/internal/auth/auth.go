@@ -66,7 +66,7 @@ func ForbiddenReply(i *access.Identity, p access.Permission, kind, method string
 }
 
 // ErrAccessEnded ends the watch of a client that lost its rights.
-var ErrAccessEnded = errors.New("the certificate or token is no longer valid for this")
+var ErrAccessEnded = errors.New("the certificate or token no longer permits this request")
 
 // FollowAccess ends a watch when its client loses the permission for it.
 func (cs Callers) FollowAccess(ctx context.Context, end func(error)) (stop func()) {

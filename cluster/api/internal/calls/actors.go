@@ -108,7 +108,9 @@ func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve se
 // orNotAllowed returns the given route if the HTTP method fits the path, else a handler that
 // lists the allowed ones. A POST that names no method of the actor gets the explanation of a
 // call.
-func orNotAllowed(r *http.Request, path *actorPath, allow string, ok bool, route string, serve serveActor) (string, serveActor) {
+func orNotAllowed(
+	r *http.Request, path *actorPath, allow string, ok bool, route string, serve serveActor,
+) (string, serveActor) {
 	switch {
 	case ok:
 		return route, serve

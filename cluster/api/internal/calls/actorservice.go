@@ -51,7 +51,9 @@ func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoi
 }
 
 // invoke serves ringmaster.ActorService.Invoke.
-func (s *ActorService) invoke(ctx context.Context, req *connect.Request[messages.InvokeRequest]) (*connect.Response[messages.InvokeResponse], error) {
+func (s *ActorService) invoke(
+	ctx context.Context, req *connect.Request[messages.InvokeRequest],
+) (*connect.Response[messages.InvokeResponse], error) {
 	in := req.Msg
 	if err := s.Callers.Permit(ctx, access.Call, in.GetKind(), in.GetMethod()); err != nil {
 		return nil, err
@@ -76,7 +78,7 @@ func (s *ActorService) invoke(ctx context.Context, req *connect.Request[messages
 	call.Trace = s.Dispatcher.TraceOf(req.Header())
 	reply := s.Dispatcher.Call(ctx, m, call)
 	if reply.GetCode() != messages.Code_CODE_OK {
-		return nil, s.tracedError(call, respond.RPCError(reply))
+		return nil, s.tracedError(call, reply)
 	}
 	response := connect.NewResponse(&messages.InvokeResponse{
 		Payload: reply.GetPayload(), Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(),
@@ -88,7 +90,9 @@ func (s *ActorService) invoke(ctx context.Context, req *connect.Request[messages
 }
 
 // delete serves ringmaster.ActorService.Delete.
-func (s *ActorService) delete(ctx context.Context, req *connect.Request[messages.DeleteRequest]) (*connect.Response[messages.DeleteResponse], error) {
+func (s *ActorService) delete(
+	ctx context.Context, req *connect.Request[messages.DeleteRequest],
+) (*connect.Response[messages.DeleteResponse], error) {
 	in := req.Msg
 	k, err := s.actor(ctx, access.Call, in.GetKind(), in.GetKey(), dispatch.DeletionName)
 	if err != nil {
@@ -101,7 +105,7 @@ func (s *ActorService) delete(ctx context.Context, req *connect.Request[messages
 	call.Trace = s.Dispatcher.TraceOf(req.Header())
 	reply := s.Dispatcher.Call(ctx, k.Deletion, call)
 	if reply.GetCode() != messages.Code_CODE_OK {
-		return nil, s.tracedError(call, respond.RPCError(reply))
+		return nil, s.tracedError(call, reply)
 	}
 	return connect.NewResponse(&messages.DeleteResponse{
 		Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(),
@@ -110,7 +114,9 @@ func (s *ActorService) delete(ctx context.Context, req *connect.Request[messages
 }
 
 // read serves ringmaster.ActorService.Read.
-func (s *ActorService) read(ctx context.Context, req *connect.Request[messages.ReadRequest]) (*connect.Response[messages.ReadResponse], error) {
+func (s *ActorService) read(
+	ctx context.Context, req *connect.Request[messages.ReadRequest],
+) (*connect.Response[messages.ReadResponse], error) {
 	in := req.Msg
 	k, err := s.actor(ctx, access.ReadState, in.GetKind(), in.GetKey(), "")
 	if err != nil {
@@ -128,12 +134,14 @@ func (s *ActorService) read(ctx context.Context, req *connect.Request[messages.R
 }
 
 // list serves ringmaster.ActorService.List.
-func (s *ActorService) list(ctx context.Context, req *connect.Request[messages.ListRequest]) (*connect.Response[messages.ListResponse], error) {
+func (s *ActorService) list(
+	ctx context.Context, req *connect.Request[messages.ListRequest],
+) (*connect.Response[messages.ListResponse], error) {
 	in := req.Msg
 	if _, err := s.kind(ctx, access.View, in.GetKind(), ""); err != nil {
 		return nil, err
 	}
-	limit, err := rpcPageSize(in.GetLimit())
+	limit, err := pageSize(in.GetLimit())
 	if err != nil {
 		return nil, err
 	}
@@ -146,12 +154,14 @@ func (s *ActorService) list(ctx context.Context, req *connect.Request[messages.L
 }
 
 // find serves ringmaster.ActorService.Find.
-func (s *ActorService) find(ctx context.Context, req *connect.Request[messages.FindRequest]) (*connect.Response[messages.FindResponse], error) {
+func (s *ActorService) find(
+	ctx context.Context, req *connect.Request[messages.FindRequest],
+) (*connect.Response[messages.FindResponse], error) {
 	in := req.Msg
 	if _, err := s.kind(ctx, access.ReadState, in.GetKind(), ""); err != nil {
 		return nil, err
 	}
-	limit, err := rpcPageSize(in.GetLimit())
+	limit, err := pageSize(in.GetLimit())
 	if err != nil {
 		return nil, err
 	}
@@ -167,19 +177,21 @@ func (s *ActorService) find(ctx context.Context, req *connect.Request[messages.F
 	}), nil
 }
 
-// rpcPageSize checks the limit of a request and applies the default.
-func rpcPageSize(limit uint32) (uint32, error) {
+// pageSize checks the limit of a request and applies the default.
+func pageSize(limit uint32) (uint32, error) {
 	if limit > directory.ListLimitMax {
-		return 0, respond.RPCError(respond.InvalidReply(fmt.Sprintf("limit %d: at most %d actors make a page", limit, directory.ListLimitMax)))
+		return 0, respond.RPCError(respond.InvalidReply(fmt.Sprintf("limit %d: a page has at most %d actors", limit, directory.ListLimitMax)))
 	}
 	return cmp.Or(limit, parse.PageSizeDefault), nil
 }
 
-// ageMaxMillis is older than anything: a hundred years.
+// ageMaxMillis caps an age at a hundred years, so that it fits a time.Duration.
 const ageMaxMillis = 100 * 365 * 24 * 3600 * 1000
 
 // outcome serves ringmaster.ActorService.Outcome.
-func (s *ActorService) outcome(ctx context.Context, req *connect.Request[messages.OutcomeRequest]) (*connect.Response[messages.OutcomeResponse], error) {
+func (s *ActorService) outcome(
+	ctx context.Context, req *connect.Request[messages.OutcomeRequest],
+) (*connect.Response[messages.OutcomeResponse], error) {
 	in := req.Msg
 	if _, err := s.actor(ctx, access.Call, in.GetKind(), in.GetKey(), ""); err != nil {
 		return nil, err
@@ -200,7 +212,9 @@ func (s *ActorService) outcome(ctx context.Context, req *connect.Request[message
 }
 
 // watch serves ringmaster.ActorService.Watch.
-func (s *ActorService) watch(ctx context.Context, req *connect.Request[messages.WatchRequest], stream *connect.ServerStream[messages.WatchResponse]) error {
+func (s *ActorService) watch(
+	ctx context.Context, req *connect.Request[messages.WatchRequest], stream *connect.ServerStream[messages.WatchResponse],
+) error {
 	in := req.Msg
 	_, err := s.kind(ctx, access.ReadState, in.GetKind(), "")
 	if err == nil && in.GetKey() != "" {
@@ -217,18 +231,18 @@ func (s *ActorService) watch(ctx context.Context, req *connect.Request[messages.
 	out := streams.WriterOf(ctx)
 	err = s.Reader.Watch(ctx, s.Watches.Request(in.GetKind(), in.GetKey(), actors.Position(in.GetFrom())), func(i *directory.WatchItem) error {
 		if i.Note != "" {
-			return nil // notes are for humans
+			return nil // the message has no field for notes
 		}
 		out.BeginEncoding()
 		defer out.EndEncoding()
 		return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
 	})
-	var wrong *actors.Error
+	var failure *actors.Error
 	switch {
 	case errors.Is(context.Cause(ctx), streams.ErrShutdown):
 		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
-	case errors.As(err, &wrong):
-		return respond.RPCError(actors.ToReply(wrong))
+	case errors.As(err, &failure):
+		return respond.RPCError(actors.ToReply(failure))
 	}
 	return err // the stream ended
 }
@@ -246,11 +260,13 @@ func (s *ActorService) kind(ctx context.Context, needs access.Permission, name, 
 }
 
 // actor returns the kind of an actor, as kind does, after checking its key.
-func (s *ActorService) actor(ctx context.Context, needs access.Permission, kindName, key, method string) (*dispatch.Kind, error) {
+func (s *ActorService) actor(
+	ctx context.Context, needs access.Permission, kindName, key, method string,
+) (*dispatch.Kind, error) {
 	k, err := s.kind(ctx, needs, kindName, method)
 	if err == nil {
-		if wrong := actors.ValidateKey(key); wrong != nil {
-			err = respond.RPCError(actors.ToReply(wrong))
+		if invalid := actors.ValidateKey(key); invalid != nil {
+			err = respond.RPCError(actors.ToReply(invalid))
 		}
 	}
 	return k, err
@@ -260,10 +276,9 @@ func (s *ActorService) timeout(ctx context.Context) time.Duration {
 	return s.Parser.Timeouts.OfContext(ctx)
 }
 
-// tracedError adds the span of a call to its error.
-func (s *ActorService) tracedError(c *messages.Call, err error) error {
-	if e, ok := errors.AsType[*connect.Error](err); ok {
-		s.Dispatcher.ReportTrace(c, e.Meta())
-	}
-	return err
+// tracedError returns the error of a failed call, with its span.
+func (s *ActorService) tracedError(c *messages.Call, reply *messages.Reply) error {
+	e := respond.RPCError(reply)
+	s.Dispatcher.ReportTrace(c, e.Meta())
+	return e
 }

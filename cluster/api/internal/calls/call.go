@@ -139,7 +139,9 @@ func (a *Actors) serveDelete(w http.ResponseWriter, r *http.Request, path *actor
 
 // receipt sets the response headers: the node that answered, and the log entry with the
 // effects or the age of the state. It returns the problem of a failed call.
-func receipt(w http.ResponseWriter, names *respond.Names, reply *messages.Reply, partition uint64, stale bool) *respond.Problem {
+func receipt(
+	w http.ResponseWriter, names *respond.Names, reply *messages.Reply, partition uint64, stale bool,
+) *respond.Problem {
 	receiptHeaders(w.Header(), names, reply, partition, stale)
 	if reply.GetCode() == messages.Code_CODE_OK {
 		return nil

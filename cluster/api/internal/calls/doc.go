@@ -10,8 +10,8 @@
 //  3. Package dispatch submits the call and waits for its reply.
 //  4. The reply is converted back, with headers that name its log entry.
 //
-// It guarantees that an error after step 3 never claims that a command did not run. If a reply
-// cannot be converted, the client learns that the command took effect.
+// It guarantees that a command that fails in steps 1 and 2 did not run. If step 4 fails, the error
+// says that the command took effect.
 //
 // All exported fields are required unless their comments say otherwise. They do not change once
 // the server runs, so the types are safe for concurrent use.

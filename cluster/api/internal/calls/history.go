@@ -20,7 +20,7 @@ import (
 const (
 	// historyName in place of a method requests the recent turns of an actor.
 	historyName = "history"
-	// historyDefault and historyMax are the sizes of a page.
+	// historyDefault and historyMax are the default and the largest size of a page.
 	historyDefault = 50
 	historyMax     = 1000
 )
@@ -96,7 +96,7 @@ func historyPage(r *http.Request) (before uint64, limit int, p *respond.Problem)
 	return before, limit, nil
 }
 
-// logElsewhere returns the node whose log of a partition is to be read; empty: this one. The
+// logElsewhere returns the node that should read the log of a partition; empty: this one. The
 // master has the newest entries.
 func (h *History) logElsewhere(r *http.Request, partition uint64) string {
 	route := h.Engine.Route()
@@ -143,7 +143,7 @@ func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
 	}
 	switch {
 	case t.GetFenced():
-		v.Result, v.Message = "fenced", "the outcome of this request was asked before it ran; it never runs"
+		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
 	case t.GetRejection() != nil:
 		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
 	default:

@@ -113,7 +113,9 @@ const deletionTurn = "delete"
 // resolve returns the outcome of a call, of which it needs the actor, the request ID and, if the
 // caller named one, the method. Keys can be guessed, so the caller gets only the outcomes of
 // methods that it may call.
-func (o *Outcomes) resolve(ctx context.Context, c *messages.Call, age, timeout time.Duration) (*messages.OutcomeOf, *messages.Reply, error) {
+func (o *Outcomes) resolve(
+	ctx context.Context, c *messages.Call, age, timeout time.Duration,
+) (*messages.OutcomeOf, *messages.Reply, error) {
 	caller, id := o.Callers.Of(ctx), c.GetRequest()
 	allows := func(method string) bool { return caller.Allows(access.Call, c.GetKind(), method) }
 	denied := func(text string) error {
@@ -163,7 +165,7 @@ func outcomeView(m *dispatch.Method, o *messages.OutcomeOf) *views.OutcomeView {
 	case messages.OutcomeState_OUTCOME_STATE_FENCED:
 		v.Note = "it did not run and never will; retry with a new key"
 	case messages.OutcomeState_OUTCOME_STATE_FORGOTTEN:
-		v.Note = "the call is too old to be known; read the actor to check"
+		v.Note = "the call is too old to be remembered; read the actor to check"
 	case messages.OutcomeState_OUTCOME_STATE_UNSPECIFIED:
 	}
 	return v

@@ -52,7 +52,9 @@ func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *respond.Pro
 }
 
 // readRequest parses the headers and parameters of a read-only request.
-func (ps Parser) readRequest(r *http.Request, parameters ...string) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *respond.Problem) {
+func (ps Parser) readRequest(
+	r *http.Request, parameters ...string,
+) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *respond.Problem) {
 	if values, p = parse.Query(r, parameters...); p != nil {
 		return
 	}

@@ -51,11 +51,13 @@ func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing
 	return endpoints, names
 }
 
-func (s *Services) endpoint(keyHeader string, declared actors.ServiceMethod, m *dispatch.Method, options []connect.HandlerOption) routing.Endpoint {
+func (s *Services) endpoint(
+	keyHeader string, declared actors.ServiceMethod, m *dispatch.Method, options []connect.HandlerOption,
+) routing.Endpoint {
 	e := &service.Endpoint{
 		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
 		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.call(ctx, m, r) },
-		Error:     func(err error) *connect.Error { return respond.ConnectError(actors.ToReply(err)) },
+		Error:     func(err error) *connect.Error { return respond.RPCError(actors.ToReply(err)) },
 		ReplyJSON: func(reply []byte) ([]byte, error) { return replyJSON(m, reply) },
 		JSONText: func(body []byte) ([]byte, error) {
 			text, p := parse.JSONText(body)
@@ -95,7 +97,9 @@ func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Requ
 }
 
 // outcome returns the reply or error of an earlier call, and fences it if it did not run.
-func (s *Services) outcome(ctx context.Context, m *dispatch.Method, call *messages.Call, r *service.Request) ([]byte, error) {
+func (s *Services) outcome(
+	ctx context.Context, m *dispatch.Method, call *messages.Call, r *service.Request,
+) ([]byte, error) {
 	age, p := parseOutcome(r.Header.Get(headers.Outcome))
 	switch {
 	case m.Query:

@@ -66,22 +66,36 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDUsage, "invalid command line",
 		"A command, flag, argument or RINGMASTER_... variable is wrong, or a file that it names cannot be used. Nothing was done.",
-		[]string{"read the message: it suggests the nearest valid name", "see the flags and examples: 'ringmaster COMMAND --help'"},
+		[]string{
+			"read the message: it suggests the nearest valid name",
+			"see the flags and examples: 'ringmaster COMMAND --help'",
+		},
 	},
 	{
 		ErrorIDUnreachable, "no node reachable",
 		"Nothing listens at the addresses in --addr, a firewall blocks them, or the node requires TLS. Nothing was done.",
-		[]string{"start a cluster: ringmaster dev", "use the --listen address of a running node: --addr HOST:PORT", "if the nodes use certificates, add yours: --certs-dir DIR"},
+		[]string{
+			"start a cluster: ringmaster dev",
+			"use the --listen address of a running node: --addr HOST:PORT",
+			"if the nodes use certificates, add yours: --certs-dir DIR",
+		},
 	},
 	{
 		ErrorIDTimeout, "request timed out",
 		"The node did not answer within --timeout. A call may still have run.",
-		[]string{"after a command, check its outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY", "check the health of the cluster: ringmaster status", "allow more time: --timeout 30s"},
+		[]string{
+			"after a command, check its outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY",
+			"check the health of the cluster: ringmaster status",
+			"allow more time: --timeout 30s",
+		},
 	},
 	{
 		ErrorIDCheckFailed, "verification failed",
 		"A command that verifies data or files found a problem. Its output has the details.",
-		[]string{"keep the output and the files that it names", "repeat a chaos run or a simulation with the printed command"},
+		[]string{
+			"keep the output and the files that it names",
+			"repeat a chaos run or a simulation with the printed command",
+		},
 	},
 	{
 		ErrorIDNameNotFound, "not found",
@@ -91,28 +105,45 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDOther, "unclassified error",
 		"The message has the cause as reported by the system.",
-		[]string{"fix the reported problem", "check the log of the node that was called", "if the message does not help, please report a bug"},
+		[]string{
+			"fix the reported problem",
+			"check the log of the node that was called",
+			"if the message does not help, please report a bug",
+		},
 	},
 
 	{
 		ErrorIDAddressInUse, "address in use or not local",
 		"Another process, often another node on this machine, uses the address, or no network interface has it. The node did not start.",
-		[]string{"choose other addresses: --listen, --peer-listen and --gossip-listen", "find the process that uses the port: ss -ltnp", "behind a proxy or NAT, listen on a local address and set the public one with --advertise"},
+		[]string{
+			"choose other addresses: --listen, --peer-listen and --gossip-listen",
+			"find the process that uses the port: ss -ltnp",
+			"behind a proxy or NAT, listen on a local address and set the public one with --advertise",
+		},
 	},
 	{
 		ErrorIDConfig, "invalid node configuration",
 		"The message names the setting, its flag and the valid values. The node did not start.",
-		[]string{"change the flag or its RINGMASTER_... variable", "see what each flag does: ringmaster node --help"},
+		[]string{
+			"change the flag or its RINGMASTER_... variable",
+			"see what each flag does: ringmaster node --help",
+		},
 	},
 	{
 		ErrorIDNameTaken, "node name already in use",
 		"Node names are unique. The first node keeps the name; this one stopped.",
-		[]string{"choose another --name; a node that already had a name gets it back without --name", "if the other node is permanently gone, remove it: ringmaster node decommission NAME"},
+		[]string{
+			"choose another --name; a node that already had a name gets it back without --name",
+			"if the other node is permanently gone, remove it: ringmaster node decommission NAME",
+		},
 	},
 	{
 		ErrorIDDuplicateIdentity, "duplicate node identity",
 		"The identity of a node is stored in its data directory. This directory is a copy of one that another process uses. Two nodes with one identity could vote twice, so the one that started last stops.",
-		[]string{"keep the running node and delete this copy of its directory", "start this node with an empty --data-dir: it joins as a new node and receives its data"},
+		[]string{
+			"keep the running node and delete this copy of its directory",
+			"start this node with an empty --data-dir: it joins as a new node and receives its data",
+		},
 	},
 	{
 		ErrorIDDirectoryInUse, "data directory in use by another process",
@@ -122,7 +153,10 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDDirectoryAccess, "data directory not accessible",
 		"The directory belongs to another user, is on a read-only file system, or cannot be created. Nothing was changed.",
-		[]string{"make it readable and writable for the user that runs the node", "choose another --data-dir"},
+		[]string{
+			"make it readable and writable for the user that runs the node",
+			"choose another --data-dir",
+		},
 	},
 	{
 		ErrorIDForeignDirectory, "data directory contains foreign files",
@@ -132,7 +166,12 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDCorruptData, "corrupt data on disk",
 		"The data read differs from the data written: the disk is failing, or the files were changed. The other replicas are not affected; acknowledged writes are safe while a majority of them survives.",
-		[]string{"move the directory away and start with an empty one: the node joins as a new node and receives its data", "if the old node stays listed, remove it: ringmaster node decommission NAME", "without other replicas, restore a backup; see docs/operating/replace.md", "test the disk"},
+		[]string{
+			"move the directory away and start with an empty one: the node joins as a new node and receives its data",
+			"if the old node stays listed, remove it: ringmaster node decommission NAME",
+			"without other replicas, restore a backup; see docs/operating/replace.md",
+			"test the disk",
+		},
 	},
 	{
 		ErrorIDNewerData, "data written by a newer version",
@@ -142,17 +181,27 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDDiskFull, "disk full",
 		"The node stopped at the first write that did not fit, or could not start: something has used up its reserve. Its acknowledged writes are on disk, and the other nodes continue without it.",
-		[]string{"free space on the file system named in the message, then restart the node", "see which partitions use the space: ringmaster partitions -o wide"},
+		[]string{
+			"free space on the file system named in the message, then restart the node",
+			"see which partitions use the space: ringmaster partitions -o wide",
+		},
 	},
 	{
 		ErrorIDDisk, "disk I/O error",
 		"A write or fsync failed. The state of the disk is unknown after that, so the node stopped instead of retrying. The other nodes continue.",
-		[]string{"look for disk errors in the kernel log: dmesg", "restart the node; it catches up", "if it fails again, replace the disk and start with an empty --data-dir"},
+		[]string{
+			"look for disk errors in the kernel log: dmesg",
+			"restart the node; it catches up",
+			"if it fails again, replace the disk and start with an empty --data-dir",
+		},
 	},
 	{
 		ErrorIDGossipKey, "gossip key mismatch",
 		"Nodes without a common key cannot read each other's gossip. This node stays isolated and does not become ready.",
-		[]string{"use the same --gossip-key-file or --gossip-key on all nodes", "to rotate keys: ringmaster keyring add, then use and remove"},
+		[]string{
+			"use the same --gossip-key-file or --gossip-key on all nodes",
+			"to rotate keys: ringmaster keyring add, then use and remove",
+		},
 	},
 	{
 		ErrorIDOtherCluster, "cluster ID mismatch",
@@ -161,8 +210,13 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskNearlyFull, "disk nearly full",
-		"A node takes no more data when only its reserve is free. If a majority of a partition's replicas is not left with space, commands are rejected and do not run; timers, sends and task results wait. Queries and deletions work. The nodes continue by themselves when space returns.",
-		[]string{"find the nodes and the space they need: ringmaster status", "remove other files from that file system, or enlarge it", "or delete actors: ringmaster actor delete KIND/KEY", "see docs/operating/disk-space.md"},
+		"A node takes no more data when only its reserve is free. Unless a majority of a partition's replicas still has space, commands are rejected and do not run; timers, sends and task results wait. Queries and deletions work. The nodes continue by themselves when space returns.",
+		[]string{
+			"find the nodes and the space they need: ringmaster status",
+			"remove other files from that file system, or enlarge it",
+			"or delete actors: ringmaster actor delete KIND/KEY",
+			"see docs/operating/disk-space.md",
+		},
 	},
 
 	{
@@ -177,12 +231,19 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDOverloaded, "overloaded",
 		"The queue of the node or partition is full, or the actor has too many undelivered messages. The call did not run.",
-		[]string{"retry after retry_after_ms", "an actor handles one command at a time: spread a hot key over several actors", "find hot partitions: ringmaster status"},
+		[]string{
+			"retry after retry_after_ms",
+			"an actor handles one command at a time: spread a hot key over several actors",
+			"find hot partitions: ringmaster status",
+		},
 	},
 	{
 		ErrorIDOutcomeUnknown, "call outcome unknown",
 		"The call timed out, its node stopped or its connection broke while it was in progress. It took effect once or not at all, or may still take effect once.",
-		[]string{"resolve the outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY", "or retry with the same Idempotency-Key: the call takes effect only once"},
+		[]string{
+			"resolve the outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY",
+			"or retry with the same Idempotency-Key: the call takes effect only once",
+		},
 	},
 	{
 		ErrorIDNoMajority, "replicas unreachable",
@@ -197,23 +258,37 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDNotReady, "node not ready",
 		"The node is starting, catching up, waiting for other nodes to form a cluster, or transferring its masterships before it stops.",
-		[]string{"use another node", "wait until GET /readyz returns 200; until then it returns the reasons", "a new cluster forms when --expect nodes have found each other through --join"},
+		[]string{
+			"use another node",
+			"wait until GET /readyz returns 200; until then it returns the reasons",
+			"a new cluster forms when --expect nodes have found each other through --join",
+		},
 	},
 	{
 		ErrorIDIndexNotReady, "index not ready",
 		"The index that fits the filter does not cover all actors yet, so the answer would be incomplete. Calls to actors are not affected.",
-		[]string{"see its state and progress: ringmaster indexes", "during a rolling upgrade, upgrade the remaining nodes"},
+		[]string{
+			"see its state and progress: ringmaster indexes",
+			"during a rolling upgrade, upgrade the remaining nodes",
+		},
 	},
 
 	{
 		ErrorIDInvalid, "invalid request",
 		"The key, a header or the JSON body does not match what the method expects. The message names the field and its position. The call did not run.",
-		[]string{"see the request type of the method: ringmaster kinds describe KIND", "write a / in a key as %2F in a path"},
+		[]string{
+			"see the request type of the method: ringmaster kinds describe KIND",
+			"write a / in a key as %2F in a path",
+		},
 	},
 	{
 		ErrorIDNotFound, "name not found",
 		"The kind, method, path or actor does not exist. The call did not run.",
-		[]string{"see did_you_mean for the nearest name and known for all names", "list the kinds: ringmaster kinds", "during an upgrade, old nodes do not serve new kinds: upgrade all nodes"},
+		[]string{
+			"see did_you_mean for the nearest name and known for all names",
+			"list the kinds: ringmaster kinds",
+			"during an upgrade, old nodes do not serve new kinds: upgrade all nodes",
+		},
 	},
 	{
 		ErrorIDHTTPMethod, "HTTP method not allowed",
@@ -223,12 +298,18 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDTooLarge, "request too large",
 		"A node limits the size of requests: see BodyBytes in docs/reference/limits.md. The call did not run.",
-		[]string{"split the request, for example into several bucket entries", "store large files elsewhere and their names in actors"},
+		[]string{
+			"split the request, for example into several bucket entries",
+			"store large files elsewhere and their names in actors",
+		},
 	},
 	{
 		ErrorIDConflict, "conflict",
 		"The Idempotency-Key was used for another request, or the state of a node or plan has changed.",
-		[]string{"for a new request, use a new key", "for a node or plan, check the current state and decide again: ringmaster status"},
+		[]string{
+			"for a new request, use a new key",
+			"for a node or plan, check the current state and decide again: ringmaster status",
+		},
 	},
 	{
 		ErrorIDSessionExpired, "session expired",
@@ -265,7 +346,10 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDInternal, "internal error",
 		"This is a bug in Ringmaster. A call may have run.",
-		[]string{"resolve its outcome, or retry with the same Idempotency-Key", "please report the bug with the log of the node"},
+		[]string{
+			"resolve its outcome, or retry with the same Idempotency-Key",
+			"please report the bug with the log of the node",
+		},
 	},
 	{
 		ErrorIDUnauthenticated, "not authenticated",

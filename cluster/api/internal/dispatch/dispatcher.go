@@ -135,7 +135,7 @@ func NoCluster() *messages.Reply { return actors.ToReply(directory.NoCluster()) 
 func CheckRequestID(id *messages.RequestID, byKey bool) error {
 	switch {
 	case len(id.GetClient()) != wire.SessionBytes:
-		return fmt.Errorf("the session has %d bytes; draw %d random ones for each client", len(id.GetClient()), wire.SessionBytes)
+		return fmt.Errorf("the session has %d bytes; generate %d random bytes for each client", len(id.GetClient()), wire.SessionBytes)
 	case byKey && (id.GetSequence() != 0 || id.GetLowWater() != 0):
 		return errors.New("an idempotency key needs no sequence and no low_water")
 	case byKey:

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// codesMax is more than the highest number of a Code.
+// codesMax exceeds the highest number of a Code.
 const codesMax = 16
 
 // Metrics are the metrics of calls. Kinds and methods are labels, since programs define

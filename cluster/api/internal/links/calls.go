@@ -17,7 +17,7 @@ import (
 func (l *link) read() {
 	defer func() {
 		if cause := recover(); cause != nil {
-			l.cfg.Logger.Error("link failed by a panic", "client", l.conn.RemoteAddr(), "cause", cause)
+			l.cfg.Logger.Error("link reader panicked", "client", l.conn.RemoteAddr(), "cause", cause)
 			l.end(true, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "this node failed while it read the link; its log has the details"})
 		}
 	}()
@@ -31,15 +31,15 @@ func (l *link) read() {
 		}
 		body, err := l.frames.Next()
 		if err == nil && len(body) == 0 {
-			l.pongBack()
+			l.queuePong()
 			continue
 		}
 		if err != nil {
 			l.readFailed(err)
 			return
 		}
-		if err := wire.DecodeCalls(body, l.take); err != nil {
-			l.malformed(err)
+		if err := wire.DecodeCalls(body, l.submit); err != nil {
+			l.endMalformed(err)
 			return
 		}
 		if !l.awaitDrained() {
@@ -53,32 +53,32 @@ func (l *link) readFailed(err error) {
 	if l.isEnding() {
 		return
 	}
-	var broken net.Error
+	var netErr net.Error
 	switch {
 	case errors.Is(err, wire.ErrFrameTooLarge):
-		l.malformed(err)
-	case errors.As(err, &broken) && broken.Timeout():
+		l.endMalformed(err)
+	case errors.As(err, &netErr) && netErr.Timeout():
 		l.end(true, &messages.Reply{
 			Code:    messages.Code_CODE_INVALID,
-			Message: fmt.Sprintf("nothing came over this link for %v; a client sends empty frames while it has nothing to say", l.cfg.Limits.Idle),
+			Message: fmt.Sprintf("this link was idle for %v; idle clients must send empty frames", l.cfg.Limits.Idle),
 		})
 	default: // the client went away
 		l.end(true, nil)
 	}
 }
 
-// malformed ends the link after an invalid frame.
-func (l *link) malformed(err error) {
+// endMalformed ends the link after an invalid frame.
+func (l *link) endMalformed(err error) {
 	l.cfg.Logger.Warn("client sent a malformed frame; closing link", "client", l.conn.RemoteAddr(), "cause", err)
-	l.end(true, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: strings.ToValidUTF8(err.Error(), "?") + "; the link ends here"})
+	l.end(true, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: strings.ToValidUTF8(err.Error(), "?") + "; closing the link"})
 }
 
-// take checks and submits one call.
-func (l *link) take(c *messages.Call) {
-	id, weight := c.GetId(), len(c.GetPayload())
+// submit checks and submits one call.
+func (l *link) submit(c *messages.Call) {
+	id, size := c.GetId(), len(c.GetPayload())
 	m, problem := l.check(c)
 	if problem == nil {
-		problem = l.count(weight)
+		problem = l.reserve(size)
 	}
 	if problem != nil {
 		problem.Id = id
@@ -87,7 +87,7 @@ func (l *link) take(c *messages.Call) {
 	}
 	l.cfg.Metrics.CountStale(c)
 	if m == nil {
-		l.takeQuestion(c) // l.check found no method
+		l.submitQuestion(c) // l.check found no method
 		return
 	}
 	c.Caller = l.caller.Load().Name
@@ -96,7 +96,7 @@ func (l *link) take(c *messages.Call) {
 	l.cfg.Engine.Submit(c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
-		l.answer(withID(r, id), weight)
+		l.answer(withID(r, id), size)
 	})
 }
 
@@ -109,22 +109,23 @@ func withID(r *messages.Reply, id uint64) *messages.Reply {
 	return r
 }
 
-// count counts a call as in flight, unless there are too many.
-func (l *link) count(weight int) *messages.Reply {
+// reserve counts a call as in flight, unless there are too many.
+func (l *link) reserve(size int) *messages.Reply {
 	limits := &l.cfg.Limits
-	if l.calls.Load() >= int64(limits.Calls) || l.bytes.Load()+int64(weight) > int64(limits.Bytes) {
+	if l.calls.Load() >= int64(limits.Calls) || l.bytes.Load()+int64(size) > int64(limits.Bytes) {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 100,
 			Message: fmt.Sprintf("this link has %d calls with %d bytes in flight, the limit; wait for replies", l.calls.Load(), l.bytes.Load()),
 		}
 	}
 	l.calls.Add(1)
-	l.bytes.Add(int64(weight))
+	l.bytes.Add(int64(size))
 	return nil
 }
 
 // awaitDrained blocks the reader while too many replies wait for the client to read them.
-// It reports false when the link ended.
+// It stops at an eighth of the limit, which leaves room for the replies to calls in flight. It
+// reports false when the link has ended.
 func (l *link) awaitDrained() bool {
 	for {
 		l.mu.Lock()

@@ -19,7 +19,7 @@ func (l *link) check(c *messages.Call) (*dispatch.Method, *messages.Reply) {
 	var problem *messages.Reply
 	switch {
 	case c.GetCause() != nil:
-		// Only partitions send for actors; a client that could would be any actor.
+		// A client that could name a cause could impersonate any actor.
 		problem = respond.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
 	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes:
 		problem = respond.InvalidReply(respond.TooLarge(l.cfg.Limits.PayloadBytes).Message)
@@ -115,7 +115,7 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
 		return nil, respond.InvalidReply("a delete has no method and no payload")
 	case c.GetQuery() && !m.Query:
-		return nil, respond.InvalidReply(m.String() + " is a command, and the call says that it is a query")
+		return nil, respond.InvalidReply(m.String() + " is a command, but the call is marked as a query")
 	case c.GetMaxLagMs() > 0 && !m.Query:
 		return nil, respond.InvalidReply(m.String() + " is a command; only queries accept stale reads")
 	}

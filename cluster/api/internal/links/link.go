@@ -32,11 +32,12 @@ type link struct {
 	readyBytes int
 	// reserved is their part of the budget of watches.
 	reserved int
-	pong     bool
+	// pong means that a keepalive waits for its answer.
+	pong bool
 	// ending means that no more calls are read; the link closes once all calls in flight
-	// are answered, or immediately if hurry is set.
-	ending, hurry bool
-	closed        bool
+	// are answered, or immediately if immediate is set.
+	ending, immediate bool
+	closed            bool
 	// polls are the long polls in flight.
 	polls map[*longPoll]struct{}
 
@@ -88,15 +89,15 @@ func (l *link) isEnding() bool {
 	return l.ending || l.closed
 }
 
-// end closes the link once all calls in flight are answered, or, in a hurry, after one
-// last reply.
-func (l *link) end(hurry bool, last *messages.Reply) {
+// end closes the link once all calls in flight are answered, or immediately. last, if
+// set, is a reply without an ID that tells the client why.
+func (l *link) end(immediate bool, last *messages.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ending && !hurry || l.closed {
+	if l.ending && !immediate || l.closed {
 		return
 	}
-	l.ending, l.hurry = true, hurry
+	l.ending, l.immediate = true, immediate
 	l.endPolls()
 	if last != nil {
 		l.ready = append(l.ready, last)
@@ -112,7 +113,7 @@ func (l *link) end(hurry bool, last *messages.Reply) {
 func (l *link) abort() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.ending, l.hurry, l.closed = true, true, true
+	l.ending, l.immediate, l.closed = true, true, true
 	if l.conn != nil {
 		l.conn.Close()
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// unlimitedWatchBytes is shared among the polls of a watch whose client, of an earlier release,
-// sets no limit.
+// unlimitedWatchBytes is shared among the polls of a watch that sets no limit, as clients of
+// earlier releases do.
 const unlimitedWatchBytes = 4 << 20
 
 // longPoll is a request for events, which may wait long for its answer.
@@ -19,13 +19,13 @@ type longPoll struct {
 	answered atomic.Bool
 }
 
-// takeQuestion submits a checked question to a partition. A long poll must not delay the
-// end of the link, so end answers it.
-func (l *link) takeQuestion(c *messages.Call) {
+// submitQuestion submits a checked question to a partition. A long poll must not delay the
+// end of the link, so [link.end] answers it.
+func (l *link) submitQuestion(c *messages.Call) {
 	p := &longPoll{id: c.GetId()}
 	polls := c.GetQuestion().GetWatch() != nil
 	if polls && !l.beginPoll(p) {
-		l.answer(leaving(p.id), 0)
+		l.answer(shutdownReply(p.id), 0)
 		return
 	}
 	reserved := 0
@@ -82,13 +82,13 @@ func (l *link) endPolls() {
 	for p := range l.polls {
 		if p.answered.CompareAndSwap(false, true) {
 			l.calls.Add(-1)
-			l.ready = append(l.ready, leaving(p.id))
+			l.ready = append(l.ready, shutdownReply(p.id))
 		}
 	}
 	clear(l.polls)
 }
 
-// leaving is the reply to a long poll when the node shuts down.
-func leaving(id uint64) *messages.Reply {
+// shutdownReply is the reply to a long poll when the node shuts down.
+func shutdownReply(id uint64) *messages.Reply {
 	return &messages.Reply{Id: id, Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"}
 }

@@ -11,32 +11,34 @@ import (
 )
 
 const (
-	// replyFrameBytes is where a frame of replies is closed and the next begun.
+	// replyFrameBytes is the size at which a frame of replies ends, so that the client can
+	// decode the first replies while the others arrive.
 	replyFrameBytes = 256 << 10
 	// replyOverheadBytes is the size of a reply without its payload, for the limits.
 	replyOverheadBytes = 128
-	// bufferKeptMax is the size up to which a written buffer is reused.
+	// bufferKeptMax limits the buffer that a link reuses, so that one burst does not cost memory
+	// for the life of the link.
 	bufferKeptMax = 1 << 20
 	// linkWriteTimeout ends a link whose client does not read its replies.
 	linkWriteTimeout = 20 * time.Second
 )
 
 // answer queues the reply to a call in flight.
-func (l *link) answer(r *messages.Reply, weight int) {
+func (l *link) answer(r *messages.Reply, size int) {
 	// Under the lock of the queue: a link that ends waits for both.
 	l.reply(r, 0, func() {
 		l.calls.Add(-1)
-		l.bytes.Add(-int64(weight))
+		l.bytes.Add(-int64(size))
 	})
 }
 
-// reply queues a reply and calls also under the same lock. It never blocks. The reply keeps
+// reply queues a reply and calls whileLocked under the same lock. It never blocks. The reply keeps
 // its reserved part of the budget of watches until it is written.
-func (l *link) reply(r *messages.Reply, reserved int, also func()) {
+func (l *link) reply(r *messages.Reply, reserved int, whileLocked func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if also != nil {
-		also()
+	if whileLocked != nil {
+		whileLocked()
 	}
 	if l.closed {
 		l.cfg.Budget.Release(reserved)
@@ -56,8 +58,8 @@ func (l *link) reply(r *messages.Reply, reserved int, also func()) {
 	}
 }
 
-// pongBack answers a keepalive.
-func (l *link) pongBack() {
+// queuePong answers a keepalive.
+func (l *link) queuePong() {
 	l.mu.Lock()
 	l.pong = true
 	l.mu.Unlock()
@@ -78,7 +80,7 @@ func (l *link) write() {
 		l.readyBytes, l.reserved = 0, 0
 		pong, closed := l.pong, l.closed
 		l.pong = false
-		done := l.ending && len(taken) == 0 && (l.hurry || l.calls.Load() == 0)
+		done := l.ending && len(taken) == 0 && (l.immediate || l.calls.Load() == 0)
 		l.closed = closed || done
 		l.mu.Unlock()
 		notify(l.drained)

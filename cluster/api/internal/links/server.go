@@ -115,7 +115,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	defer s.forget(l)
+	defer s.remove(l)
 	if s.cfg.Callers.Policy != nil {
 		defer s.cfg.Callers.Policy.Follow(c.Credentials, c.Identity, l.setCaller)()
 	}
@@ -144,7 +144,7 @@ func (s *Server) admit(l *link) *respond.Problem {
 	return nil
 }
 
-func (s *Server) forget(l *link) {
+func (s *Server) remove(l *link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.links, l)

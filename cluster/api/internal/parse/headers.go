@@ -30,7 +30,7 @@ func (t Timeouts) OfHeader(h http.Header) (time.Duration, *respond.Problem) {
 	}
 	d, err := Duration(text)
 	if err != nil || d == 0 {
-		return 0, respond.Invalid("%s: %.40q is not a positive duration; say \"1.5s\" or \"250ms\"", headers.RequestTimeout, text)
+		return 0, respond.Invalid("%s: %.40q is not a positive duration; write \"1.5s\" or \"250ms\"", headers.RequestTimeout, text)
 	}
 	return min(d, t.Max), nil
 }
@@ -48,7 +48,7 @@ func (t Timeouts) Millis(d time.Duration) uint32 {
 	return uint32(min(max(d, time.Millisecond), t.Max).Milliseconds())
 }
 
-// staleMax is the highest accepted max-lag: more is a mistake.
+// staleMax is the highest accepted max-lag: a higher one is probably a mistake.
 const staleMax = 24 * time.Hour
 
 // Freshness reads the header Read: "linearizable", or
@@ -77,7 +77,7 @@ func Freshness(h http.Header) (directory.Freshness, *respond.Problem) {
 			read.MinIndex, err = strconv.ParseUint(value, 10, 64)
 		case "":
 		default:
-			err = fmt.Errorf("there is no %.40q; there are max-lag and min-index", name)
+			err = fmt.Errorf("there is no %.40q; use max-lag or min-index", name)
 		}
 		if err != nil {
 			return read, respond.Invalid("%s: %.60q: %v", headers.Read, text, err)

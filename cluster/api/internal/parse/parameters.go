@@ -3,6 +3,7 @@
 package parse
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -26,7 +27,7 @@ func Query(r *http.Request, names ...string) (url.Values, *respond.Problem) {
 	for name, given := range values {
 		switch {
 		case !slices.Contains(names, name):
-			text := fmt.Sprintf("there is no parameter %.40q; there is %s", name, strings.Join(names, ", "))
+			text := fmt.Sprintf("there is no parameter %.40q; this path takes %s", name, cmp.Or(strings.Join(names, ", "), "none"))
 			if near := actors.Nearest(name, names); near != "" {
 				text += fmt.Sprintf(". Did you mean %q?", near)
 			}
@@ -50,7 +51,7 @@ func TimeParameter(values url.Values, name string) (time.Time, *respond.Problem)
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return time.Time{}, respond.Invalid("%s=%.40q is neither how long ago (10m) nor a time (2026-01-02T15:04:05Z)", name, text)
+		return time.Time{}, respond.Invalid("%s=%.40q is neither an age (10m) nor a time (2026-01-02T15:04:05Z)", name, text)
 	}
 	return at, nil
 }

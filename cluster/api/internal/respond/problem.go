@@ -32,7 +32,7 @@ func NewProblem(status int, code, message string) *Problem {
 
 // Write sends the problem as the response. It has no effect after the response has begun.
 func (p *Problem) Write(w http.ResponseWriter) {
-	p.Explain = cmp.Or(p.Explain, catalog.ErrorID(p.Code, len(p.Missing) > 0))
+	p.explain()
 	h := w.Header()
 	if p.Committed {
 		h.Set(headers.Committed, "true")
@@ -45,6 +45,11 @@ func (p *Problem) Write(w http.ResponseWriter) {
 		h.Set("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
 	}
 	JSON(w, p.Status, &p.Problem)
+}
+
+// explain sets the error ID that follows from the code, unless there is a more specific one.
+func (p *Problem) explain() {
+	p.Explain = cmp.Or(p.Explain, catalog.ErrorID(p.Code, len(p.Missing) > 0))
 }
 
 // Invalid is the problem of a malformed request.

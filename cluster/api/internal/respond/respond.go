@@ -15,7 +15,7 @@ func JSON(w http.ResponseWriter, status int, value any) {
 	body, err := views.JSONText(value)
 	if err != nil {
 		status = http.StatusInternalServerError
-		body = []byte(`{"code":"internal","message":"the answer has no JSON form; this is a bug of ringmaster","explain":"` + catalog.ErrorIDInternal + `"}`)
+		body = []byte(`{"code":"internal","message":"the response has no JSON form; this is a bug in Ringmaster","explain":"` + catalog.ErrorIDInternal + `"}`)
 	}
 	Body(w, status, "application/json", append(body, '\n'))
 }

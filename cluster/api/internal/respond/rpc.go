@@ -14,10 +14,7 @@ import (
 )
 
 // RPCError turns a reply into an error of Connect and gRPC, with the reply as detail.
-func RPCError(r *messages.Reply) error { return ConnectError(r) }
-
-// ConnectError is RPCError with a concrete result.
-func ConnectError(r *messages.Reply) *connect.Error {
+func RPCError(r *messages.Reply) *connect.Error {
 	e := connect.NewError(rpcCode(r.GetCode()), errors.New(ErrorOf(r).Error()))
 	if detail, err := connect.NewErrorDetail(&messages.Reply{
 		Code: r.GetCode(), Rejection: r.GetRejection(), Message: r.GetMessage(), Partition: r.GetPartition(), Term: r.GetTerm(),

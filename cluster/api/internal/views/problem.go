@@ -1,9 +1,8 @@
 package views
 
-// Problem is the body of every error response. Code is one of a fixed set: those of
-// [messages.Code] in lower case without their prefix ("rejected",
-// "unavailable", "outcome_unknown", ...), and besides them "method_not_allowed",
-// "too_large", "not_ready" and "internal".
+// Problem is the body of every error response. Code is a messages.Code in lower case and without
+// its prefix, such as "rejected" or "outcome_unknown", or one of "method_not_allowed", "too_large",
+// "not_ready" and "internal".
 type Problem struct {
 	Code string `json:"code"`
 	// Message describes the failure, its subject and the next step.

@@ -120,6 +120,7 @@ func RebalanceOf(node string, table *messages.Table, view *messages.OwnerView) R
 	return out
 }
 
+// nonNil makes an empty list appear as [] in JSON, not as null.
 func nonNil(list []string) []string {
 	if list == nil {
 		return []string{}
@@ -193,9 +194,9 @@ func changeOf(table *messages.Table, from, to []*messages.ReplicaAddress) MoveVi
 }
 
 // CopyingOf converts the progress of new replicas; nodes has their names by replica ID.
-func CopyingOf(copies []*messages.CopyProgress, nodes map[uint64]string) []CopyStatus {
+func CopyingOf(replicas []*messages.CopyProgress, nodes map[uint64]string) []CopyStatus {
 	var out []CopyStatus
-	for _, c := range copies {
+	for _, c := range replicas {
 		out = append(out, CopyStatus{
 			Node: nodes[c.GetReplicaId()], Match: c.GetMatch(), Last: c.GetLast(),
 			SnapshotSent: c.GetSnapshotSent(), SnapshotTotal: c.GetSnapshotTotal(), Step: c.GetStep(),
@@ -206,9 +207,9 @@ func CopyingOf(copies []*messages.CopyProgress, nodes map[uint64]string) []CopyS
 
 // percentOf is the progress of the slowest new replica. The last percent is the update of
 // the ring's table, so the result is at most 99.
-func percentOf(copies []CopyStatus) int {
+func percentOf(replicas []CopyStatus) int {
 	percent := -1
-	for _, c := range copies {
+	for _, c := range replicas {
 		done := uint64(0)
 		switch {
 		case c.SnapshotTotal > 0:

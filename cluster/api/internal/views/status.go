@@ -112,17 +112,17 @@ func (s *Status) Unready() []string {
 	if s.Draining {
 		add("draining: transferring masterships to other nodes")
 	}
-	var headless, stopped []string
+	var masterless, stopped []string
 	for _, p := range s.Partitions {
 		switch {
 		case p.Role == RoleStopped:
 			stopped = append(stopped, fmt.Sprint(p.ID))
 		case p.Role != RoleNone && p.Master == "":
-			headless = append(headless, fmt.Sprint(p.ID))
+			masterless = append(masterless, fmt.Sprint(p.ID))
 		}
 	}
-	if len(headless) > 0 {
-		add("no master known for %d of its partitions: %s", len(headless), abbreviated(headless))
+	if len(masterless) > 0 {
+		add("no master known for %d of its partitions: %s", len(masterless), abbreviated(masterless))
 	}
 	if len(stopped) > 0 {
 		add("%d of its replicas failed and are stopped: partitions %s", len(stopped), abbreviated(stopped))
@@ -273,7 +273,7 @@ type CopyStatus struct {
 	// snapshot in transfer; both 0: none.
 	SnapshotSent  uint64 `json:"snapshot_sent,omitempty"`
 	SnapshotTotal uint64 `json:"snapshot_total,omitempty"`
-	// Step is for people: "waits for a place to send a snapshot", "catching up", ...
+	// Step is human-readable: "waits for a place to send a snapshot", "catching up", ...
 	Step string `json:"step"`
 }
 
