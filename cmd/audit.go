@@ -9,14 +9,17 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/audit"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
-func (a *app) auditCommand() *cobra.Command {
+func auditCommand(env *cli.Env) *cobra.Command {
 	var dirs []string
 	var receipts string
 	var strict bool
-	var out output
+	var out cli.Output
 	c := &cobra.Command{
 		Use:   "audit",
 		Short: "Check stopped nodes' disks for lost or duplicated writes",
@@ -35,49 +38,49 @@ data is lost, duplicated or different, or if a check is inconclusive.`,
 		Example: `  ringmaster audit --data-dir d1,d2,d3
   ringmaster bench --receipts receipts.jsonl
   ringmaster audit --data-dir d1,d2,d3 --receipts receipts.jsonl -o json`,
-		Args: between(0, 0, "no arguments"),
-		RunE: func(_ *cobra.Command, _ []string) error { return a.audit(dirs, receipts, strict, &out) },
+		Args: cli.NoArguments,
+		RunE: func(_ *cobra.Command, _ []string) error { return runAudit(env, dirs, receipts, strict, &out) },
 	}
 	c.Flags().StringSliceVar(&dirs, "data-dir", nil, "data directories of the stopped nodes")
 	c.Flags().StringVar(&receipts, "receipts", "", "file of receipts, one JSON object per line; '-' for standard input")
 	strictFlag(c, &strict)
-	out.flags(c)
+	out.AddFlags(c)
 	return c
 }
 
-func (a *app) audit(dirs []string, receipts string, strict bool, out *output) (err error) {
-	if err := out.check(); err != nil {
+func runAudit(env *cli.Env, dirs []string, receipts string, strict bool, out *cli.Output) (err error) {
+	if err := out.Check(); err != nil {
 		return err
 	}
 	if len(dirs) == 0 {
-		return exitf(ExitUsage, "--data-dir is missing; list the data directories of the stopped nodes, such as d1,d2,d3")
+		return exit.Errorf(exit.Usage, "--data-dir is missing; list the data directories of the stopped nodes, such as d1,d2,d3")
 	}
 	var held []*audit.Receipt
 	if receipts != "" {
-		if held, err = a.readReceipts(receipts); err != nil {
-			return exitf(ExitUsage, "--receipts %s: %w", receipts, err)
+		if held, err = readReceipts(env, receipts); err != nil {
+			return exit.Errorf(exit.Usage, "--receipts %s: %w", receipts, err)
 		}
 	}
 	report, err := cluster.Audit(dirs, held)
 	if err != nil {
-		return exitf(ExitUsage, "%w", err)
+		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	err = a.print(out, report, func(p *page) { auditText(p, report) }, func() []string {
+	err = env.Print(out, report, func(p *term.Page) { auditText(p, report) }, func() []string {
 		return append(report.Violations, report.Open...)
 	})
 	switch {
 	case err != nil:
 		return err
 	case len(report.Violations) > 0:
-		return exitf(ExitCheck, "audit found lost, duplicated or inconsistent data")
+		return exit.Errorf(exit.Check, "audit found lost, duplicated or inconsistent data")
 	case len(report.Open) > 0:
-		return exitf(ExitCheck, "the audit is incomplete: these directories do not hold enough data")
+		return exit.Errorf(exit.Check, "the audit is incomplete: these directories do not hold enough data")
 	}
 	return requireComplete(strict, report.Missing)
 }
 
-func (a *app) readReceipts(file string) ([]*audit.Receipt, error) {
-	from := a.streams.In
+func readReceipts(env *cli.Env, file string) ([]*audit.Receipt, error) {
+	from := env.In
 	if file != "-" {
 		f, err := os.Open(file)
 		if err != nil {
@@ -93,30 +96,30 @@ func (a *app) readReceipts(file string) ([]*audit.Receipt, error) {
 	return receipts, err
 }
 
-func auditText(p *page, r *audit.Report) {
-	verdict := p.app.paint(p.app.streams.Out, green, "SOUND")
+func auditText(p *term.Page, r *audit.Report) {
+	verdict := p.Paint(term.Green, "SOUND")
 	switch {
 	case len(r.Violations) > 0:
-		verdict = p.app.paint(p.app.streams.Out, red, "VIOLATED")
+		verdict = p.Paint(term.Red, "VIOLATED")
 	case len(r.Open)+len(r.Missing) > 0:
-		verdict = p.app.paint(p.app.streams.Out, yellow, "INCOMPLETE")
+		verdict = p.Paint(term.Yellow, "INCOMPLETE")
 	}
-	p.linef("%s  %s", verdict, strings.Join(r.Nodes, ", "))
-	p.linef("  replicas   %d replicas of %d partitions have the same %s rows", r.Copies, r.Partitions, thousands(int64(r.Rows)))
-	p.linef("  log        %s commands in %s entries, each applied once", thousands(int64(r.Turns)), thousands(int64(r.Entries)))
+	p.Linef("%s  %s", verdict, strings.Join(r.Nodes, ", "))
+	p.Linef("  replicas   %d replicas of %d partitions have the same %s rows", r.Copies, r.Partitions, term.Thousands(int64(r.Rows)))
+	p.Linef("  log        %s commands in %s entries, each applied once", term.Thousands(int64(r.Turns)), term.Thousands(int64(r.Entries)))
 	if r.Receipts > 0 {
-		p.linef("  receipts   %s: %s by entry, %s by session, %s by version, %s covered", thousands(int64(r.Receipts)),
-			thousands(int64(r.ByEntry)), thousands(int64(r.BySession)), thousands(int64(r.ByVersion)), thousands(int64(r.Covered)))
+		p.Linef("  receipts   %s: %s by entry, %s by session, %s by version, %s covered", term.Thousands(int64(r.Receipts)),
+			term.Thousands(int64(r.ByEntry)), term.Thousands(int64(r.BySession)), term.Thousands(int64(r.ByVersion)), term.Thousands(int64(r.Covered)))
 	} else {
-		p.linef("  receipts   none given; --receipts checks acknowledged commands")
+		p.Linef("  receipts   none given; --receipts checks acknowledged commands")
 	}
 	if r.ByVersion+r.Covered > 0 {
-		p.linef("             by version: the change exists; whether it was applied only once is unknown")
-		p.linef("             covered: the data is complete beyond the receipt; nothing more is known")
+		p.Linef("             by version: the change exists; whether it was applied only once is unknown")
+		p.Linef("             covered: the data is complete beyond the receipt; nothing more is known")
 	}
 	for _, list := range [][]string{r.Violations, r.Open, r.Missing, r.Notes} {
 		for _, text := range list {
-			p.linef("  - %s", text)
+			p.Linef("  - %s", text)
 		}
 	}
 	paragraph(p, r.Coverage.Table())

@@ -9,17 +9,21 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/cmd/internal/bench"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/receipts"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // benchConfig holds the flags of bench.
 type benchConfig struct {
-	remote     remote
-	out        output
+	remote     nodeapi.Remote
+	out        cli.Output
 	workload   string
-	clients    int
-	duration   time.Duration
-	warmup     time.Duration
-	keys       int
+	load       bench.Config
 	valueBytes int
 	// kind, method and data describe a custom call, used instead of a workload.
 	kind, method, data string
@@ -34,43 +38,7 @@ const (
 	benchValueBytesMax = 512 << 10
 )
 
-// benchReport is the result of a bench run.
-type benchReport struct {
-	Workload   string  `json:"workload"`
-	Clients    int     `json:"clients"`
-	Keys       int     `json:"keys"`
-	ValueBytes int     `json:"value_bytes"`
-	DurationS  float64 `json:"duration_s"`
-
-	OpsPerS float64 `json:"ops_per_s"`
-	P50Ms   float64 `json:"p50_ms"`
-	P99Ms   float64 `json:"p99_ms"`
-	P999Ms  float64 `json:"p999_ms"`
-	MaxMs   float64 `json:"max_ms"`
-	// MaxGapMs is the longest outage of a key: the time with pending calls and no success.
-	MaxGapMs float64 `json:"max_gap_ms"`
-
-	// Acknowledged counts successful commands, including the warm-up; Errors all others,
-	// including Unknown, those without a known outcome.
-	Acknowledged int64  `json:"acknowledged"`
-	Unknown      int64  `json:"unknown"`
-	Errors       int64  `json:"errors"`
-	ErrorSample  string `json:"error_sample,omitempty"`
-	// Lost counts acknowledged commands without an effect, Duplicated effects that no
-	// command explains.
-	Lost       int64 `json:"lost"`
-	Duplicated int64 `json:"duplicated"`
-	// Verified counts the keys that were read back, Unread those that could not be read.
-	Verified int `json:"verified"`
-	Unread   int `json:"unread"`
-
-	// ClientCPUS is the CPU time of this process during the measurement in seconds,
-	// ClientCPUUsPerOp the time per command in microseconds.
-	ClientCPUS       float64 `json:"client_cpu_s"`
-	ClientCPUUsPerOp float64 `json:"client_cpu_us_per_op"`
-}
-
-func (a *app) benchCommand() *cobra.Command {
+func benchCommand(env *cli.Env) *cobra.Command {
 	b := benchConfig{valueBytes: 64}
 	c := &cobra.Command{
 		Use:   "bench",
@@ -86,65 +54,65 @@ does not verify the data.`,
   ringmaster bench --addr 10.0.0.5:7420,10.0.0.6:7420 --workload register \
     --clients 1024 --duration 30s -o json
   ringmaster bench --actor counter --method Add --data '{"delta":2}'`,
-		Args: between(0, 0, "no arguments"),
-		RunE: func(c *cobra.Command, _ []string) error { return a.bench(c.Context(), &b) },
+		Args: cli.NoArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return runBench(c.Context(), env, &b) },
 	}
-	b.remote.flags(c, 30*time.Second, "time limit of one command, including retries")
-	b.out.flags(c)
+	cli.RemoteFlags(c, &b.remote, 30*time.Second, "time limit of one command, including retries")
+	b.out.AddFlags(c)
 	f := c.Flags()
 	f.StringVar(&b.workload, "workload", "register", "counter (add 1) or register (write a value)")
 	f.StringVar(&b.kind, "actor", "", "actor kind to measure, instead of --workload")
 	f.StringVar(&b.method, "method", "", "command or query to call with --actor")
 	f.StringVar(&b.data, "data", "{}", "request for --method: JSON, @FILE, or '-' for standard input")
-	f.IntVar(&b.clients, "clients", 64, "number of concurrent clients; each waits for its reply")
-	f.DurationVar(&b.duration, "duration", 10*time.Second, "duration of the measurement")
-	f.DurationVar(&b.warmup, "warmup", time.Second, "warm-up time before the measurement")
-	f.IntVar(&b.keys, "keys", 10_000, "number of actors to call")
+	f.IntVar(&b.load.Clients, "clients", 64, "number of concurrent clients; each waits for its reply")
+	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "duration of the measurement")
+	f.DurationVar(&b.load.Warmup, "warmup", time.Second, "warm-up time before the measurement")
+	f.IntVar(&b.load.Keys, "keys", 10_000, "number of actors to call")
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
-	f.Var(byteSize{&b.valueBytes, 1}, "value-bytes", "size of a register's value")
+	f.Var(flagvalue.Size(&b.valueBytes, 1), "value-bytes", "size of a register's value")
 	_ = c.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions([]string{"counter", "register"}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
 func (b *benchConfig) check() error {
-	if err := b.out.check(); err != nil {
+	if err := b.out.Check(); err != nil {
 		return err
 	}
 	for _, r := range []struct {
 		flag               string
 		value, least, most int
 	}{
-		{"--clients", b.clients, 1, benchClientsMax},
-		{"--keys", b.keys, 1, benchKeysMax},
-		{"--value-bytes", b.valueBytes, valueBytesMin, benchValueBytesMax},
+		{"--clients", b.load.Clients, 1, benchClientsMax},
+		{"--keys", b.load.Keys, 1, benchKeysMax},
+		{"--value-bytes", b.valueBytes, bench.ValueBytesMin, benchValueBytesMax},
 	} {
 		if r.value < r.least || r.value > r.most {
-			return exitf(ExitUsage, "%s %d must be between %d and %d", r.flag, r.value, r.least, r.most)
+			return exit.Errorf(exit.Usage, "%s %d must be between %d and %d", r.flag, r.value, r.least, r.most)
 		}
 	}
-	if b.duration <= 0 || b.warmup < 0 || b.remote.timeout < time.Millisecond {
-		return exitf(ExitUsage, "--duration and --timeout must be positive; --warmup must not be negative")
+	if b.load.Duration <= 0 || b.load.Warmup < 0 || b.remote.Timeout < time.Millisecond {
+		return exit.Errorf(exit.Usage, "--duration and --timeout must be positive; --warmup must not be negative")
 	}
 	return nil
 }
 
-func (a *app) bench(ctx context.Context, b *benchConfig) (err error) {
+func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	if err := b.check(); err != nil {
 		return err
 	}
-	load, err := a.newWorkload(b)
+	load, err := benchWorkload(env, b)
 	if err != nil {
 		return err
 	}
-	tls, err := b.remote.tlsConfig()
+	tls, err := b.remote.TLSConfig()
 	if err != nil {
 		return err
 	}
-	token, err := b.remote.token()
+	token, err := b.remote.Token()
 	if err != nil {
 		return err
 	}
-	opts := []client.Option{client.WithTimeout(b.remote.timeout)}
+	opts := []client.Option{client.WithTimeout(b.remote.Timeout)}
 	if token != "" {
 		opts = append(opts, client.WithToken(token))
 	}
@@ -153,34 +121,38 @@ func (a *app) bench(ctx context.Context, b *benchConfig) (err error) {
 	}
 	dialing, cancel := context.WithTimeout(ctx, dialWait)
 	defer cancel()
-	c, err := client.Dial(dialing, b.remote.addrs, opts...)
+	c, err := client.Dial(dialing, b.remote.Addrs, opts...)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	a.say("%s: %s, %s, %v after %v of warm-up", b.workload, quantity(b.clients, "client"), quantity(b.keys, "key"), b.duration, b.warmup)
-	run := newBenchRun(b, load, c)
-	if run.receipts, err = newReceiptFile(b.receipts); err != nil {
+	env.Say("%s: %s, %s, %v after %v of warm-up", load.Name, term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
+	file, err := receipts.Create(b.receipts)
+	if err != nil {
 		return err
 	}
-	report := run.measure(ctx)
-	if err := run.receipts.close(); err != nil {
+	if b.load.Timeout = b.remote.Timeout; file != nil {
+		b.load.Receipt = file.Add
+	}
+	run := bench.New(b.load, load, c)
+	report := run.Measure(ctx)
+	if err := file.Close(); err != nil {
 		return err
 	}
-	if load.check != nil {
-		a.say("verifying %s", quantity(len(run.keys), "key"))
-		run.verify(context.WithoutCancel(ctx), report)
+	if load.Verifiable() {
+		env.Say("verifying %s", term.Quantity(report.Keys, "key"))
+		run.Verify(context.WithoutCancel(ctx), report)
 	}
-	if err := a.print(&b.out, report, report.text, func() []string { return []string{b.workload} }); err != nil {
+	if err := env.Print(&b.out, report, func(p *term.Page) { benchText(p, report) }, func() []string { return []string{load.Name} }); err != nil {
 		return err
 	}
 	switch {
 	case report.Lost > 0 || report.Duplicated > 0:
-		return exitf(ExitCheck, "%d acknowledged commands lost, %d applied twice", report.Lost, report.Duplicated)
+		return exit.Errorf(exit.Check, "%d acknowledged commands lost, %d applied twice", report.Lost, report.Duplicated)
 	case report.Unread > 0:
-		return exitf(ExitUnavailable, "could not verify %s", quantity(report.Unread, "key"))
+		return exit.Errorf(exit.Unavailable, "could not verify %s", term.Quantity(report.Unread, "key"))
 	case report.Acknowledged == 0:
-		return exitf(ExitUnavailable, "no command succeeded: %s", report.ErrorSample)
+		return exit.Errorf(exit.Unavailable, "no command succeeded: %s", report.ErrorSample)
 	}
 	return nil
 }
@@ -188,35 +160,57 @@ func (a *app) bench(ctx context.Context, b *benchConfig) (err error) {
 // dialWait limits the first connection to the cluster.
 const dialWait = 10 * time.Second
 
-func (r *benchReport) text(p *page) {
-	p.linef("%s   %s   %s   %.1f s", r.Workload, quantity(r.Clients, "client"), quantity(r.Keys, "key"), r.DurationS)
-	p.linef("  throughput  %s ops/s", thousands(int64(r.OpsPerS)))
-	p.linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
-	p.linef("  outage      %.0f ms at most for one key", r.MaxGapMs)
-	p.linef("  results     %s acknowledged   %d errors, %d of them with unknown outcome", thousands(r.Acknowledged), r.Errors, r.Unknown)
+func benchText(p *term.Page, r *bench.Report) {
+	p.Linef("%s   %s   %s   %.1f s", r.Workload, term.Quantity(r.Clients, "client"), term.Quantity(r.Keys, "key"), r.DurationS)
+	p.Linef("  throughput  %s ops/s", term.Thousands(int64(r.OpsPerS)))
+	p.Linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
+	p.Linef("  outage      %.0f ms at most for one key", r.MaxGapMs)
+	p.Linef("  results     %s acknowledged   %d errors, %d of them with unknown outcome", term.Thousands(r.Acknowledged), r.Errors, r.Unknown)
 	switch {
 	case r.Lost > 0 || r.Duplicated > 0:
-		p.linef("  verified    %s keys: %s", thousands(int64(r.Verified)),
-			p.app.paint(p.app.streams.Out, red, fmt.Sprintf("LOST %d   DUPLICATED %d", r.Lost, r.Duplicated)))
+		p.Linef("  verified    %s keys: %s", term.Thousands(int64(r.Verified)),
+			p.Paint(term.Red, fmt.Sprintf("LOST %d   DUPLICATED %d", r.Lost, r.Duplicated)))
 	case r.Verified > 0:
-		p.linef("  verified    %s keys: %s", thousands(int64(r.Verified)),
-			p.app.paint(p.app.streams.Out, green, "no acknowledged command lost or applied twice"))
+		p.Linef("  verified    %s keys: %s", term.Thousands(int64(r.Verified)),
+			p.Paint(term.Green, "no acknowledged command lost or applied twice"))
 	default:
-		p.linef("  verified    no")
+		p.Linef("  verified    no")
 	}
-	p.linef("  client      %.1f µs of CPU time per command", r.ClientCPUUsPerOp)
+	p.Linef("  client      %.1f µs of CPU time per command", r.ClientCPUUsPerOp)
 	if r.ErrorSample != "" {
-		p.linef("  error       %s", r.ErrorSample)
+		p.Linef("  error       %s", r.ErrorSample)
 	}
 }
 
-// thousands formats a number in groups of three digits.
-func thousands(n int64) string {
-	text := fmt.Sprint(n)
-	var parts []string
-	for len(text) > 3 {
-		parts = append([]string{text[len(text)-3:]}, parts...)
-		text = text[:len(text)-3]
+// benchWorkload returns the workload that the flags select.
+func benchWorkload(env *cli.Env, b *benchConfig) (*bench.Workload, error) {
+	if b.kind == "" && b.method == "" {
+		return bench.NewWorkload(b.workload, env.Behavior(b.workload), b.valueBytes)
 	}
-	return strings.Join(append([]string{text}, parts...), " ")
+	if b.kind == "" || b.method == "" {
+		return nil, exit.Errorf(exit.Usage, "--actor KIND and --method NAME must be used together")
+	}
+	behavior := env.Behavior(b.kind)
+	if behavior == nil {
+		return nil, exit.Errorf(exit.Usage, "--actor %s: this program does not define the kind; run 'bench' of the program that does", b.kind)
+	}
+	m, ok := behavior.Method(b.method)
+	if !ok || m.Internal {
+		var names []string
+		for _, known := range behavior.Methods() {
+			if !known.Internal {
+				names = append(names, known.Name)
+			}
+		}
+		return nil, exit.Errorf(exit.Usage, "--method %s: %s has %s", b.method, b.kind, strings.Join(names, ", "))
+	}
+	request, err := env.RequestBody(b.data)
+	if err != nil {
+		return nil, err
+	}
+	payload, err := m.DecodeJSON([]byte(request))
+	if err != nil {
+		return nil, exit.Errorf(exit.Usage, "--data: %w", err)
+	}
+	return bench.FixedWorkload(b.kind, m, payload), nil
 }

@@ -4,6 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // strictFlag adds --strict to a command that verifies a program.
@@ -17,23 +19,23 @@ func requireComplete(strict bool, missing []string) error {
 		return nil
 	}
 	if len(missing) == 1 {
-		return exitf(ExitIncomplete, "the coverage is incomplete: %s", missing[0])
+		return exit.Errorf(exit.Incomplete, "the coverage is incomplete: %s", missing[0])
 	}
-	return exitf(ExitIncomplete, "the coverage is incomplete: %s, and %d more", missing[0], len(missing)-1)
+	return exit.Errorf(exit.Incomplete, "the coverage is incomplete: %s, and %d more", missing[0], len(missing)-1)
 }
 
 // coverageText prints the outcomes of each method, and what is missing.
-func coverageText(p *page, r *coverage.Report) {
+func coverageText(p *term.Page, r *coverage.Report) {
 	paragraph(p, r.Table())
 	paragraph(p, r.Findings())
 }
 
 // paragraph prints indented lines after an empty one.
-func paragraph(p *page, lines []string) {
+func paragraph(p *term.Page, lines []string) {
 	if len(lines) > 0 {
-		p.linef("")
+		p.Linef("")
 	}
 	for _, line := range lines {
-		p.linef("  %s", line)
+		p.Linef("  %s", line)
 	}
 }

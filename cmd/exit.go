@@ -4,15 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // Exit codes. After a second signal, the code is 128 plus the signal number.
@@ -38,89 +42,83 @@ const exitCodes = `Exit codes:
   5 not found   6 timed out   7 forbidden   8 verification failed
   9 verification incomplete (--strict)   130, 143 killed by a second signal`
 
-// exitError is an error with an exit code.
-type exitError struct {
-	code int
-	err  error
-}
-
-func (e *exitError) Error() string { return e.err.Error() }
-func (e *exitError) Unwrap() error { return e.err }
-
-func exitf(code int, format string, args ...any) error {
-	return &exitError{code, fmt.Errorf(format, args...)}
-}
-
-// codeOf returns the exit code for an error of a command that ran.
-func codeOf(err error) int {
-	var exit *exitError
-	var problem *problemError
-	var call *actors.Error
-	switch {
-	case err == nil:
-		return ExitOK
-	case errors.As(err, &exit):
-		return exit.code
-	case errors.As(err, &problem):
-		return exitOfProblem(problem)
-	case errors.Is(err, client.ErrUnreachable):
-		return ExitUnreachable
-	case errors.As(err, &call):
-		return exitOfCode(actors.CodeName(call.Code))
-	case errors.Is(err, context.DeadlineExceeded):
-		return ExitDeadline
-	}
-	return ExitFailed
-}
-
-func exitOfProblem(p *problemError) int {
-	if p.status == http.StatusUnauthorized || p.status == http.StatusForbidden {
-		return ExitForbidden
-	}
-	return exitOfCode(p.Code)
-}
-
-// exitOfCode returns the exit code for the code of a call.
-func exitOfCode(code string) int {
-	switch code {
-	case actors.CodeName(messages.Code_CODE_INVALID), api.CodeTooLarge, api.CodeMethodNotAllowed:
-		return ExitUsage
-	case actors.CodeName(messages.Code_CODE_UNAVAILABLE), actors.CodeName(messages.Code_CODE_NOT_MASTER),
-		actors.CodeName(messages.Code_CODE_OVERLOADED), api.CodeNotReady:
-		return ExitUnavailable
-	case actors.CodeName(messages.Code_CODE_NOT_FOUND):
-		return ExitNotFound
-	case actors.CodeName(messages.Code_CODE_OUTCOME_UNKNOWN):
-		return ExitDeadline
-	case actors.CodeName(messages.Code_CODE_FORBIDDEN), actors.CodeName(messages.Code_CODE_UNAUTHENTICATED):
-		return ExitForbidden
-	}
-	return ExitFailed
-}
-
 // report prints the error and returns the exit code.
 func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 	if err == nil {
-		return ExitOK
+		return exit.OK
 	}
 	by, signaled := errors.AsType[signalError](context.Cause(ctx))
-	if _, told := errors.AsType[signalError](err); signaled && (told || errors.Is(err, context.Canceled)) {
-		fmt.Fprintln(a.streams.Err, by.Error())
+	if _, wrapped := errors.AsType[signalError](err); signaled && (wrapped || errors.Is(err, context.Canceled)) {
+		fmt.Fprintln(a.Err, by.Error())
 		return by.exitCode()
 	}
-	code := codeOf(err)
-	var exit *exitError
-	if !a.started && !errors.As(err, &exit) {
-		code = ExitUsage // cobra rejected the command line
+	code := exit.Code(err)
+	if _, explicit := errors.AsType[*exit.Error](err); !a.started && !explicit {
+		code = exit.Usage // cobra rejected the command line
 	}
 	message := strings.TrimSpace(err.Error())
-	if code == ExitUsage {
-		message += a.origins(message)
+	if code == exit.Usage {
+		message += a.sources.Origins(message)
 	}
-	message = a.pasteable(message)
-	fmt.Fprintf(a.streams.Err, "%s %s\n", a.paint(a.streams.Err, red, "error "+errorIDOf(err, code)+":"), message)
-	if code == ExitUsage && !a.started && ran != nil {
-		fmt.Fprintf(a.streams.Err, "\nRun '%s --help' for flags and examples.\n", ran.CommandPath())
+	message = a.Pasteable(message)
+	fmt.Fprintf(a.Err, "%s %s\n", a.PaintErr(term.Red, "error "+errorIDOf(err, code)+":"), message)
+	if code == exit.Usage && !a.started && ran != nil {
+		fmt.Fprintf(a.Err, "\nRun '%s --help' for flags and examples.\n", ran.CommandPath())
 	}
 	return code
+}
+
+// storageErrorIDs maps the kinds of storage.Error to error IDs.
+var storageErrorIDs = map[storage.Kind]string{
+	storage.Failed: api.ErrorIDDisk, storage.InUse: api.ErrorIDDirectoryInUse, storage.Unreadable: api.ErrorIDDirectoryAccess,
+	storage.NotOurs: api.ErrorIDForeignDirectory, storage.Corrupt: api.ErrorIDCorruptData, storage.TooNew: api.ErrorIDNewerData,
+	storage.DiskFull: api.ErrorIDDiskFull,
+}
+
+// knownErrorIDs maps exported errors to error IDs.
+var knownErrorIDs = []struct {
+	err error
+	id  string
+}{
+	{gossip.ErrNameTaken, api.ErrorIDNameTaken},
+	{gossip.ErrNodeIDTaken, api.ErrorIDDuplicateIdentity},
+	{gossip.ErrKeyMismatch, api.ErrorIDGossipKey},
+	{gossip.ErrOtherCluster, api.ErrorIDOtherCluster},
+	{gossip.ErrListen, api.ErrorIDAddressInUse},
+	{syscall.EADDRINUSE, api.ErrorIDAddressInUse},
+	{syscall.EADDRNOTAVAIL, api.ErrorIDAddressInUse},
+	{gossip.ErrConfig, api.ErrorIDConfig},
+	{cluster.ErrConfig, api.ErrorIDConfig},
+}
+
+// exitErrorIDs maps exit codes to error IDs, for all other errors.
+var exitErrorIDs = map[int]string{
+	exit.Failed: api.ErrorIDOther, exit.Usage: api.ErrorIDUsage, exit.Unreachable: api.ErrorIDUnreachable,
+	exit.Unavailable: api.ErrorIDUnavailable, exit.NotFound: api.ErrorIDNameNotFound, exit.Deadline: api.ErrorIDTimeout,
+	exit.Forbidden: api.ErrorIDForbidden, exit.Check: api.ErrorIDCheckFailed, exit.Incomplete: api.ErrorIDCheckFailed,
+}
+
+// errorIDOf returns the ID of an error; code is its exit code.
+func errorIDOf(err error, code int) string {
+	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok {
+		if p.Explain == api.ErrorIDIndexNotReady || p.Explain == api.ErrorIDReplyMissing || p.Explain == api.ErrorIDDiskNearlyFull {
+			return p.Explain
+		}
+		return api.ErrorID(p.Code, len(p.Missing) > 0)
+	}
+	if errors.Is(err, actors.ErrDiskFull) {
+		return api.ErrorIDDiskNearlyFull
+	}
+	if e, ok := errors.AsType[*actors.Error](err); ok {
+		return api.ErrorID(actors.CodeName(e.Code), len(e.Missing) > 0)
+	}
+	if e, ok := errors.AsType[*storage.Error](err); ok {
+		return storageErrorIDs[e.Kind]
+	}
+	for _, known := range knownErrorIDs {
+		if errors.Is(err, known.err) {
+			return known.id
+		}
+	}
+	return exitErrorIDs[code]
 }

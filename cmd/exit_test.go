@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +15,11 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,16 +45,16 @@ func TestExitCodes(t *testing.T) {
 	}
 	for number := range messages.Code_name {
 		code := messages.Code(number)
-		exit, listed := want[code]
+		wanted, listed := want[code]
 		if !listed {
 			t.Errorf("%v has no exit code here", code)
 		}
-		if got := codeOf(fmt.Errorf("call: %w", &actors.Error{Code: code})); got != exit {
-			t.Errorf("%v: exit code %d, want %d", code, got, exit)
+		if got := exit.Code(fmt.Errorf("call: %w", &actors.Error{Code: code})); got != wanted {
+			t.Errorf("%v: exit code %d, want %d", code, got, wanted)
 		}
 	}
 	problem := func(status int, code string) error {
-		return &problemError{Problem: api.Problem{Code: code}, status: status}
+		return &nodeapi.ProblemError{Problem: api.Problem{Code: code}, Status: status}
 	}
 	for _, test := range []struct {
 		err  error
@@ -57,7 +62,7 @@ func TestExitCodes(t *testing.T) {
 	}{
 		{nil, ExitOK},
 		{errors.New("anything"), ExitFailed},
-		{exitf(ExitCheck, "lost"), ExitCheck},
+		{exit.Errorf(ExitCheck, "lost"), ExitCheck},
 		{fmt.Errorf("dial: %w", client.ErrUnreachable), ExitUnreachable},
 		{context.DeadlineExceeded, ExitDeadline},
 		{problem(http.StatusForbidden, "forbidden"), ExitForbidden},
@@ -66,7 +71,7 @@ func TestExitCodes(t *testing.T) {
 		{problem(http.StatusServiceUnavailable, api.CodeNotReady), ExitUnavailable},
 		{problem(http.StatusInternalServerError, api.CodeInternal), ExitFailed},
 	} {
-		if got := codeOf(test.err); got != test.want {
+		if got := exit.Code(test.err); got != test.want {
 			t.Errorf("%v: exit code %d, want %d", test.err, got, test.want)
 		}
 	}
@@ -79,9 +84,8 @@ func TestExitCodes(t *testing.T) {
 
 // Every command has help with an example, and every flag an environment variable.
 func TestEveryCommandIsExplained(t *testing.T) {
-	a := &app{getenv: func(string) (string, bool) { return "", false }}
-	root := a.root()
-	everyCommand(root, func(c *cobra.Command) {
+	root := testApp(program.Default).tree
+	cli.EveryCommand(root, func(c *cobra.Command) {
 		if strings.HasPrefix(c.CommandPath(), "ringmaster help") || strings.HasPrefix(c.CommandPath(), "ringmaster completion") {
 			return
 		}
@@ -94,24 +98,24 @@ func TestEveryCommandIsExplained(t *testing.T) {
 			}
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if named := strings.Contains(f.Usage, environmentName(f.Name)); named == isOnlyGiven(f) {
+			if named := strings.Contains(f.Usage, settings.Variable(f.Name)); named == settings.IsOnlyGiven(f) {
 				t.Errorf("%s: help names the variable of --%s: %v, want %v", c.CommandPath(), f.Name, named, !named)
 			}
 		})
 	})
 }
 
-func TestOutcomeHint(t *testing.T) {
-	late := exitf(ExitDeadline, "no answer")
-	a := &app{behaviors: []*actors.Behavior{counter.Behavior()}}
-	for call, want := range map[[2]string]string{
-		{"counter", "Add"}: "\n  check its outcome: ringmaster outcome counter/a Add --idempotency-key k",
-		{"counter", "Get"}: "",
-		{"purse", "Look"}:  "\n  if it was a command, check its outcome: ringmaster outcome purse/a Look --idempotency-key k",
-	} {
-		err := a.withOutcomeHint(late, call[0], []string{call[0] + "/a", call[1]}, "k")
-		if err.Error() != "no answer"+want || codeOf(err) != ExitDeadline {
-			t.Errorf("%v: %v", call, err)
-		}
+// The documented constants are those that commands exit with.
+func TestExportedExitCodes(t *testing.T) {
+	exported := []int{
+		ExitOK, ExitFailed, ExitUsage, ExitUnreachable, ExitUnavailable,
+		ExitNotFound, ExitDeadline, ExitForbidden, ExitCheck, ExitIncomplete,
+	}
+	used := []int{
+		exit.OK, exit.Failed, exit.Usage, exit.Unreachable, exit.Unavailable,
+		exit.NotFound, exit.Deadline, exit.Forbidden, exit.Check, exit.Incomplete,
+	}
+	if !slices.Equal(exported, used) {
+		t.Errorf("exported %v, used %v", exported, used)
 	}
 }

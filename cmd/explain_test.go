@@ -12,6 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,18 +33,18 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	for _, known := range knownErrorIDs {
 		see(known.err, errorIDOf(fmt.Errorf("start: %w", known.err), ExitFailed))
 	}
-	for exit := ExitFailed; exit <= ExitCheck; exit++ {
-		see(exit, errorIDOf(errors.New("anything"), exit))
+	for code := ExitFailed; code <= ExitCheck; code++ {
+		see(code, errorIDOf(errors.New("anything"), code))
 	}
 	for number := range messages.Code_name {
 		see(number, errorIDOf(&actors.Error{Code: messages.Code(number)}, ExitFailed))
 	}
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
-	see("index", errorIDOf(&problemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
-	see("reply", errorIDOf(&problemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
+	see("index", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
+	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
 	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden} {
-		see(code, errorIDOf(&problemError{Problem: api.Problem{Code: code}}, ExitFailed))
+		see(code, errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Code: code}}, ExitFailed))
 	}
 	for _, e := range api.ErrorCatalog() {
 		if !seen[e.ID] {
@@ -66,8 +68,7 @@ func TestErrorIDNotations(t *testing.T) {
 
 // Commands in explanations must exist.
 func TestExplanationsNameRealCommands(t *testing.T) {
-	a := &app{getenv: func(string) (string, bool) { return "", false }}
-	root := a.root()
+	root := testApp(program.Default).tree
 	for _, e := range api.ErrorCatalog() {
 		for _, step := range e.Next {
 			_, line, found := strings.Cut(step, "ringmaster ")

@@ -8,7 +8,11 @@ import (
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/gctune"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // Main runs the command line with the process's arguments and exits. Unless GOGC is set, it
@@ -16,7 +20,7 @@ import (
 func Main(behaviors ...*actors.Behavior) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	if os.Getenv("GOGC") == "" {
-		tuneGC(ctx)
+		gctune.Start(ctx)
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -38,7 +42,7 @@ func (s signalError) exitCode() int {
 	if n, ok := s.Signal.(syscall.Signal); ok {
 		return exitSignal + int(n)
 	}
-	return ExitFailed
+	return exit.Failed
 }
 
 // Streams are the standard streams of a command.
@@ -66,8 +70,12 @@ func Run(ctx context.Context, args []string, streams Streams, behaviors ...*acto
 	if answered {
 		return ExitOK
 	}
-	app := &app{behaviors: behaviors, streams: streams, getenv: os.LookupEnv, program: self, args: args}
-	root := app.root()
+	app := newApp(cli.Env{
+		Terminal:  term.Terminal{In: streams.In, Out: streams.Out, Err: streams.Err, NoColor: os.Getenv("NO_COLOR") != ""},
+		Behaviors: behaviors, Program: self, Version: version, Getenv: os.LookupEnv,
+	})
+	app.args = args
+	root := app.tree
 	root.SetArgs(args)
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)

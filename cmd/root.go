@@ -1,58 +1,73 @@
 package cmd
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/actorcmd"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/inspectcmd"
+	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
+	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 )
 
+// app is one command line with its tree of commands.
 type app struct {
-	behaviors []*actors.Behavior
-	streams   Streams
-	getenv    func(string) (string, bool)
+	*cli.Env
+	tree  *cobra.Command
+	hints program.Hints
 	// args is the command line.
 	args []string
 	// started is set once the command line is valid.
 	started bool
 
-	color      string
-	quiet      bool
 	configFile string
-	// nodeConfig has the flags of the node command.
-	nodeConfig *nodeConfig
+	// node has the flags of the node command.
+	node *noderun.Settings
 	// sources are those of this command's flags.
-	sources sources
-
-	// top is the root command. program is what the user types to run it, and reach the
-	// flags that select the same nodes; see pasteable.
-	top     *cobra.Command
-	program program.Program
-	reach   string
+	sources settings.Sources
 }
+
+// newApp builds the commands for an environment.
+func newApp(env cli.Env) *app {
+	a := &app{Env: &env}
+	a.tree = a.root()
+	a.hints = program.Hints{Name: a.Program.Name(), Root: a.tree}
+	a.Rewrite = a.hints.Rewrite
+	cli.EveryCommand(a.tree, func(c *cobra.Command) {
+		c.Long, c.Example = a.Pasteable(c.Long), a.Pasteable(c.Example)
+		c.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = a.Pasteable(f.Usage) })
+	})
+	return a
+}
+
+// fresh returns an app with the same environment and separate flags.
+func (a *app) fresh() *app { return newApp(*a.Env) }
 
 // The groups of commands in the help text.
 const (
 	groupRun     = "run"
-	groupInspect = "look"
+	groupInspect = "inspect"
 	groupUse     = "use"
-	groupDevelop = "make"
+	groupDevelop = "develop"
 	groupOperate = "operate"
-	groupVerify  = "prove"
+	groupVerify  = "verify"
 )
 
 func (a *app) root() *cobra.Command {
-	a.program.Executable = cmp.Or(a.program.Executable, ownName)
 	root := &cobra.Command{
-		Use:         a.program.ShellName(),
-		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.program.Name()},
+		Use:         a.Program.ShellName(),
+		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.Program.Name()},
 		Short:       "Run, inspect and call replicated Go actors",
 		Long: `Ringmaster runs actors on a cluster of nodes. The nodes find each other by
 gossip and replicate the state of every actor.
@@ -64,7 +79,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		PersistentPreRunE: a.prepare,
-		Args:              knownCommand,
+		Args:              cli.KnownCommand,
 		RunE:              func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.AddGroup(
@@ -75,8 +90,8 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		&cobra.Group{ID: groupVerify, Title: "Verify:"},
 		&cobra.Group{ID: groupDevelop, Title: "Develop:"},
 	)
-	root.PersistentFlags().StringVar(&a.color, "color", "auto", "auto, always or never; auto respects NO_COLOR")
-	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "print only data and errors")
+	root.PersistentFlags().StringVar(&a.Color, "color", "auto", "auto, always or never; auto respects NO_COLOR")
+	root.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "print only data and errors")
 	root.PersistentFlags().StringVar(&a.configFile, "config", "", "YAML or TOML file with values for flags")
 	_ = root.MarkPersistentFlagFilename("config", "yaml", "yml", "toml")
 	add := func(group string, commands ...*cobra.Command) {
@@ -85,71 +100,27 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 			root.AddCommand(c)
 		}
 	}
+	env := a.Env
 	add(groupRun, a.devCommand(), a.nodeCommand())
-	add(groupInspect, a.statusCommand(), a.membersCommand(), a.ringCommand(), a.partitionsCommand(), a.kindsCommand(),
-		a.actorsCommand(), a.actorCommand(), a.indexesCommand(), a.failingCommand(), a.watchCommand(), a.treeCommand(), a.eventsCommand(), a.dashboardCommand(), a.probeCommand(),
+	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env), actorcmd.Kinds(env),
+		actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Failing(env), inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
 		a.doctorCommand(), a.debugCommand())
-	add(groupUse, a.callCommand(), a.outcomeCommand(), a.benchCommand())
-	add(groupOperate, a.configCommand(), a.rebalanceCommand(), a.backupCommand(), a.restoreCommand(), a.recoverCommand(), a.upgradeCommand(), a.certsCommand())
-	add(groupOperate, a.keyringCommand(), a.accessCommand(), a.joinTokenCommand(), a.subscriptionCommand())
-	add(groupVerify, a.simCommand(), a.chaosCommand(), a.auditCommand())
-	add(groupDevelop, a.newCommand(), a.generateCommand(), a.labCommand())
-	root.AddCommand(a.versionCommand(), a.explainCommand())
+	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), benchCommand(env))
+	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env), operatecmd.Recover(env), operatecmd.Upgrade(env), securitycmd.Certs(env))
+	add(groupOperate, securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env), actorcmd.Subscription(env))
+	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))
+	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))
+	root.AddCommand(versionCommand(env), explainCommand(env))
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
+	// The commands that cobra adds afterwards name no variables in their help.
+	root.SetUsageTemplate(usageTemplate)
+	cli.EveryCommand(root, settings.DescribeVariables)
 	root.InitDefaultHelpCmd()
 	strictHelp(root)
-	a.program.AddCompletion(root)
-	everyCommand(root, describeEnvironment)
-	everyCommand(root, lenientFlags)
-	a.top = root
-	everyCommand(root, func(c *cobra.Command) {
-		c.Long, c.Example = a.pasteable(c.Long), a.pasteable(c.Example)
-		c.Flags().VisitAll(func(f *pflag.Flag) { f.Usage = a.pasteable(f.Usage) })
-	})
+	a.Program.AddCompletion(root)
+	cli.EveryCommand(root, flagvalue.MakeLenient)
 	return root
-}
-
-func everyCommand(c *cobra.Command, do func(*cobra.Command)) {
-	do(c)
-	for _, sub := range c.Commands() {
-		everyCommand(sub, do)
-	}
-}
-
-// environmentName is the environment variable of a flag.
-func environmentName(flag string) string {
-	return "RINGMASTER_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-}
-
-// onlyGiven disables the environment variable of a flag. A destructive command must not
-// pick its cluster from a variable that was set for harmless ones.
-func onlyGiven(f *pflag.FlagSet, name string) {
-	f.Lookup(name).Annotations = map[string][]string{onlyGivenKey: nil}
-}
-
-const onlyGivenKey = "ringmaster_only_given"
-
-func isOnlyGiven(f *pflag.Flag) bool {
-	_, is := f.Annotations[onlyGivenKey]
-	return is || f.Name == "help"
-}
-
-// describeEnvironment adds the environment variables to the help texts of flags.
-func describeEnvironment(c *cobra.Command) {
-	describe := func(f *pflag.Flag) {
-		if !isOnlyGiven(f) && !strings.Contains(f.Usage, environmentName(f.Name)) {
-			f.Usage += " [" + environmentName(f.Name) + "]"
-		}
-	}
-	for made := c; made != nil; made = made.Parent() {
-		if name := made.Name(); made.HasParent() && (name == "completion" || name == "help") {
-			return // cobra's own
-		}
-	}
-	c.LocalNonPersistentFlags().VisitAll(describe)
-	c.PersistentFlags().VisitAll(describe)
-	c.SetUsageTemplate(usageTemplate)
 }
 
 // usageTemplate is cobra's template with flags wrapped at 78 columns.
@@ -180,16 +151,31 @@ Use "{{.CommandPath}} [command] --help" for more information.{{end}}
 
 // prepare sets the flags that are not on the command line.
 func (a *app) prepare(c *cobra.Command, _ []string) error {
-	a.noteReach(c.Flags())
-	from, err := a.configure(c.Flags())
-	if !slices.Contains([]string{"auto", "always", "never"}, a.color) {
-		err = errors.Join(err, fmt.Errorf("--color %q: use auto, always or never", a.color))
+	a.hints.NoteReach(c.Flags())
+	from, err := a.configure(c)
+	if !slices.Contains([]string{"auto", "always", "never"}, a.Color) {
+		err = errors.Join(err, fmt.Errorf("--color %q: use auto, always or never", a.Color))
 	}
 	if err != nil {
 		return err
 	}
 	a.started, a.sources = true, from
 	return nil
+}
+
+// configure applies the environment and then the configuration file, which a variable may name.
+func (a *app) configure(c *cobra.Command) (settings.Sources, error) {
+	from, err := settings.FromEnvironment(c.Flags(), a.Getenv)
+	if a.configFile != "" {
+		err = errors.Join(err, settings.FromFile(c, a.configFile, from))
+	}
+	return from, err
+}
+
+func (a *app) warnOfVariables(c *cobra.Command) {
+	for _, warning := range settings.MisspelledVariables(c) {
+		a.Say("warning: %s", warning)
+	}
 }
 
 // strictHelp makes 'help' reject unknown commands. cobra would show the root's help.
@@ -203,8 +189,8 @@ func strictHelp(root *cobra.Command) {
 		if err != nil {
 			return err
 		}
-		if err := knownCommand(c, rest); err != nil {
-			return &exitError{ExitUsage, err}
+		if err := cli.KnownCommand(c, rest); err != nil {
+			return exit.With(exit.Usage, err)
 		}
 		c.InitDefaultHelpFlag()
 		return c.Help()
@@ -215,7 +201,7 @@ func strictHelp(root *cobra.Command) {
 // it is unknown, it reports that instead.
 func flagError(c *cobra.Command, err error) error {
 	if c.HasSubCommands() {
-		if unknown := knownCommand(c, c.Flags().Args()); unknown != nil {
+		if unknown := cli.KnownCommand(c, c.Flags().Args()); unknown != nil {
 			return unknown
 		}
 	}
@@ -231,29 +217,4 @@ func flagError(c *cobra.Command, err error) error {
 		return fmt.Errorf("%w. Did you mean --%s?", err, near)
 	}
 	return err
-}
-
-// knownCommand rejects unknown commands and suggests the most similar one.
-func knownCommand(c *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	var names []string
-	for _, sub := range c.Commands() {
-		names = append(names, sub.Name())
-	}
-	if near := actors.Nearest(args[0], names); near != "" {
-		return fmt.Errorf("unknown command %q. Did you mean %q?", args[0], near)
-	}
-	return fmt.Errorf("unknown command %q", args[0])
-}
-
-// between checks the number of arguments; what describes them.
-func between(least, most int, what string) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		if len(args) < least || len(args) > most {
-			return fmt.Errorf("%s takes %s; got %s", c.CommandPath(), what, quantity(len(args), "argument"))
-		}
-		return nil
-	}
 }

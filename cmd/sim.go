@@ -3,8 +3,6 @@ package cmd
 import (
 	"context"
 	"errors"
-	"fmt"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,28 +11,31 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // simConfig holds the flags of sim.
 type simConfig struct {
-	simJob
+	simdriver.Job
 	seeds      int
 	jobs       int
 	timeLimit  time.Duration
 	shrink     int
 	only       string
 	report     string
-	out        output
+	out        cli.Output
 	listPlants bool
 	listFaults bool
 	worker     bool
 	strict     bool
 }
 
-func (a *app) simCommand() *cobra.Command {
-	var h simConfig
+func simCommand(env *cli.Env) *cobra.Command {
+	var cfg simConfig
 	c := &cobra.Command{
 		Use:   "sim",
 		Short: "Test this program's behaviors on simulated failing clusters",
@@ -60,123 +61,112 @@ reported with a timeline, a picture and a command that repeats it. Exits with
   ringmaster sim --strict --hint order.Place.item=tea
   ringmaster sim --plant no-dedup
   ringmaster sim --backup monday.tar`,
-		Args: between(0, 0, "no arguments"),
-		RunE: func(c *cobra.Command, _ []string) error { return a.sim(c.Context(), &h) },
+		Args: cli.NoArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return runSim(c.Context(), env, &cfg) },
 	}
 	f := c.Flags()
-	f.IntVar(&h.seeds, "seeds", 0, "number of seeds to run; default: 20, or 1 with --seed")
-	f.Uint64Var(&h.Seed, "seed", 0, "first seed; default: 1")
-	f.DurationVar(&h.Duration, "duration", time.Minute, "virtual time with faults in each run")
-	f.IntVar(&h.Nodes, "nodes", 0, "nodes per cluster; default: 3 to 5, depending on the seed")
-	f.IntVar(&h.Clients, "clients", 6, "number of clients")
-	f.IntVar(&h.Actors, "actors", 10, "actors of each kind in use at the same time")
-	f.StringSliceVar(&h.Kinds, "kind", nil, "kinds to simulate; default: all kinds of this program")
-	f.StringSliceVar(&h.Faults, "faults", nil, "faults to inject (see --list-faults), or none; default: depending on the seed")
-	f.StringVar(&h.only, "only", "", "inject only these faults, named as in a report, or none")
-	f.StringVar(&h.Requests, "requests", "", "make only the requests in this file of a report")
-	f.StringArrayVar(&h.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
-	f.BoolVar(&h.Overflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
-	strictFlag(c, &h.strict)
-	f.Uint64Var(&h.Shuffle, "shuffle", 0, "seed for another order of events with the same faults")
-	f.StringSliceVar(&h.Plant, "plant", nil, "defects to enable in the engine, to test the simulation (see --list-plants)")
-	f.BoolVar(&h.listPlants, "list-plants", false, "list the defects for --plant")
-	f.BoolVar(&h.listFaults, "list-faults", false, "list the faults for --faults")
-	f.BoolVar(&h.Works, "tasks", false, "run the tasks of the behaviors instead of making up their results")
-	f.BoolVar(&h.Works, "works", false, "the same as --tasks")
+	f.IntVar(&cfg.seeds, "seeds", 0, "number of seeds to run; default: 20, or 1 with --seed")
+	f.Uint64Var(&cfg.Seed, "seed", 0, "first seed; default: 1")
+	f.DurationVar(&cfg.Duration, "duration", simdriver.DefaultDuration, "virtual time with faults in each run")
+	f.IntVar(&cfg.Nodes, "nodes", 0, "nodes per cluster; default: 3 to 5, depending on the seed")
+	f.IntVar(&cfg.Clients, "clients", simdriver.DefaultClients, "number of clients")
+	f.IntVar(&cfg.Actors, "actors", simdriver.DefaultActors, "actors of each kind in use at the same time")
+	f.StringSliceVar(&cfg.Kinds, "kind", nil, "kinds to simulate; default: all kinds of this program")
+	f.StringSliceVar(&cfg.Faults, "faults", nil, "faults to inject (see --list-faults), or none; default: depending on the seed")
+	f.StringVar(&cfg.only, "only", "", "inject only these faults, named as in a report, or none")
+	f.StringVar(&cfg.Requests, "requests", "", "make only the requests in this file of a report")
+	f.StringArrayVar(&cfg.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
+	f.BoolVar(&cfg.AllowOverflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
+	strictFlag(c, &cfg.strict)
+	f.Uint64Var(&cfg.Shuffle, "shuffle", 0, "seed for another order of events with the same faults")
+	f.StringSliceVar(&cfg.Plant, "plant", nil, "defects to enable in the engine, to test the simulation (see --list-plants)")
+	f.BoolVar(&cfg.listPlants, "list-plants", false, "list the defects for --plant")
+	f.BoolVar(&cfg.listFaults, "list-faults", false, "list the faults for --faults")
+	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks of the behaviors instead of making up their results")
+	f.BoolVar(&cfg.Tasks, "works", false, "the same as --tasks")
 	_ = f.MarkHidden("works")
-	f.StringVar(&h.Backup, "backup", "", "start each run from this backup and call its actors first")
-	f.IntVar(&h.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
-	f.DurationVar(&h.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
-	f.IntVar(&h.shrink, "shrink", 200, "number of runs to reduce a failure")
-	f.StringVar(&h.report, "report", "ringmaster-sim", "directory for the failure report")
-	f.BoolVar(&h.worker, "worker", false, "run jobs from standard input")
+	f.StringVar(&cfg.Backup, "backup", "", "start each run from this backup and call its actors first")
+	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
+	f.DurationVar(&cfg.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
+	f.IntVar(&cfg.shrink, "shrink", 200, "number of runs to reduce a failure")
+	f.StringVar(&cfg.report, "report", "ringmaster-sim", "directory for the failure report")
+	f.BoolVar(&cfg.worker, "worker", false, "run jobs from standard input")
 	_ = f.MarkHidden("worker")
 	complete := func(flag string, names []string) {
 		_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	}
-	complete("kind", a.simKinds())
+	complete("kind", env.Kinds())
 	complete("plant", plantNames())
 	complete("faults", sim.Classes())
-	h.out.flags(c)
+	cfg.out.AddFlags(c)
 	return c
 }
 
-func (a *app) sim(ctx context.Context, h *simConfig) error {
+func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	switch {
-	case h.worker:
-		return a.simWork(ctx)
-	case h.listPlants:
-		return a.simPlants(h)
-	case h.listFaults:
-		return a.simFaults(h)
+	case cfg.worker:
+		return simdriver.Work(ctx, env.Behaviors)
+	case cfg.listPlants:
+		return simPlants(env, cfg)
+	case cfg.listFaults:
+		return simFaults(env, cfg)
 	}
-	if err := a.simCheck(h); err != nil {
+	if err := simCheck(env, cfg); err != nil {
 		return err
 	}
-	seeds := make([]uint64, h.seeds)
-	for i := range seeds {
-		seeds[i] = h.Seed + uint64(i)
-	}
-	executable, err := a.program.Restartable(ctx, "sim")
+	executable, err := env.Program.Restartable(ctx, "sim")
 	if err != nil {
 		return err
 	}
-	worker := slices.Concat([]string{executable}, a.program.Prefix, []string{"sim", "--worker"})
-	pool := &simPool{app: a, worker: worker, job: h.simJob, jobs: h.jobs, timeLimit: h.timeLimit}
-	sum, err := pool.run(ctx, seeds)
+	worker := slices.Concat([]string{executable}, env.Program.Prefix, []string{"sim", "--worker"})
+	driver := &simdriver.Driver{Behaviors: env.Behaviors, Say: env.Say, Command: worker, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit}
+	sum, err := driver.Run(ctx, cfg.seeds)
 	if err != nil {
 		return err
 	}
 	if sum.Failure != nil {
-		a.simExplain(h, sum.Failure)
+		driver.Explain(sum.Failure, cfg.shrink, cfg.report)
+		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
-	if err := a.print(&h.out, sum, func(p *page) { sum.text(p) }, func() []string { return []string{sum.Verdict} }); err != nil {
+	if err := env.Print(&cfg.out, sum, func(p *term.Page) { simText(p, sum) }, func() []string { return []string{sum.Verdict} }); err != nil {
 		return err
 	}
 	if sum.Failure != nil {
-		return exitf(ExitCheck, "seed %d failed", sum.Failure.Seed)
+		return exit.Errorf(exit.Check, "seed %d failed", sum.Failure.Seed)
 	}
-	return requireComplete(h.strict, sum.Missing)
+	return requireComplete(cfg.strict, sum.Missing)
 }
 
 // simCheck validates the flags and sets defaults that depend on other flags.
-func (a *app) simCheck(h *simConfig) error {
-	if err := h.out.check(); err != nil {
+func simCheck(env *cli.Env, cfg *simConfig) error {
+	if err := cfg.out.Check(); err != nil {
 		return err
 	}
-	if h.seeds == 0 {
-		h.seeds = 20
-		if h.Seed != 0 {
-			h.seeds = 1
+	if cfg.seeds == 0 {
+		cfg.seeds = 20
+		if cfg.Seed != 0 {
+			cfg.seeds = 1
 		}
 	}
-	h.Seed = max(h.Seed, 1)
-	h.Only = sim.ParseOnly(h.only)
-	if h.seeds < 1 || h.jobs < 1 || h.Duration <= 0 || h.Nodes < 0 || h.Clients < 1 || h.Actors < 1 || h.timeLimit <= 0 {
-		return exitf(ExitUsage, "--seeds, --jobs, --duration, --nodes, --clients, --actors and --patience must be positive")
+	cfg.Seed = max(cfg.Seed, 1)
+	cfg.Only = sim.ParseOnly(cfg.only)
+	if cfg.seeds < 1 || cfg.jobs < 1 || cfg.Duration <= 0 || cfg.Nodes < 0 || cfg.Clients < 1 || cfg.Actors < 1 || cfg.timeLimit <= 0 {
+		return exit.Errorf(exit.Usage, "--seeds, --jobs, --duration, --nodes, --clients, --actors and --patience must be positive")
 	}
-	if len(a.behaviors) == 0 {
-		return exitf(ExitUsage, "this program has no behaviors to simulate")
+	if len(env.Behaviors) == 0 {
+		return exit.Errorf(exit.Usage, "this program has no behaviors to simulate")
 	}
-	if err := a.simFits(h); err != nil {
+	if err := cfg.CheckBackup(env.Behaviors); err != nil {
 		return err
 	}
-	err := errors.Join(known("kind", h.Kinds, a.simKinds()), known("fault", h.Faults, append(sim.Classes(), "none")), known("defect", h.Plant, plantNames()))
+	err := errors.Join(known("kind", cfg.Kinds, env.Kinds()), known("fault", cfg.Faults, append(sim.Classes(), "none")), known("defect", cfg.Plant, plantNames()))
 	if err != nil {
 		return err
 	}
-	if err := a.simConfigOf(h.simJob, nil).Validate(); err != nil {
-		return exitf(ExitUsage, "%w", err)
+	if err := cfg.Config(env.Behaviors, nil).Validate(); err != nil {
+		return exit.Errorf(exit.Usage, "%w", err)
 	}
 	return nil
-}
-
-func (a *app) simKinds() []string {
-	var kinds []string
-	for _, b := range a.behaviors {
-		kinds = append(kinds, b.Kind())
-	}
-	return kinds
 }
 
 func plantNames() []string {
@@ -187,34 +177,6 @@ func plantNames() []string {
 	return names
 }
 
-// simFits rejects a damaged backup, and one with kinds that this run does not include.
-func (a *app) simFits(h *simConfig) error {
-	if h.Backup == "" {
-		return nil
-	}
-	r, err := backup.Open(h.Backup)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	report, err := backup.Verify(r)
-	if err != nil {
-		return err
-	}
-	if len(report.Problems) > 0 {
-		return exitf(ExitCheck, "the backup is damaged or incomplete: %s", report.Problems[0])
-	}
-	for _, k := range r.Manifest().GetKinds() {
-		runs := slices.ContainsFunc(a.behaviors, func(b *actors.Behavior) bool {
-			return b.Kind() == k.GetKind() && b.Version() >= k.GetVersion() && (len(h.Kinds) == 0 || slices.Contains(h.Kinds, b.Kind()))
-		})
-		if !runs && !actors.ReservedKind(k.GetKind()) {
-			return exitf(ExitUsage, "the backup has actors of kind %[2]q version %[1]d, which this program does not run", k.GetVersion(), k.GetKind())
-		}
-	}
-	return nil
-}
-
 // known rejects unknown names and suggests the most similar one.
 func known(what string, names, all []string) error {
 	for _, name := range names {
@@ -222,14 +184,14 @@ func known(what string, names, all []string) error {
 			continue
 		}
 		if near := actors.Nearest(name, all); near != "" {
-			return exitf(ExitUsage, "unknown %s %q. Did you mean %q?", what, name, near)
+			return exit.Errorf(exit.Usage, "unknown %s %q. Did you mean %q?", what, name, near)
 		}
-		return exitf(ExitUsage, "unknown %s %q; use %s", what, name, strings.Join(all, ", "))
+		return exit.Errorf(exit.Usage, "unknown %s %q; use %s", what, name, strings.Join(all, ", "))
 	}
 	return nil
 }
 
-func (a *app) simPlants(h *simConfig) error {
+func simPlants(env *cli.Env, cfg *simConfig) error {
 	type plant struct {
 		Name   string `json:"name"`
 		Breaks string `json:"breaks"`
@@ -239,106 +201,20 @@ func (a *app) simPlants(h *simConfig) error {
 	for _, d := range sim.Defects() {
 		list = append(list, plant{d.Name, d.Breaks, string(d.Needs)})
 	}
-	return a.print(&h.out, list, func(p *page) {
+	return env.Print(&cfg.out, list, func(p *term.Page) {
 		rows := make([][]string, len(list))
 		for i, d := range list {
 			rows[i] = []string{d.Name, d.Needs, d.Breaks}
 		}
-		p.table([]string{"DEFECT", "NEEDS", "VIOLATES"}, rows)
+		p.Table([]string{"DEFECT", "NEEDS", "VIOLATES"}, rows)
 	}, plantNames)
 }
 
-func (a *app) simFaults(h *simConfig) error {
+func simFaults(env *cli.Env, cfg *simConfig) error {
 	names := sim.Classes()
-	return a.print(&h.out, names, func(p *page) {
+	return env.Print(&cfg.out, names, func(p *term.Page) {
 		for _, name := range names {
-			p.linef("%s", name)
+			p.Linef("%s", name)
 		}
 	}, func() []string { return names })
-}
-
-// simExplain reduces a failure and writes its report.
-func (a *app) simExplain(h *simConfig, f *simFailure) {
-	f.Again = a.pasteable(h.command(f.run.Repeat))
-	if f.run.Lost {
-		return // the run ended its process, and would end this one
-	}
-	a.say("seed %d failed: %s", f.Seed, f.Violations[0])
-	job := h.simJob
-	job.Seed = f.Seed
-	b, done, err := openedBackup(job.Backup)
-	if err != nil {
-		a.say("%v", err)
-		return
-	}
-	defer done()
-	cfg := a.simConfigOf(job, b)
-	var r *sim.Result
-	if h.shrink > 0 {
-		a.say("reducing the failure in up to %d runs", h.shrink)
-		_, r = sim.Shrink(cfg, nil, h.shrink)
-	} else {
-		r = sim.Run(cfg, nil)
-	}
-	if r.OK() {
-		f.Timeline = []string{"the seed does not fail when run again in another process: something other than the seed affects the run"}
-		return
-	}
-	f.FaultsBefore, f.Faults = f.run.faults(), r.Schedule
-	f.RequestsBefore, f.Requests, f.Actors = f.run.Requests, r.Requests, r.Involved()
-	path, err := r.Write(h.report)
-	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), a.pasteable(h.command(r.Repeat))
-	if err != nil {
-		a.say("%v", err)
-		return
-	}
-	f.Report, f.Picture = path, ""
-	if picture := r.Picture(); picture != "" {
-		f.Picture = filepath.Join(path, picture)
-	}
-}
-
-// command converts the test flags that repeat a run to a command line.
-func (h *simConfig) command(repeat string) string {
-	repeat, requests, scripted := strings.Cut(repeat, " -sim.requests=") // the last flag, already quoted
-	flags := strings.Fields(strings.ReplaceAll(" "+repeat, " -sim.", " --"))
-	add := func(name, value string) {
-		if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") }) {
-			flags = append(flags, "--"+name+"="+quoted(value))
-		}
-	}
-	if h.Duration != time.Minute {
-		add("duration", h.Duration.String())
-	}
-	if h.Nodes != 0 {
-		add("nodes", fmt.Sprint(h.Nodes))
-	}
-	if h.Clients != 6 {
-		add("clients", fmt.Sprint(h.Clients))
-	}
-	if h.Actors != 10 {
-		add("actors", fmt.Sprint(h.Actors))
-	}
-	if len(h.Kinds) > 0 {
-		add("kind", strings.Join(h.Kinds, ","))
-	}
-	if len(h.Faults) > 0 {
-		add("faults", strings.Join(h.Faults, ","))
-	}
-	if h.Works {
-		add("tasks", "true")
-	}
-	if h.Backup != "" {
-		add("backup", h.Backup)
-	}
-	if h.Overflow {
-		add("allow-overflow", "true")
-	}
-	for _, hint := range h.Hints {
-		flags = append(flags, "--hint="+quoted(hint))
-	}
-	if scripted {
-		flags = append(flags, "--requests="+requests)
-	}
-	return ownName + " sim " + strings.Join(flags, " ")
 }

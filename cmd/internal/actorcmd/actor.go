@@ -1,0 +1,167 @@
+package actorcmd
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Actor returns the command 'actor'.
+func Actor(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "actor",
+		Short:   "Inspect or delete an actor",
+		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor history counter/alice\n  ringmaster actor delete counter/alice --yes",
+		Args:    cli.KnownCommand,
+		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env))
+	return c
+}
+
+func inspectCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var maxLag time.Duration
+	c := &cobra.Command{
+		Use:     "inspect KIND/KEY",
+		Short:   "Show an actor's committed state, timers, buckets and pending sends",
+		Long:    "Shows the committed state of an actor without activating it.",
+		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
+		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, key, err := actorOf(args[0])
+			if err != nil {
+				return err
+			}
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				actor, err := nodeapi.Ask[api.ActorView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key), v.Headers(maxLag))
+				if err != nil {
+					return nil, err
+				}
+				return &cli.Result{Value: actor, Text: func(p *term.Page) { actorText(p, &actor) }, Names: func() []string { return []string{args[0]} }}, nil
+			})
+		},
+		ValidArgsFunction: env.CompleteActor,
+	}
+	v.AddFlags(c)
+	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
+	return c
+}
+
+func actorText(p *term.Page, actor *api.ActorView) {
+	p.Linef("%s/%s  version %d, behavior version %d, partition %d, state %s", actor.Kind, actor.Key, actor.Version,
+		actor.BehaviorVersion, actor.Partition, term.Size(uint64(actor.StateBytes)))
+	if actor.Note != "" {
+		p.Linef("  %s", actor.Note)
+		p.Data("  " + actor.Payload)
+	}
+	if len(actor.State) > 0 {
+		var state bytes.Buffer
+		if json.Indent(&state, actor.State, "  ", "  ") == nil {
+			p.Data("  " + state.String())
+		}
+	}
+	if len(actor.Timers) > 0 {
+		var rows [][]string
+		for _, t := range actor.Timers {
+			if t.Cron != "" {
+				t.Every = t.Cron + " (" + t.Zone + ")"
+			}
+			if t.MissedMax > 0 {
+				t.Policy += fmt.Sprintf(" up to %d", t.MissedMax)
+			}
+			rows = append(rows, []string{t.Name, t.Due.Format(time.RFC3339), t.Method, t.Every, t.Policy, string(t.Request)})
+		}
+		p.Linef("")
+		p.Table([]string{"TIMER", "DUE", "METHOD", "EVERY", "MISSED", "REQUEST"}, rows)
+	}
+	if len(actor.Buckets) > 0 {
+		var rows [][]string
+		for _, b := range actor.Buckets {
+			entries := strconv.FormatUint(b.Entries, 10)
+			if b.More {
+				entries = "more than " + entries
+			}
+			rows = append(rows, []string{b.Bucket, entries})
+		}
+		p.Linef("")
+		p.Table([]string{"BUCKET", "ENTRIES"}, rows)
+	}
+	if len(actor.Sends) > 0 {
+		var rows [][]string
+		for _, s := range actor.Sends {
+			rows = append(rows, []string{s.To, s.Method, s.Since.Format(time.RFC3339), strconv.FormatUint(uint64(s.Attempts), 10), s.Error})
+		}
+		p.Linef("")
+		p.Table([]string{"PENDING SEND TO", "METHOD", "SINCE", "ATTEMPTS", "ERROR"}, rows)
+		if more := actor.SendsTotal - uint64(len(actor.Sends)); more > 0 {
+			p.Linef("and %d more", more)
+		}
+	}
+}
+
+func deleteCommand(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var out cli.Output
+	var yes bool
+	var idempotencyKey string
+	c := &cobra.Command{
+		Use:   "delete KIND/KEY",
+		Short: "Delete an actor with its state, buckets and timers",
+		Long: `Permanently deletes an actor with its state, buckets and timers. Messages that
+it has already sent are still delivered. The next command to the same key
+creates a new actor.`,
+		Example: "  ringmaster actor delete counter/alice --yes",
+		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, key, err := actorOf(args[0])
+			if err != nil {
+				return err
+			}
+			if err := out.Check(); err != nil {
+				return err
+			}
+			if !yes {
+				return exit.Errorf(exit.Usage, "this permanently deletes %s with its state, buckets and timers; confirm with --yes", args[0])
+			}
+			if idempotencyKey == "" {
+				idempotencyKey = rand.Text()
+			}
+			nodes, err := r.NewClient()
+			if err != nil {
+				return err
+			}
+			defer nodes.Close()
+			_, _, err = nodes.Command(c.Context(), http.MethodDelete, nodeapi.ActorPath(kind, key), "", map[string]string{
+				api.HeaderIdempotencyKey: idempotencyKey, api.HeaderRequestTimeout: r.Timeout.String(),
+			})
+			if exit.Code(err) == exit.Deadline {
+				return exit.Errorf(exit.Deadline, "%w\n  it is safe to repeat it with --idempotency-key %s", err, program.Quote(idempotencyKey))
+			} else if err != nil {
+				return err
+			}
+			gone := api.DeleteView{Kind: kind, Key: key, Deleted: true}
+			return env.Print(&out, gone, func(p *term.Page) { p.Linef("deleted %s", args[0]) }, func() []string { return []string{args[0]} })
+		},
+		ValidArgsFunction: env.CompleteActor,
+	}
+	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
+	out.AddFlags(c)
+	c.Flags().BoolVar(&yes, "yes", false, "confirm")
+	c.Flags().StringVar(&idempotencyKey, "idempotency-key", "", "idempotency key for safe retries; default: random")
+	return c
+}

@@ -1,0 +1,192 @@
+package actorcmd
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Actors returns the command 'actors'.
+func Actors(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var maxLag time.Duration
+	var prefix, after string
+	var where []string
+	var limit int
+	var count, partial bool
+	c := &cobra.Command{
+		Use:   "actors [KIND]",
+		Short: "List actors of a kind, or count actors per kind",
+		Long: `Lists the actors of a kind by key, one page at a time. Without a kind, counts
+the actors of every kind. This activates no actor.
+
+--where selects actors by indexed fields (see 'ringmaster indexes'). It
+compares with =, <, <=, >, >= or "starts with", and joins conditions with
+"and".`,
+		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'",
+		Args:    cli.Between(0, 1, "no arguments, or one kind"),
+		RunE: func(c *cobra.Command, args []string) error {
+			if limit < 1 || limit > directory.ListLimitMax {
+				return exit.Errorf(exit.Usage, "--limit %d: use 1 to %d", limit, directory.ListLimitMax)
+			}
+			if len(where) > 0 && len(args) == 0 {
+				return exit.Errorf(exit.Usage, "--where needs a kind: ringmaster actors KIND --where FILTER")
+			}
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				query := url.Values{"prefix": {prefix}}
+				if len(where) > 0 {
+					query.Set("where", strings.Join(where, " and "))
+				}
+				if partial {
+					query.Set("partial", "true")
+				}
+				switch {
+				case len(args) == 0:
+					return countKinds(ctx, env, c, query, v.Headers(maxLag))
+				case count:
+					return countActors(ctx, env, c, args[0], query, v.Headers(maxLag))
+				}
+				query.Set("after", after)
+				query.Set("limit", strconv.Itoa(limit))
+				list, err := nodeapi.Ask[api.ListView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.Headers(maxLag))
+				if err != nil {
+					return nil, withListHint(err, args[0], query)
+				}
+				warnPartial(env, list.Lacks)
+				return &cli.Result{Value: list, Text: func(p *term.Page) { listText(p, &list) }, Names: func() []string { return listNames(&list) }}, nil
+			})
+		},
+		ValidArgsFunction: env.CompleteKinds,
+	}
+	v.AddFlags(c)
+	c.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
+	c.Flags().StringArrayVar(&where, "where", nil, "only actors whose indexed fields match this `filter`")
+	c.Flags().StringVar(&after, "after", "", "continue after this key or cursor, to get the next page")
+	c.Flags().IntVar(&limit, "limit", 100, "maximum number of actors to list")
+	c.Flags().BoolVar(&partial, "partial", false, "leave out partitions that lost all replicas, instead of failing")
+	c.Flags().BoolVar(&count, "count", false, "print only the number of actors")
+	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
+	return c
+}
+
+// warnPartial names the partitions that a result lacks, whatever the output format.
+func warnPartial(env *cli.Env, lacks string) {
+	if lacks != "" {
+		env.Say("warning: the result lacks the actors of the lost %s", lacks)
+	}
+}
+
+// withListHint adds a hint to the error of a list. Errors of filters have their own advice.
+func withListHint(err error, kind string, query url.Values) error {
+	if query.Has("where") {
+		return err
+	}
+	return withKindHint(err, kind)
+}
+
+func listNames(list *api.ListView) []string {
+	var names []string
+	for _, l := range list.Actors {
+		names = append(names, list.Kind+"/"+l.Key)
+	}
+	return names
+}
+
+func listText(p *term.Page, list *api.ListView) {
+	if len(list.Actors) == 0 {
+		p.Linef("no matching actors of kind %s", list.Kind)
+		return
+	}
+	var rows [][]string
+	for _, l := range list.Actors {
+		row := []string{l.Key, strconv.FormatUint(l.Version, 10), term.Size(l.StateBytes), strconv.FormatUint(l.BehaviorVersion, 10)}
+		if l.IndexedValues != nil {
+			for _, value := range l.Values {
+				row = append(row, valueCell(value))
+			}
+		}
+		rows = append(rows, row)
+	}
+	header := []string{"KEY", "VERSION", "STATE", "BEHAVIOR"}
+	if list.Index == "" {
+		p.Table(header, rows)
+	} else {
+		p.Table(append(header, strings.Split(strings.ToUpper(list.Index), ",")...), rows)
+		p.Linef("at most %d ms old", list.MaxAgeMillis)
+	}
+	if list.Next != "" {
+		p.Linef("more actors: --after %s", program.Quote(list.Next))
+	}
+}
+
+func askCount(ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (api.CountView, error) {
+	query.Set("count", "true")
+	return nodeapi.Ask[api.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
+}
+
+func countActors(ctx context.Context, env *cli.Env, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (*cli.Result, error) {
+	n, err := askCount(ctx, c, kind, query, headers)
+	if err != nil {
+		return nil, withListHint(err, kind, query)
+	}
+	warnPartial(env, n.Lacks)
+	text := strconv.FormatUint(n.Count, 10)
+	return &cli.Result{Value: n, Text: func(p *term.Page) { p.Linef("%s", text) }, Names: func() []string { return []string{text} }}, nil
+}
+
+func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.Values, headers map[string]string) (*cli.Result, error) {
+	kinds, err := nodeapi.Get[api.KindsView](ctx, c, "/v1/kinds")
+	if err != nil {
+		return nil, err
+	}
+	_, views, err := c.NodeViews(ctx)
+	if err != nil {
+		return nil, err
+	}
+	leftover := map[string]bool{}
+	for _, v := range views {
+		for _, kind := range v.LeftoverKinds {
+			leftover[kind] = true
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(leftover)) {
+		kinds.Kinds = append(kinds.Kinds, api.KindView{Kind: kind})
+	}
+	counts := []api.CountView{}
+	var names []string
+	var rows [][]string
+	for _, k := range kinds.Kinds {
+		n, err := askCount(ctx, c, k.Kind, query, headers)
+		if leftover[k.Kind] && nodeapi.IsFinal(err) {
+			continue // its last actor was just deleted, or the caller may not list it
+		}
+		if err != nil {
+			return nil, err
+		}
+		if leftover[k.Kind] {
+			env.Say("no node serves the kind %s; see 'ringmaster status'", k.Kind)
+		}
+		counts = append(counts, n)
+		names = append(names, k.Kind)
+		rows = append(rows, []string{k.Kind, strconv.FormatUint(n.Count, 10)})
+	}
+	if len(counts) > 0 {
+		warnPartial(env, counts[0].Lacks)
+	}
+	return &cli.Result{Value: counts, Text: func(p *term.Page) { p.Table([]string{"KIND", "ACTORS"}, rows) }, Names: func() []string { return names }}, nil
+}

@@ -1,0 +1,138 @@
+package actorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Failing returns the command 'failing'.
+func Failing(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var limit int
+	c := &cobra.Command{
+		Use:   "failing [KIND[/KEY]]",
+		Short: "List, retry or discard failing timers, sends and tasks",
+		Long: `Lists the timers, sends and task results whose handlers fail, or that wait
+for another program. The cluster keeps them and retries with growing pauses.`,
+		Example: "  ringmaster failing\n  ringmaster failing order/1001 -o json\n  ringmaster failing retry --all",
+		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
+		RunE: func(c *cobra.Command, args []string) error {
+			query := failingQuery(args)
+			query.Set("limit", strconv.Itoa(limit))
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				list, err := nodeapi.Ask[api.FailingView](ctx, c, http.MethodGet, api.FailingPath+"?"+query.Encode(), v.Headers(0))
+				return showFailing(&list, false), err
+			})
+		},
+		ValidArgsFunction: env.CompleteKinds,
+	}
+	v.AddFlags(c)
+	c.Flags().IntVar(&limit, "limit", 100, "most rows, oldest first")
+	c.AddCommand(
+		failingActionCommand(env, "retry", "Retry failing work now", `Runs the work without waiting for its pause, and shows what still fails.
+Exits with 1 if any fails again.`),
+		failingActionCommand(env, "discard", "Discard failing work, so that it never runs", `Removes a timer or a task's result, and ends a send as rejected.
+A periodic timer continues at its next time. --all includes the sends behind
+a failing one if they fail too.`))
+	return c
+}
+
+// failingQuery selects the work of a kind or an actor, if the arguments name one.
+func failingQuery(args []string) url.Values {
+	query := url.Values{}
+	if len(args) == 0 {
+		return query
+	}
+	kind, key, named := strings.Cut(args[0], "/")
+	if query.Set("kind", kind); named {
+		query.Set("key", key)
+	}
+	return query
+}
+
+func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Command {
+	var v cli.View
+	var all, yes bool
+	c := &cobra.Command{
+		Use: action + " (ID... | --all [KIND[/KEY]])", Short: short, Long: long,
+		Example: fmt.Sprintf("  ringmaster failing %[1]s 12-0a1b2c3d4e5f\n  ringmaster failing %[1]s --all order", action),
+		RunE: func(c *cobra.Command, args []string) error {
+			query := url.Values{"id": args}
+			switch {
+			case all && len(args) > 1, !all && len(args) == 0:
+				return exit.Errorf(exit.Usage, "give IDs from 'ringmaster failing', or --all and at most one kind or actor")
+			case action == "discard" && !yes:
+				return exit.Errorf(exit.Usage, "discarded work never runs; confirm with --yes")
+			case all:
+				query = failingQuery(args)
+				query.Set("all", "true")
+			}
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				list, err := nodeapi.Ask[api.FailingView](ctx, c, http.MethodPost, api.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
+				return showFailing(&list, true), err
+			})
+		},
+	}
+	cli.RemoteFlags(c, &v.Remote, cli.ViewTimeout, "request timeout")
+	v.Out.AddFlags(c)
+	c.Flags().BoolVar(&all, "all", false, "select all failing work, or that of a kind or actor")
+	if action == "discard" {
+		c.Flags().BoolVar(&yes, "yes", false, "confirm")
+		c.Example = strings.ReplaceAll(c.Example, "\n", " --yes\n") + " --yes"
+	}
+	return c
+}
+
+// showFailing shows a list, and the results of a retry or discard if it acted.
+func showFailing(list *api.FailingView, acted bool) *cli.Result {
+	var ids []string
+	var rows [][]string
+	for i := range list.Work {
+		w := &list.Work[i]
+		origin := valueCell(w.Name)
+		if w.Behind > 0 {
+			origin += fmt.Sprintf(" (+%d waiting)", w.Behind)
+		}
+		ids = append(ids, w.ID)
+		rows = append(rows, []string{w.ID, w.Type, origin, valueCell(w.Actor), w.Method, strconv.Itoa(int(w.Attempts)), term.Ago(w.Since), valueCell(w.Reason)})
+	}
+	return &cli.Result{Value: list, Err: failingError(list), Names: func() []string { return ids }, Text: func(p *term.Page) {
+		if acted {
+			p.Linef("%d succeeded, %d failed again, %d discarded, %d in progress", list.Succeeded, list.Failed, list.Discarded, list.Pending)
+		}
+		if len(rows) > 0 {
+			p.Table([]string{"ID", "TYPE", "NAME OR SENDER", "ACTOR", "METHOD", "ATTEMPTS", "AGE", "ERROR"}, rows)
+		}
+		if more := list.Total - uint64(len(rows)); more > 0 {
+			p.Linef("and %d more", more)
+		} else if !acted && len(rows)+len(list.Unanswered) == 0 {
+			p.Linef("no failing timers, sends or tasks")
+		}
+	}}
+}
+
+// failingError returns why a result is incomplete or unsuccessful, or nil.
+func failingError(list *api.FailingView) error {
+	switch {
+	case len(list.Unanswered) > 0:
+		return exit.Errorf(exit.Unavailable, "the result leaves out %s: %s", term.Quantity(len(list.Unanswered), "partition"), list.Problem)
+	case len(list.NotFound) > 0:
+		return exit.Errorf(exit.NotFound, "%s: not failing now; 'ringmaster failing' lists what is", strings.Join(list.NotFound, ", "))
+	case list.Failed > 0:
+		return errors.New("some work failed again; the cluster keeps it")
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+package actorcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Kinds returns the command 'kinds'.
+func Kinds(env *cli.Env) *cobra.Command {
+	var v cli.View
+	list := func(c *cobra.Command, only string) error {
+		return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+			k, err := nodeapi.Get[api.KindsView](ctx, c, "/v1/kinds")
+			if err != nil {
+				return nil, err
+			}
+			return showKinds(&k, only)
+		})
+	}
+	c := &cobra.Command{
+		Use:     "kinds",
+		Short:   "List actor kinds and their methods",
+		Example: "  ringmaster kinds\n  ringmaster kinds describe counter",
+		Args:    cli.KnownCommand,
+		RunE:    func(c *cobra.Command, _ []string) error { return list(c, "") },
+	}
+	describe := &cobra.Command{
+		Use:               "describe KIND",
+		Short:             "Show request and reply types of a kind's methods",
+		Example:           "  ringmaster kinds describe counter\n  ringmaster kinds describe counter -o json",
+		Args:              cli.Between(1, 1, "one kind"),
+		RunE:              func(c *cobra.Command, args []string) error { return list(c, args[0]) },
+		ValidArgsFunction: env.CompleteKinds,
+	}
+	v.AddFlags(c)
+	v.AddFlags(describe)
+	c.AddCommand(describe)
+	return c
+}
+
+// showKinds lists all kinds, or describes one.
+func showKinds(k *api.KindsView, only string) (*cli.Result, error) {
+	var names []string
+	for _, kind := range k.Kinds {
+		names = append(names, kind.Kind)
+	}
+	if only == "" {
+		return &cli.Result{Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return names }}, nil
+	}
+	for _, kind := range k.Kinds {
+		if kind.Kind == only {
+			return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, &kind) }, Names: func() []string { return []string{only} }}, nil
+		}
+	}
+	text := fmt.Sprintf("no kind %q; the kinds are %s", only, strings.Join(names, ", "))
+	if near := actors.Nearest(only, names); near != "" {
+		text += fmt.Sprintf(". Did you mean %q?", near)
+	}
+	return nil, exit.Errorf(exit.NotFound, "%s", text)
+}
+
+func kindsText(p *term.Page, kinds []api.KindView) {
+	var rows [][]string
+	for _, k := range kinds {
+		var methods []string
+		for _, m := range k.Methods {
+			if !m.Internal {
+				methods = append(methods, m.Name)
+			}
+		}
+		rows = append(rows, []string{k.Kind, fmt.Sprint(k.Version), strings.Join(methods, " ")})
+	}
+	p.Table([]string{"KIND", "VERSION", "METHODS"}, rows)
+}
+
+func describeText(p *term.Page, k *api.KindView) {
+	p.Linef("%s, version %d", k.Kind, k.Version)
+	p.Linef("  state  %s", k.State)
+	var rows [][]string
+	for _, m := range k.Methods {
+		sort := "command"
+		if m.Query {
+			sort = "query"
+		}
+		if m.Internal {
+			sort = "internal"
+		}
+		rows = append(rows, []string{m.Name, sort, m.Request, m.Reply})
+	}
+	p.Linef("")
+	p.Table([]string{"METHOD", "TYPE", "REQUEST", "REPLY"}, rows)
+	p.Linef("")
+	p.Linef("64-bit integers are strings in JSON replies; requests may use numbers.")
+}

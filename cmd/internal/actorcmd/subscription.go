@@ -1,0 +1,202 @@
+package actorcmd
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/files"
+)
+
+// subscriptionTimeout is longer than a node waits for its partitions, so that it can name those
+// that are down.
+const subscriptionTimeout = 15 * time.Second
+
+const subscriptionName = "the name of a subscription"
+
+// Subscription returns the command 'subscription'.
+func Subscription(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "subscription",
+		Aliases: []string{"subscriptions"},
+		Short:   "Deliver events to HTTP endpoints",
+		Long: `A subscription posts the events of a kind to a URL, as signed CloudEvents: at
+least once, and in order for each actor. A failing event is retried until it
+succeeds or you skip it. These commands need the role admin.`,
+		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450\n  ringmaster subscription show chat",
+		Args:    cli.KnownCommand,
+		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(subscriptionCreateCommand(env), subscriptionUpdateCommand(env), subscriptionDeleteCommand(env),
+		subscriptionListCommand(env), subscriptionShowCommand(env), subscriptionListenCommand(env))
+	c.AddCommand(
+		changesSubscription(env, "paused", nil, &cobra.Command{
+			Use: "pause NAME", Short: "Stop delivering; events still expire", Example: "  ringmaster subscription pause chat",
+		}),
+		changesSubscription(env, "resumed", nil, &cobra.Command{
+			Use: "resume NAME", Short: "Continue after a pause or a restore", Example: "  ringmaster subscription resume chat",
+		}),
+		selectsEvents(env, "skipped", &cobra.Command{
+			Use: "skip NAME ID|failing", Short: "Set a failing event aside, so that later ones are delivered",
+			Example: "  ringmaster subscription skip chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription skip chat failing",
+		}),
+		selectsEvents(env, "resending", &cobra.Command{
+			Use: "resend NAME ID|failing|skipped", Short: "Send failing or skipped events again now",
+			Example: "  ringmaster subscription resend chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription resend chat skipped",
+		}))
+	return c
+}
+
+func subscriptionCreateCommand(env *cli.Env) *cobra.Command {
+	var m delivery.CreateRequest
+	var secretFile string
+	c := changesSubscription(env, "created", func() (_ any, err error) {
+		if m.Kind == "" || m.URL == "" {
+			return nil, exit.Errorf(exit.Usage, "a subscription needs --kind and --url")
+		}
+		m.Secret, err = secretText(secretFile)
+		return &m, err
+	}, &cobra.Command{
+		Use:   "create NAME --kind KIND --url URL",
+		Short: "Create a subscription",
+		Long: `Creates a subscription. Without --secret-file, it prints a new signing secret
+to standard output. The secret is never shown again.`,
+		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450",
+	})
+	c.Flags().StringVar(&m.Kind, "kind", "", "kind of the actors whose events are delivered")
+	c.Flags().StringVar(&m.From, "from", "now", "now, or start for the oldest events that are kept")
+	endpointFlags(c, &m.URL, &secretFile)
+	return c
+}
+
+func subscriptionUpdateCommand(env *cli.Env) *cobra.Command {
+	var m delivery.UpdateRequest
+	var secretFile string
+	c := changesSubscription(env, "updated", func() (_ any, err error) {
+		if m.Secret, err = secretText(secretFile); err == nil && m == (delivery.UpdateRequest{}) {
+			err = exit.Errorf(exit.Usage, "nothing to change; use --url, --secret-file or --new-secret")
+		}
+		return &m, err
+	}, &cobra.Command{
+		Use: "update NAME", Short: "Change the URL or the secret",
+		Example: "  ringmaster subscription update chat --url http://localhost:7451",
+	})
+	endpointFlags(c, &m.URL, &secretFile)
+	c.Flags().BoolVar(&m.NewSecret, "new-secret", false, "generate a new secret and print it")
+	settings.OnlyGiven(c.Flags(), "new-secret")
+	c.MarkFlagsMutuallyExclusive("new-secret", "secret-file")
+	return c
+}
+
+func endpointFlags(c *cobra.Command, address, secretFile *string) {
+	c.Flags().StringVar(address, "url", "", "endpoint that receives the events")
+	c.Flags().StringVar(secretFile, "secret-file", "", "file with the signing secret: 24 to 64 bytes in base64")
+	settings.OnlyGiven(c.Flags(), "url")
+	settings.OnlyGiven(c.Flags(), "secret-file")
+}
+
+func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
+	var yes bool
+	c := changesSubscription(env, "deleted", func() (any, error) {
+		if !yes {
+			return nil, exit.Errorf(exit.Usage, "this also deletes the subscription's undelivered events; confirm with --yes")
+		}
+		return struct{}{}, nil
+	}, &cobra.Command{
+		Use: "delete NAME", Short: "Delete a subscription and its undelivered events", Example: "  ringmaster subscription delete chat --yes",
+	})
+	c.Flags().BoolVar(&yes, "yes", false, "confirm")
+	return c
+}
+
+// changesSubscription completes a command that posts to the route of its name. body may be nil.
+func changesSubscription(env *cli.Env, done string, body func() (any, error), c *cobra.Command) *cobra.Command {
+	v := subscriptionView(c)
+	c.Args = cli.Between(1, 1, subscriptionName)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		text := []byte("{}")
+		if body != nil {
+			m, err := body()
+			if err == nil {
+				text, err = api.JSONText(m)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
+			d, err := nodeapi.Send[delivery.Definition](ctx, client, http.MethodPost, subscriptionPath(c, args[0]), string(text))
+			if d.Secret != "" && v.Out.Format == "name" {
+				env.Say("its secret, shown only once, is %s", d.Secret)
+			}
+			return &cli.Result{Value: d, Names: func() []string { return []string{d.Name} }, Text: func(p *term.Page) {
+				if d.Secret == "" {
+					p.Linef("%s subscription %s", done, d.Name)
+					return
+				}
+				env.Say("%s subscription %s; its secret is shown only once", done, d.Name)
+				p.Data(d.Secret)
+			}}, err
+		})
+	}
+	return c
+}
+
+// selectsEvents completes the commands skip and resend.
+func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
+	v := subscriptionView(c)
+	c.Args = cli.Between(2, 2, subscriptionName+", and an event's ID or the word failing")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
+			s, err := nodeapi.Ask[delivery.Selected](ctx, client, http.MethodPost, subscriptionPath(c, args[0])+"&event="+url.QueryEscape(args[1]), nil)
+			return &cli.Result{Value: s, Names: func() []string { return args[:1] }, Text: func(p *term.Page) {
+				p.Linef("%s %s", done, term.Quantity(int(s.Events), "event"))
+			}}, err
+		})
+	}
+	return c
+}
+
+// subscriptionView adds the flags for the connection and the output.
+func subscriptionView(c *cobra.Command) *cli.View {
+	v := &cli.View{}
+	cli.RemoteFlags(c, &v.Remote, subscriptionTimeout, "request timeout")
+	v.Out.AddFlags(c)
+	return v
+}
+
+func subscriptionPath(c *cobra.Command, name string) string {
+	return delivery.Path + "/" + c.Name() + "?name=" + url.QueryEscape(name)
+}
+
+// secretText returns the secret in a file; "" without a file.
+func secretText(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	secret, err := readWebhookSecret(file)
+	return secret.Text(), err
+}
+
+func readWebhookSecret(file string) (webhook.Secret, error) {
+	text, err := files.ReadText(file)
+	if err != nil {
+		return nil, exit.Errorf(exit.Usage, "--secret-file: %w", err)
+	}
+	secret, err := webhook.ParseSecret(string(text))
+	if err != nil {
+		return nil, exit.Errorf(exit.Usage, "--secret-file %s: %w", file, err)
+	}
+	return secret, nil
+}

@@ -1,0 +1,116 @@
+package actorcmd
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+func subscriptionListCommand(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List subscriptions and their progress", Example: "  ringmaster subscription list", Args: cli.NoArguments}
+	v := subscriptionView(c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
+			list, err := nodeapi.Get[delivery.List](ctx, client, delivery.Path)
+			return &cli.Result{Value: list, Text: func(p *term.Page) { subscriptionsText(p, list.Subscriptions...) }, Names: func() (names []string) {
+				for _, s := range list.Subscriptions {
+					names = append(names, s.Name)
+				}
+				return names
+			}}, err
+		})
+	}
+	return c
+}
+
+func subscriptionShowCommand(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "show NAME", Short: "Show the failing and skipped events of a subscription", Example: "  ringmaster subscription show chat", Args: cli.Between(1, 1, subscriptionName)}
+	v := subscriptionView(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
+			s, err := nodeapi.Get[delivery.Status](ctx, client, subscriptionPath(c, args[0]))
+			return &cli.Result{Value: s, Text: func(p *term.Page) { undeliveredText(p, &s) }, Names: func() (ids []string) {
+				for i := range s.Events {
+					ids = append(ids, s.Events[i].ID)
+				}
+				return ids
+			}}, err
+		})
+	}
+	return c
+}
+
+func subscriptionsText(p *term.Page, list ...*delivery.Status) {
+	if len(list) == 0 {
+		p.Linef("no subscriptions; see 'ringmaster subscription create --help'")
+		return
+	}
+	var rows [][]string
+	for _, s := range list {
+		row := []string{s.Name, s.Kind, s.State}
+		for _, n := range []uint64{s.Delivered, s.Queued, s.Failing, s.Skipped, s.Gaps} {
+			row = append(row, term.Thousands(int64(n)))
+		}
+		rows = append(rows, append(row, withoutControls(s.URL)))
+	}
+	p.Table([]string{"NAME", "KIND", "STATE", "DELIVERED", "QUEUED", "FAILING", "SKIPPED", "GAPS", "URL"}, rows)
+	for _, s := range list {
+		switch s.State {
+		case delivery.StatePaused:
+			if s.Gone {
+				p.Linef("the endpoint of %s answered 410 Gone; fix it, or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
+			}
+			p.Linef("%s is paused, and its events can expire; run 'ringmaster subscription resume %[1]s'", s.Name)
+		case delivery.StateStalled:
+			p.Linef("%s has full queues, and newer events can expire; check its endpoint", s.Name)
+		}
+		if s.Gaps > 0 {
+			p.Linef("%s has gaps: events expired before their delivery", s.Name)
+		}
+		if n := len(s.Unavailable); n > 0 {
+			p.Linef("the counts of %s lack %s that did not answer; see 'ringmaster status'", s.Name, term.Quantity(n, "partition"))
+		}
+	}
+}
+
+func undeliveredText(p *term.Page, s *delivery.Status) {
+	subscriptionsText(p, s)
+	if len(s.Events) == 0 {
+		return
+	}
+	var rows [][]string
+	for i := range s.Events {
+		e := &s.Events[i]
+		next := "now"
+		switch wait := time.Until(e.NextAttempt).Round(time.Second); {
+		case e.Skipped:
+			next = "skipped"
+		case s.Paused:
+			next = "paused"
+		case wait > 0:
+			next = "in " + api.FormatDuration(wait)
+		}
+		rows = append(rows, []string{e.ID, e.Key, e.Type, strconv.Itoa(int(e.Attempts)), next, withoutControls(e.Error)})
+	}
+	p.Data("")
+	p.Table([]string{"EVENT", "KEY", "TYPE", "ATTEMPTS", "RETRY", "ERROR"}, rows)
+	if more := int(s.Failing+s.Skipped) - len(rows); more > 0 {
+		p.Linef("and %d more", more)
+	}
+}
+
+// withoutControls keeps a text from an endpoint, such as a name in its certificate, from
+// controlling the terminal.
+func withoutControls(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
+}

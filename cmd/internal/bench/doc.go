@@ -1,0 +1,6 @@
+// Package bench is the load generator. Each client sends its next command when the reply to the
+// previous one arrives. Afterwards, [Run.Verify] reads every key back and compares it with the
+// recorded outcomes, which shows whether an acknowledged command was lost or applied twice.
+//
+// Every run uses new keys, so it assumes only that nobody else writes to them.
+package bench

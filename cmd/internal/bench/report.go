@@ -1,0 +1,37 @@
+package bench
+
+// Report is the result of a bench run.
+type Report struct {
+	Workload   string  `json:"workload"`
+	Clients    int     `json:"clients"`
+	Keys       int     `json:"keys"`
+	ValueBytes int     `json:"value_bytes"`
+	DurationS  float64 `json:"duration_s"`
+
+	OpsPerS float64 `json:"ops_per_s"`
+	P50Ms   float64 `json:"p50_ms"`
+	P99Ms   float64 `json:"p99_ms"`
+	P999Ms  float64 `json:"p999_ms"`
+	MaxMs   float64 `json:"max_ms"`
+	// MaxGapMs is the longest outage of a key: the time with pending calls and no success.
+	MaxGapMs float64 `json:"max_gap_ms"`
+
+	// Acknowledged counts successful commands, including the warm-up; Errors all others,
+	// including Unknown, those without a known outcome.
+	Acknowledged int64  `json:"acknowledged"`
+	Unknown      int64  `json:"unknown"`
+	Errors       int64  `json:"errors"`
+	ErrorSample  string `json:"error_sample,omitempty"`
+	// Lost counts acknowledged commands without an effect, Duplicated effects that no
+	// command explains.
+	Lost       int64 `json:"lost"`
+	Duplicated int64 `json:"duplicated"`
+	// Verified counts the keys that were read back, Unread those that could not be read.
+	Verified int `json:"verified"`
+	Unread   int `json:"unread"`
+
+	// ClientCPUS is the CPU time of this process during the measurement in seconds,
+	// ClientCPUUsPerOp the time per command in microseconds.
+	ClientCPUS       float64 `json:"client_cpu_s"`
+	ClientCPUUsPerOp float64 `json:"client_cpu_us_per_op"`
+}

@@ -1,0 +1,109 @@
+package certdir
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+)
+
+// Pair is a certificate in the directory or below.
+type Pair struct{ Dir, owner string }
+
+// pairs lists the certificates of nodes and clients that have a key beside them.
+func (d *Dir) pairs() ([]Pair, error) {
+	files, err := Files(d.Path)
+	var list []Pair
+	for _, file := range files {
+		dir, owner := filepath.Dir(file), strings.TrimSuffix(filepath.Base(file), ".crt")
+		if (owner == certs.NodeOwner || owner == certs.ClientOwner) && exists(filepath.Join(dir, owner+".key")) {
+			list = append(list, Pair{dir, owner})
+		}
+	}
+	return list, err
+}
+
+// File is the path of the certificate.
+func (p Pair) File() string { return filepath.Join(p.Dir, p.owner+".crt") }
+
+// Renew replaces all certificates of nodes and clients, after it has replaced the CA if ca is
+// set. rotating reports whether a previous CA is still accepted.
+func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
+	authority, lifetime, err := d.issuer()
+	if err != nil {
+		return nil, false, err
+	}
+	if ca {
+		authority, err = certs.Rotate(d.Path, certs.Options{})
+		if errors.Is(err, certs.ErrRotating) {
+			return nil, false, exit.Errorf(exit.Usage, "%w; renew certificates with 'ringmaster certs renew', or remove the previous CA with 'ringmaster certs renew --finish-ca'", err)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+	}
+	pairs, err := d.pairs()
+	if err != nil {
+		return nil, false, err
+	}
+	for _, pair := range pairs {
+		old, err := certs.Load(pair.Dir, pair.owner)
+		if err != nil {
+			return nil, false, exit.Errorf(exit.Usage, "%w", err)
+		}
+		next, err := authority.Renew(old.Certificates[0].Leaf, lifetime)
+		if err != nil {
+			return nil, false, err
+		}
+		if err := errors.Join(certs.WriteFile(filepath.Join(pair.Dir, certs.CAFile), authority.Roots()), next.Write(pair.Dir, pair.owner)); err != nil {
+			return nil, false, err
+		}
+	}
+	return pairs, authority.Rotating(), nil
+}
+
+// FinishCA removes the previous CA, unless the directory still has a certificate from it or
+// confirm returns an error. It returns the name of the remaining CA, which confirm also gets.
+func (d *Dir) FinishCA(confirm func(issuer string) error) (string, error) {
+	authority, err := d.authority()
+	if err != nil {
+		return "", err
+	}
+	pairs, err := d.pairs()
+	if err != nil {
+		return "", err
+	}
+	issuer := authority.Certificate().Subject.String()
+	for _, pair := range pairs {
+		c, err := certs.Load(pair.Dir, pair.owner)
+		if err != nil {
+			return "", exit.Errorf(exit.Usage, "%w", err)
+		}
+		if leaf := c.Certificates[0].Leaf; leaf.Issuer.String() != issuer {
+			return "", exit.Errorf(exit.Usage, "%s is of the previous CA %s; run 'ringmaster certs renew%s' first", pair.File(), leaf.Issuer, d.Flag())
+		}
+	}
+	if err := confirm(issuer); err != nil {
+		return "", err
+	}
+	if authority, err = certs.FinishRotation(d.Path); err != nil {
+		return "", err
+	}
+	for _, pair := range pairs {
+		if err := certs.WriteFile(filepath.Join(pair.Dir, certs.CAFile), authority.Roots()); err != nil {
+			return "", err
+		}
+	}
+	return issuer, nil
+}
+
+// Flag is the --certs-dir flag for suggested commands; empty for the default.
+func (d *Dir) Flag() string {
+	if d.Path == "certs" {
+		return ""
+	}
+	return " --certs-dir " + program.Quote(d.Path)
+}

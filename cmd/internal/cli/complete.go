@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+)
+
+// CompleteKinds completes the first argument with a kind of this program.
+func (env *Env) CompleteKinds(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return env.Kinds(), cobra.ShellCompDirectiveNoFileComp
+}
+
+// CompleteActor completes KIND/.
+func (env *Env) CompleteActor(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	var words []string
+	for _, b := range env.Behaviors {
+		words = append(words, b.Kind()+"/")
+	}
+	return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+}
+
+// CompleteCall completes KIND/ and then a method of that kind.
+func (env *Env) CompleteCall(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	if len(args) != 1 {
+		return env.CompleteActor(c, args, typed)
+	}
+	var words []string
+	kind, _, _ := strings.Cut(args[0], "/")
+	if b := env.Behavior(kind); b != nil {
+		for _, m := range b.Methods() {
+			words = append(words, m.Name)
+		}
+	}
+	return words, cobra.ShellCompDirectiveNoFileComp
+}
+
+// CompleteMember completes the name of a member, which it gets from the cluster.
+func CompleteMember(r *nodeapi.Remote) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		nodes, err := r.NewClient()
+		if err != nil || len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		defer nodes.Close()
+		m, err := nodeapi.Get[api.MembersView](c.Context(), nodes, "/v1/members")
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return MemberNames(&m), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// MemberNames returns the names of the current members.
+func MemberNames(v *api.MembersView) []string {
+	var names []string
+	for _, m := range v.Members {
+		if m.Standing != api.StandingFormer {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,72 @@
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"syscall"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+)
+
+// dialAll connects to addresses concurrently, closes the connections, and returns the errors.
+func dialAll(ctx context.Context, addresses []string) map[string]error {
+	type result struct {
+		address string
+		err     error
+	}
+	results := make(chan result, len(addresses))
+	dialer := net.Dialer{Timeout: nodeapi.PeerTimeout}
+	for _, address := range addresses {
+		go func() {
+			conn, err := dialer.DialContext(ctx, "tcp", address)
+			if err == nil {
+				conn.Close()
+			}
+			results <- result{address, plainDial(err)}
+		}()
+	}
+	all := map[string]error{}
+	for range addresses {
+		r := <-results
+		all[r.address] = r.err
+	}
+	return all
+}
+
+// plainDial shortens the error of a dial, whose address the caller names.
+func plainDial(err error) error {
+	var timeout net.Error
+	switch op, _ := errors.AsType[*net.OpError](err); {
+	case err == nil:
+		return nil
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return errors.New("connection refused, nothing listens there")
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return fmt.Errorf("no answer within %v", nodeapi.PeerTimeout)
+	case op != nil:
+		return op.Err
+	}
+	return err
+}
+
+// served returns the certificate that a node presents to clients.
+func (d *doctor) served(ctx context.Context, address string) (*x509.Certificate, error) {
+	cfg, err := d.Remote.TLSConfig()
+	if err != nil {
+		return nil, err
+	}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: nodeapi.PeerTimeout}, Config: cfg}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, plainDial(err)
+	}
+	defer conn.Close()
+	if secure, ok := conn.(*tls.Conn); ok && len(secure.ConnectionState().PeerCertificates) > 0 {
+		return secure.ConnectionState().PeerCertificates[0], nil
+	}
+	return nil, errors.New("no certificate")
+}

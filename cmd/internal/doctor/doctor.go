@@ -1,0 +1,102 @@
+// Package doctor checks this machine, the settings of its node, and a running cluster. A check
+// changes nothing, and connects only to the given addresses and to those that members advertise.
+// Each problem comes with a fix.
+package doctor
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
+)
+
+// Config says what to check.
+type Config struct {
+	Remote nodeapi.Remote
+	// AddrGiven is set if the user chose the addresses of Remote.
+	AddrGiven bool
+	// Node has the settings of the node on this machine; nil: unknown.
+	Node *noderun.Settings
+	// SettingsErr is why these settings are invalid.
+	SettingsErr error
+	// Ports has the node's addresses with their defaults.
+	Ports cluster.Config
+	// ConfigFile is the node's configuration file, which may contain a key.
+	ConfigFile string
+	// Log gets what the node would log while it reads its files.
+	Log io.Writer
+}
+
+// doctor has what the checks need.
+type doctor struct {
+	Config
+	*nodeapi.Snapshot
+}
+
+// check is one check.
+type check struct {
+	name string
+	run  func(*doctor, context.Context) Finding
+}
+
+// Report is the result of all checks.
+type Report struct {
+	Failures int       `json:"failures"`
+	Warnings int       `json:"warnings"`
+	Checks   []Finding `json:"checks"`
+}
+
+// Examine runs all checks. Those of the cluster are skipped if no node answered.
+func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
+	d := &doctor{cfg, state}
+	v := &Report{}
+	add := func(checks []check, skip string) {
+		for _, c := range checks {
+			f := skipped("%s", skip)
+			if skip == "" {
+				f = c.run(d, ctx)
+			}
+			f.Check = c.name
+			v.Checks = append(v.Checks, f)
+		}
+	}
+	add(machineChecks, "")
+	switch {
+	case d.SettingsErr != nil:
+		v.Checks = append(v.Checks, Finding{Check: "settings", Result: Failure, Detail: d.SettingsErr.Error(), Fix: "correct the setting"})
+		add(nodeChecks, "the node's settings are invalid")
+	case d.Node == nil:
+		add(nodeChecks, "the settings of this machine's node are unknown; add its --config FILE, or 'node' and its flags")
+	default:
+		add(nodeChecks, "")
+	}
+	if d.Status == nil {
+		v.Checks = append(v.Checks, d.unreachable())
+		add(clusterChecks, "no node answered")
+	} else {
+		add(clusterChecks, "")
+	}
+	for _, f := range v.Checks {
+		switch f.Result {
+		case Failure:
+			v.Failures++
+		case Warning:
+			v.Warnings++
+		}
+	}
+	return v
+}
+
+// unreachable is the finding if no node answered. That is normal before a node starts.
+func (d *doctor) unreachable() Finding {
+	text, fix, _ := strings.Cut(d.Err.Error(), "\n")
+	f := failure(fix, "%s", text)
+	if d.Node != nil && !d.AddrGiven {
+		f = warning("start the node, or choose a running one with --addr host:port", "%s", text)
+	}
+	f.Check = "cluster"
+	return f
+}

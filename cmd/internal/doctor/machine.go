@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/machine"
+)
+
+// machineChecks need no settings.
+var machineChecks = []check{
+	{"clock", (*doctor).checkClockSync},
+	{"open files", (*doctor).checkOpenFiles},
+	{"memory", (*doctor).checkMemory},
+}
+
+// Limits of the checks of a machine.
+const (
+	// openFilesMin is enough for 1,000 table files of the store and 3,000 connections.
+	openFilesMin = 4096
+	// memoryMin holds recent writes and the cache of the store, and a small heap.
+	memoryMin = 1 << 30
+	// spaceMin is where the store may run full within minutes.
+	spaceMin = 1 << 30
+	// syncSlow and syncTooSlow are the times of an fsync from which the disk limits calls,
+	// and from which elections may happen under load.
+	syncSlow    = 20 * time.Millisecond
+	syncTooSlow = 200 * time.Millisecond
+	syncRecords = 20
+	// tokenExpirySoon is shorter: tokens often live for weeks.
+	tokenExpirySoon = 7 * 24 * time.Hour
+)
+
+func (d *doctor) checkClockSync(context.Context) Finding {
+	synced, err := machine.ClockSynced()
+	switch {
+	case err != nil:
+		return skipped("%v", err)
+	case !synced:
+		return warning("run an NTP service such as chrony or systemd-timesyncd", "the system reports that its clock is not synchronized")
+	}
+	return passed("synchronized by a time service")
+}
+
+func (d *doctor) checkOpenFiles(context.Context) Finding {
+	limit, err := machine.OpenFilesMax()
+	switch {
+	case err != nil:
+		return skipped("%v", err)
+	case limit < openFilesMin:
+		return warning("raise the limit: LimitNOFILE=65536 in a systemd unit, or ulimit -n 65536", "programs started from here may open %d files and connections; a busy node needs %d", limit, openFilesMin)
+	}
+	return passed("programs started from here may open %d files and connections", limit)
+}
+
+func (d *doctor) checkMemory(context.Context) Finding {
+	memory, err := machine.Memory()
+	switch {
+	case err != nil:
+		return skipped("%v", err)
+	case memory < memoryMin:
+		return warning("give the node at least 1 GiB", "%s for all programs", term.Size(memory))
+	}
+	return passed("%s for all programs, %d processors", term.Size(memory), runtime.GOMAXPROCS(0))
+}

@@ -1,0 +1,97 @@
+package inspectcmd
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+)
+
+// probeConfig holds the flags of probe.
+type probeConfig struct {
+	addrs   []string
+	timeout time.Duration
+	wait    time.Duration
+}
+
+// probePaths are the paths of the two probes, as in Kubernetes.
+var probePaths = map[string]string{"live": "/healthz", "ready": "/readyz"}
+
+const (
+	probeTimeout  = 5 * time.Second
+	probeInterval = 300 * time.Millisecond
+)
+
+// Probe returns the command 'probe'.
+func Probe(env *cli.Env) *cobra.Command {
+	p := probeConfig{addrs: []string{cluster.DefaultListen}}
+	c := &cobra.Command{
+		Use:   "probe live|ready",
+		Short: "Check that nodes are alive or ready",
+		Long: `A liveness probe succeeds while the node's process works. A readiness probe
+succeeds when the node can serve and has caught up, so that the next node may
+be stopped. Both need no certificate or token.
+
+With --wait, the command returns as soon as the probe succeeds. With several
+addresses, all nodes must succeed.`,
+		Example: `  ringmaster probe ready
+  systemctl restart ringmaster && ringmaster probe ready --wait 5m`,
+		Args:      cli.Between(1, 1, "live or ready"),
+		ValidArgs: []string{"live", "ready"},
+		RunE: func(c *cobra.Command, args []string) error {
+			path := probePaths[args[0]]
+			if path == "" {
+				return exit.Errorf(exit.Usage, "unknown probe %q: use live or ready", args[0])
+			}
+			if !c.Flags().Changed("addr") {
+				p.useListenAddress(env.Getenv)
+			}
+			return runProbe(c.Context(), env, &p, args[0], path)
+		},
+	}
+	c.Flags().Var(flagvalue.Addresses(&p.addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
+	c.Flags().DurationVar(&p.timeout, "timeout", probeTimeout, "time limit of one attempt")
+	c.Flags().DurationVar(&p.wait, "wait", 0, "how long to repeat a failing probe")
+	return c
+}
+
+// useListenAddress selects the node whose environment the command shares, as in a container.
+func (p *probeConfig) useListenAddress(getenv func(string) (string, bool)) {
+	text, set := getenv(settings.Variable("listen"))
+	var listen string
+	if !set || flagvalue.Listen(&listen).Set(text) != nil {
+		return
+	}
+	host, port, err := net.SplitHostPort(listen)
+	if err != nil {
+		return
+	}
+	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+		host = "localhost"
+	}
+	p.addrs = []string{net.JoinHostPort(host, port)}
+}
+
+func runProbe(ctx context.Context, env *cli.Env, p *probeConfig, name, path string) error {
+	began := time.Now()
+	for {
+		err := nodeapi.Probe(ctx, nodeapi.Remote{Addrs: p.addrs, Timeout: p.timeout}, path)
+		if err == nil {
+			fmt.Fprintln(env.Out, name)
+			return nil
+		}
+		if ctx.Err() != nil || time.Since(began) >= p.wait || sleep.For(ctx, probeInterval) != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,298 @@
+package inspectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Status returns the command 'status'.
+func Status(env *cli.Env) *cobra.Command {
+	var v cli.View
+	c := &cobra.Command{
+		Use:   "status",
+		Short: "Show cluster health",
+		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
+name problems and fixes. Exits with 4 if a partition has no master, its master
+is blocked, or full disks make it reject commands.`,
+		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
+		Args:    cli.NoArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				merged, err := c.Status(ctx)
+				if err != nil {
+					return nil, err
+				}
+				o := &overview{merged}
+				o.askOwner(ctx, c)
+				s := &cli.Result{Value: o, Text: o.text, Names: func() []string { return []string{o.Word} }}
+				if err := o.unavailable(); err != nil {
+					s.Err = exit.With(exit.Unavailable, err)
+				}
+				return s, nil
+			})
+		},
+	}
+	v.AddFlags(c)
+	return c
+}
+
+// unavailable returns the error of a cluster that does not serve all partitions, or nil.
+func (o *overview) unavailable() error {
+	blocked := 0
+	for i := range o.Partitions {
+		if p := &o.Partitions[i]; p.ID != 0 && p.Blocked != "" {
+			blocked++
+		}
+	}
+	switch {
+	case o.Epoch == 0:
+		return errors.New("the cluster has not formed yet")
+	case o.WithMaster < o.PartitionCount:
+		return fmt.Errorf("%s without a master", term.Quantity(o.PartitionCount-o.WithMaster, "partition"))
+	case blocked > 0:
+		return fmt.Errorf("%s can't serve calls", term.Quantity(blocked, "partition"))
+	case o.hasAlert("writes_rejected"):
+		return errors.New("commands are rejected because disks are nearly full")
+	}
+	return nil
+}
+
+func (o *overview) hasAlert(name string) bool {
+	return slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Name == name })
+}
+
+// text prints the status.
+func (o *overview) text(p *term.Page) {
+	shade := map[string]term.Color{api.Healthy: term.Green, api.Degraded: term.Yellow}[o.Word]
+	if shade == "" {
+		shade = term.Red
+	}
+	verdict := p.Paint(shade, o.Word)
+	if o.Epoch == 0 {
+		p.Linef("%s  %s", verdict, strings.Join(o.Reasons, "\n  "))
+		return
+	}
+	p.Linef("%s  %s   epoch %d", verdict, o.Headline(), o.Epoch)
+	o.membersText(p)
+	o.clocksText(p)
+	o.missingText(p)
+	o.movesText(p)
+	for _, line := range slices.Concat(o.Cuts(), o.Unserved) {
+		p.Linef("  %s", line)
+	}
+	o.openStatesText(p)
+	// No replica of a lost partition will return or answer; its alert has the fix.
+	if o.CanLose < 0 && o.WithMaster < o.PartitionCount && !o.hasAlert("partitions_lost") {
+		p.Linef("  calls to partitions without a master fail until a majority of their replicas is up")
+		p.Linef("  stale reads may still work: ringmaster call KIND/KEY QUERY --max-lag 1h")
+	} else {
+		p.Linef("  failure tolerance: %s", o.FailureTolerance)
+	}
+	for _, fix := range o.Fixes {
+		if !slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Fix == fix }) {
+			p.Linef("  fix: %s", fix)
+		}
+	}
+	for _, a := range o.Alerts {
+		p.Wrapped("  problem: ", "    ", a.Message)
+		if a.Fix != "" {
+			p.Linef("    fix: %s", a.Fix)
+		}
+	}
+	for _, warning := range o.CertificateWarnings {
+		p.Wrapped("  ", "  ", warning)
+	}
+	for _, problem := range o.AccessProblems {
+		p.Wrapped("  access: ", "  ", problem)
+	}
+	if o.Upgrade != "" {
+		p.Wrapped("  ", "  ", o.Upgrade)
+	}
+	o.handlersText(p)
+	for _, t := range o.Troubled {
+		p.Linef("  %s", term.FailingActor(&t))
+	}
+}
+
+// handlersText names slow handlers. They run on workers, see docs/concepts/life.md.
+func (o *overview) handlersText(p *term.Page) {
+	var slow []string
+	for _, h := range o.Handlers[:min(3, len(o.Handlers))] {
+		if h.MeanMillis >= slowHandlerMillis || o.Workers.Waiting > 0 && h.MeanMillis >= 0.1 {
+			slow = append(slow, fmt.Sprintf("%s.%s (%.1f ms)", h.Kind, h.Method, h.MeanMillis))
+		}
+	}
+	if len(slow) > 0 {
+		p.Linef("  slow handlers, mean time: %s", strings.Join(slow, ", "))
+	}
+	switch w := o.Workers; {
+	case w.Waiting > 0:
+		p.Linef("  workers: %d in use, %s waiting, mean wait %.1f ms", w.Busy, term.Quantity(w.Waiting, "actor"), w.WaitMillis)
+	case w.Busy > 0 && len(slow) > 0:
+		p.Linef("  workers: %d in use, no actor waiting", w.Busy)
+	}
+}
+
+// slowHandlerMillis is the mean time from which status names a handler while no actor waits.
+const slowHandlerMillis = 5
+
+// ownerTimeout limits how long status waits for the ring owner. Status works without it.
+const ownerTimeout = time.Second
+
+// askOwner adds information of the ring owner, if it answers.
+func (o *overview) askOwner(ctx context.Context, c *nodeapi.Client) {
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
+	defer cancel()
+	if u, err := nodeapi.Get[api.UpgradeView](ctx, c, api.UpgradePath); err == nil && u.State != api.UpgradeNone {
+		o.Upgrade = u.Message
+	}
+	r, err := nodeapi.Get[api.RebalanceView](ctx, c, "/v1/rebalance")
+	if err != nil {
+		return
+	}
+	o.Rebalance, o.Problems = r.Mode, r.Problems
+	o.MovesUnderWay, o.MovesToCome = 0, 0
+	for i := range r.Moves {
+		if r.Moves[i].Since.IsZero() {
+			o.MovesToCome++
+		} else {
+			o.MovesUnderWay++
+		}
+	}
+	if o.MovesToCome > 0 {
+		o.Waits = r.Waits // only pending moves can be blocked
+	}
+	if r.Mode != api.RebalanceManual || r.Approved != nil {
+		return
+	}
+	if plan, err := nodeapi.Get[api.PlanView](ctx, c, "/v1/rebalance/plan"); err == nil {
+		o.MovesProposed = plan.Moving
+	}
+}
+
+// membersText lists the members that are not alive or have a state.
+func (o *overview) membersText(p *term.Page) {
+	for i := range o.Members {
+		m := &o.Members[i]
+		if m.State == "alive" && m.Standing == "" {
+			continue
+		}
+		line := fmt.Sprintf("  %s  %s  %s", m.Name, m.APIAddress, m.State)
+		switch m.State {
+		case "alive", "unreachable":
+		default:
+			if !m.Since.IsZero() {
+				line += " " + term.Ago(m.Since) + " ago"
+			}
+		}
+		if m.Standing != "" {
+			line += fmt.Sprintf(", %s for %s%s", p.Paint(term.Yellow, stateWord(m.Standing)), term.Ago(m.StandingSince), o.left(m))
+			if m.StandingReason != "" {
+				line += ": " + m.StandingReason
+			}
+		}
+		p.Linef("%s", line)
+	}
+}
+
+// stateWord returns the word for a member state. The API calls a node that is being
+// decommissioned "leaving".
+func stateWord(standing string) string {
+	if standing == api.StandingLeaving {
+		return "decommissioning"
+	}
+	return standing
+}
+
+// left returns what still has to move away from a member.
+func (o *overview) left(m *api.MemberStatus) string {
+	switch m.Standing {
+	case api.StandingDrained:
+		if m.Masters > 0 {
+			return fmt.Sprintf(", %s left", term.Quantity(m.Masters, "mastership"))
+		}
+	case api.StandingLeaving, api.StandingDead:
+		return fmt.Sprintf(", %s left", term.Quantity(m.Copies, "replica"))
+	}
+	return ""
+}
+
+// missingText lists the partitions that lack replicas, with the reason and the next step.
+func (o *overview) missingText(p *term.Page) {
+	for i := range o.Missing {
+		p.Either("  ", o.Missing[i].String(), o.Missing[i].Then)
+	}
+}
+
+// movesText prints moves, problems and hot partitions.
+func (o *overview) movesText(p *term.Page) {
+	warn := func(text string) { p.Linef("  %s", p.Paint(term.Yellow, text)) }
+	if o.MovesUnderWay+o.MovesToCome > 0 {
+		p.Linef("  %s running, %d pending", term.Quantity(o.MovesUnderWay, "move"), o.MovesToCome)
+	}
+	if o.MovesProposed > 0 {
+		warn(term.Quantity(o.MovesProposed, "move") + " would balance the cluster; review with: ringmaster rebalance plan")
+	} else if o.Waits != "" {
+		warn("moves blocked: " + o.Waits)
+	}
+	for _, problem := range o.Problems {
+		warn("problem: " + problem)
+	}
+	for _, name := range o.StillRun {
+		p.Linef("  %s is no longer a member; you can stop it", name)
+	}
+	for _, h := range o.Hot {
+		p.Linef("  hot partition: %d on %s, %s calls/s, %.0f times the mean", h.ID, h.Master, term.Thousands(int64(h.CallsPerSec)), h.Times)
+	}
+}
+
+// overview shows the status of a cluster.
+type overview struct{ *operator.ClusterStatus }
+
+func merge(first *api.Status, views map[string]*api.Status) *overview {
+	return &overview{operator.Merge(first, views)}
+}
+
+// clocksText lists the members whose clocks differ.
+func (o *overview) clocksText(p *term.Page) {
+	for i := range o.Members {
+		if text := o.Members[i].ClockText(); text != "" {
+			p.Linef("  %s  %s: %s of the others; timers may fire early or late. Sync it with NTP", o.Members[i].Name, o.Members[i].APIAddress, text)
+		}
+	}
+}
+
+// nodeStateEnds says what the commands do that end a state of a node.
+var nodeStateEnds = map[string]string{
+	api.OpenDrained: "end the drain of ", api.OpenLeaving: "keep ", api.OpenQuarantined: "end the quarantine of ",
+}
+
+// openStatesText lists the states that persist until a command ends them, with that
+// command. The list of members already describes the states of nodes.
+func (o *overview) openStatesText(p *term.Page) {
+	for _, s := range o.OpenStates {
+		commands := strings.Join(s.EndedBy, "  or  ")
+		if end := nodeStateEnds[s.Kind]; end != "" {
+			p.Either("  ", "to "+end+s.Node+": "+commands, "")
+			continue
+		}
+		since := ""
+		if !s.Since.IsZero() {
+			since = " (for " + term.Ago(s.Since) + ")"
+		}
+		p.Either("  ", s.Text+since, "end it with: "+commands)
+	}
+}

@@ -1,0 +1,69 @@
+package inspectcmd
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+)
+
+func TestStatusFailsIfAPartitionCannotServe(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(views map[string]*api.Status)
+		want   string
+	}{
+		"healthy":                  {func(map[string]*api.Status) {}, ""},
+		"blocked system partition": {func(v map[string]*api.Status) { v["id-n1"].Partitions[0].Blocked = "slow" }, ""},
+		"blocked master":           {func(v map[string]*api.Status) { v["id-n2"].Partitions[1].Blocked = "slow" }, "1 partition can't serve calls"},
+		"all masters blocked": {func(v map[string]*api.Status) {
+			v["id-n2"].Partitions[1].Blocked, v["id-n3"].Partitions[2].Outdated = "slow", "old"
+		}, "2 partitions can't serve calls"},
+		"full disks": {func(v map[string]*api.Status) {
+			v["id-n2"].Alerts = []api.Alert{{Name: "writes_rejected", FailsCalls: true}}
+		}, "commands are rejected because disks are nearly full"},
+		"one full disk": {func(v map[string]*api.Status) { v["id-n2"].Alerts = []api.Alert{{Name: "disk_full"}} }, ""},
+	} {
+		views := threeNodes()
+		test.change(views)
+		got := ""
+		if err := look(views).unavailable(); err != nil {
+			got = err.Error()
+		}
+		if got != test.want {
+			t.Errorf("%s: %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// While status waits for members that hang, the others notice it.
+func TestStatusAsksAgainAfterWaiting(t *testing.T) {
+	var asked atomic.Bool
+	hangs := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	defer hangs.Close()
+	answers := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s := threeNodes()["id-n1"]
+		if asked.Swap(true) {
+			s = without("n2", "n3")["id-n1"]
+		}
+		s.Members[0].APIAddress = r.Host
+		s.Members[1].APIAddress = strings.TrimPrefix(hangs.URL, "http://")
+		s.Members[2].APIAddress = s.Members[1].APIAddress
+		_ = json.NewEncoder(w).Encode(s)
+	}))
+	defer answers.Close()
+	r := nodeapi.Remote{Timeout: time.Minute, Addrs: []string{strings.TrimPrefix(answers.URL, "http://")}}
+	c, err := r.NewClient()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if o, err := c.Status(t.Context()); err != nil || o.Word != api.Unavailable {
+		t.Errorf("got %+v, %v; want %s", o, err, api.Unavailable)
+	}
+}

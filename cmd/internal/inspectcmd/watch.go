@@ -1,0 +1,173 @@
+package inspectcmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+type watched struct {
+	// Position is the --from value that continues after this event.
+	Position string `json:"position"`
+	api.EventView
+	// Gap is set if this entry reports that older events have been deleted.
+	Gap bool `json:"gap,omitempty"`
+}
+
+// watcher prints a stream of events.
+type watcher struct {
+	env *cli.Env
+	out cli.Output
+	// read decodes an event for printing.
+	read func(position, data string) (*line, error)
+	// limit ends the stream after so many events; 0: never.
+	limit, seen int
+}
+
+// line is a printable event.
+type line struct {
+	value any
+	text  func(*term.Page)
+	name  string
+}
+
+// actorLine decodes an event of an actor.
+func actorLine(position, data string) (*line, error) {
+	e := &watched{Position: position}
+	if err := json.Unmarshal([]byte(data), &e.EventView); err != nil {
+		return nil, err
+	}
+	return &line{e, e.text, e.Kind + "/" + e.Key}, nil
+}
+
+// Watch returns the command 'watch'.
+func Watch(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	w := &watcher{env: env, read: actorLine}
+	stream := &nodeapi.Stream{Handle: w.print, Say: env.Say}
+	c := &cobra.Command{
+		Use:   "watch KIND[/KEY]",
+		Short: "Stream events of an actor or kind",
+		Long: `Prints events as they are committed, until interrupted. Events of one actor
+arrive in order and exactly once. If the node goes down, the watch resumes at
+the next address of --addr. -o jsonl includes each event's position, from
+which a later watch can resume with --from.`,
+		Example: "  ringmaster watch room/lobby\n  ringmaster watch room --from start -o jsonl\n  ringmaster watch room/lobby --from POSITION",
+		Args:    cli.Between(1, 1, "KIND or KIND/KEY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, key, err := kindOrActor(args[0])
+			if err != nil {
+				return err
+			}
+			if err := w.out.Check(); err != nil {
+				return err
+			}
+			if w.limit < 0 {
+				return exit.Errorf(exit.Usage, "--limit %d must not be negative; 0 means no limit", w.limit)
+			}
+			if stream.Client, err = r.NewClient(); err != nil {
+				return err
+			}
+			defer stream.Client.Close()
+			if stream.Path = "/v1/actors/" + url.PathEscape(kind) + "/watch"; key != "" {
+				stream.Path = nodeapi.ActorPath(kind, key) + "/watch"
+			}
+			return stream.Run(c.Context())
+		},
+		ValidArgsFunction: env.CompleteActor,
+	}
+	cli.RemoteFlags(c, &r, cli.CallTimeout, "time limit for starting the watch")
+	w.out.AddFlags(c)
+	c.Flags().StringVar(&stream.From, "from", "now", "start position: start, now, or the position of an event")
+	c.Flags().IntVar(&w.limit, "limit", 0, "stop after this many events; 0: no limit")
+	return c
+}
+
+func (w *watcher) print(name, position, data string) error {
+	var l *line
+	var err error
+	switch name {
+	case api.EventGap:
+		l, err = gapLine(position, data)
+	default:
+		l, err = w.read(position, data)
+	}
+	if err != nil {
+		return fmt.Errorf("this version of ringmaster cannot read the event: %w", err)
+	}
+	if err := w.write(l); err != nil || name == api.EventGap {
+		return err
+	}
+	if w.seen++; w.seen == w.limit {
+		return nodeapi.ErrStop
+	}
+	return nil
+}
+
+// gapLine decodes the notice that older events have been deleted.
+func gapLine(position, data string) (*line, error) {
+	var gap api.GapView
+	if err := json.Unmarshal([]byte(data), &gap); err != nil {
+		return nil, err
+	}
+	e := &watched{Position: position, Gap: true}
+	e.Note = gap.Message
+	return &line{e, e.text, ""}, nil
+}
+
+func (w *watcher) write(l *line) error {
+	format := w.out.Format
+	if format == "json" {
+		format = "jsonl"
+	}
+	text, err := w.env.Render(format, l.value, l.text, func() []string { return []string{l.name} })
+	if err != nil {
+		return err
+	}
+	if format == "yaml" {
+		text = append([]byte("---\n"), text...)
+	}
+	_, err = w.env.Out.Write(text)
+	return err
+}
+
+func (e *watched) text(p *term.Page) {
+	switch {
+	case e.Gap:
+		p.Linef("%s", p.Paint(term.Yellow, "gap: "+e.Note))
+	default:
+		content := string(e.Event)
+		if content == "" {
+			content = e.Payload
+		}
+		var line bytes.Buffer
+		fmt.Fprintf(&line, "%s  %s/%s  %s  %s", e.Time.Local().Format("15:04:05.000"), e.Kind, e.Key, e.Type, content)
+		if p.Wide {
+			fmt.Fprintf(&line, "  %s", e.Position)
+		}
+		p.Data(line.String())
+	}
+}
+
+// kindOrActor splits KIND or KIND/KEY.
+func kindOrActor(text string) (kind, key string, err error) {
+	kind, key, hasKey := strings.Cut(text, "/")
+	if err := actors.ValidateKind(kind); err != nil {
+		return "", "", exit.Errorf(exit.Usage, "%q is neither KIND nor KIND/KEY: %w", text, err)
+	}
+	if hasKey && key == "" {
+		return "", "", exit.Errorf(exit.Usage, "%q: the key is missing; use KIND/KEY, or KIND for all actors of the kind", text)
+	}
+	return kind, key, nil
+}

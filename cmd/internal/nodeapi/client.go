@@ -1,0 +1,166 @@
+package nodeapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+)
+
+// answerGrace is added to the timeout, so that the node's own timeout error arrives.
+const answerGrace = time.Second
+
+// BodyMax limits the size of a response. The status of 4096 partitions fits.
+const BodyMax = 64 << 20
+
+// Client calls the HTTP API of nodes.
+type Client struct {
+	Remote Remote
+	http   *http.Client
+	Scheme string
+	// lost, if set, gets the error of each request that was sent but not answered.
+	lost func(addr string, err error)
+}
+
+// NewClient checks the settings and reads their files. It does not connect yet.
+func (r *Remote) NewClient() (*Client, error) {
+	c, err := r.TLSConfig()
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Addrs) == 0 {
+		return nil, exit.Errorf(exit.Usage, "--addr is empty; use the host:port of at least one node")
+	}
+	if r.Timeout <= 0 {
+		return nil, exit.Errorf(exit.Usage, "--timeout %v must be positive", r.Timeout)
+	}
+	scheme := "http"
+	if c != nil {
+		scheme = "https"
+	}
+	// A machine that is down does not refuse connections. It must not use up the time for
+	// the other nodes.
+	dialer := &net.Dialer{Timeout: r.Timeout / time.Duration(len(r.Addrs))}
+	transport := &http.Transport{TLSClientConfig: c, ForceAttemptHTTP2: true, Proxy: nil, DialContext: dialer.DialContext}
+	token, err := r.Token()
+	if err != nil {
+		return nil, err
+	}
+	return &Client{Remote: *r, http: access.Client(transport, token), Scheme: scheme}, nil
+}
+
+// Close closes idle connections.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// Request sends a request to one node.
+func (c *Client) Request(ctx context.Context, method, addr, path string, body string, headers map[string]string) (http.Header, []byte, error) {
+	var sent atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
+	req, err := http.NewRequestWithContext(ctx, method, c.Scheme+"://"+addr+path, strings.NewReader(body))
+	if err != nil {
+		return nil, nil, err
+	}
+	for name, value := range headers {
+		req.Header.Set(name, value)
+	}
+	unanswered := func(err error) error {
+		if c.lost != nil && sent.Load() {
+			c.lost(addr, err)
+		}
+		return err
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, nil, unanswered(err)
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, BodyMax))
+	if err != nil {
+		return nil, nil, unanswered(fmt.Errorf("%s: the response ended early: %w", addr, err))
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Header, text, nil
+	}
+	return resp.Header, nil, problemOf(addr, resp, text)
+}
+
+// First tries the nodes in order until one responds, also with an error.
+func (c *Client) First(ctx context.Context, method, path, body string, headers map[string]string) (http.Header, []byte, error) {
+	// Nodes have the same timeout, and their timeout error has the details.
+	ctx, cancel := context.WithTimeout(ctx, c.Remote.Timeout+answerGrace)
+	defer cancel()
+	var errs []error
+	for i, addr := range c.Remote.Addrs {
+		began := time.Now()
+		attempt, done := ctx, func() {}
+		if left := len(c.Remote.Addrs) - i; method == http.MethodGet && left > 1 {
+			// A healthy node answers a GET immediately.
+			attempt, done = context.WithTimeout(ctx, c.Remote.Timeout/time.Duration(len(c.Remote.Addrs)))
+		}
+		header, text, err := c.Request(attempt, method, addr, path, body, headers)
+		done()
+		var problem *ProblemError
+		if err == nil || errors.As(err, &problem) {
+			return header, text, err
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = &silentError{addr, time.Since(began).Round(100 * time.Millisecond)}
+		}
+		errs = append(errs, err)
+	}
+	if err := context.Cause(ctx); err != nil && ctx.Err() != nil {
+		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w", c.Remote.Timeout, strings.Join(c.Remote.Addrs, ", "), err)
+	}
+	return nil, nil, c.Remote.unreached(errors.Join(errs...))
+}
+
+// Get returns the view at a path.
+func Get[V any](ctx context.Context, c *Client, path string) (V, error) {
+	return Ask[V](ctx, c, http.MethodGet, path, nil)
+}
+
+// Ask sends a request whose response is a view.
+func Ask[V any](ctx context.Context, c *Client, method, path string, headers map[string]string) (V, error) {
+	return sendTo[V](ctx, c, method, path, "", headers)
+}
+
+// Send sends a request with a body in JSON.
+func Send[V any](ctx context.Context, c *Client, method, path, body string) (V, error) {
+	return sendTo[V](ctx, c, method, path, body, map[string]string{"Content-Type": "application/json"})
+}
+
+func sendTo[V any](ctx context.Context, c *Client, method, path, body string, headers map[string]string) (V, error) {
+	var view V
+	_, text, err := c.First(ctx, method, path, body, headers)
+	if err != nil {
+		return view, err
+	}
+	if err := json.Unmarshal(text, &view); err != nil {
+		return view, fmt.Errorf("%s %s: this version of ringmaster cannot read the response: %w", method, path, err)
+	}
+	return view, nil
+}
+
+// ActorPath is the URL path of an actor. The key "watch" is escaped, because the path of a
+// kind's watch would be the same.
+func ActorPath(kind, key string) string {
+	escaped := url.PathEscape(key)
+	if key == "watch" {
+		escaped = "%77atch"
+	}
+	return "/v1/actors/" + url.PathEscape(kind) + "/" + escaped
+}

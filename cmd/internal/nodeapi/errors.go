@@ -1,0 +1,119 @@
+package nodeapi
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+)
+
+// ProblemError is an error response of a node.
+type ProblemError struct {
+	api.Problem
+	// Status is the HTTP status.
+	Status int
+}
+
+func (e *ProblemError) Error() string {
+	text := e.Message
+	if e.Rejection != nil {
+		text = fmt.Sprintf("rejected (%s): %s", e.Rejection.Code, e.Rejection.Message)
+	}
+	return text
+}
+
+// CommandExitCode returns the exit code of a command that ends with this error.
+func (e *ProblemError) CommandExitCode() int {
+	if e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden {
+		return exit.Forbidden
+	}
+	return exit.OfReply(e.Code)
+}
+
+// problemOf converts a response other than 200 to an error.
+func problemOf(addr string, resp *http.Response, text []byte) *ProblemError {
+	e := &ProblemError{Status: resp.StatusCode}
+	if err := json.Unmarshal(text, &e.Problem); err != nil || e.Code == "" {
+		e.Code, e.Message = api.CodeInternal, fmt.Sprintf("%s answered %s and is not a ringmaster node", addr, resp.Status)
+		if bytes.Contains(text, []byte("to an HTTPS server")) { // as net/http says it
+			e.Message = addr + " requires TLS; add --certs-dir DIR with ca.crt, client.crt and client.key"
+		}
+	}
+	return e
+}
+
+// IsFinal reports whether a node returned an error that other nodes would return too.
+func IsFinal(err error) bool {
+	var p *ProblemError
+	return errors.As(err, &p) && p.Status < http.StatusInternalServerError && p.Status != http.StatusTooManyRequests
+}
+
+// silentError is the error of a node that did not answer in time.
+type silentError struct {
+	addr  string
+	after time.Duration
+}
+
+func (e *silentError) Error() string {
+	return fmt.Sprintf("%s did not answer within %v", e.addr, e.after)
+}
+
+// unreached returns the error if no node responded.
+func (r *Remote) unreached(err error) error {
+	if silent, ok := errors.AsType[*silentError](err); ok {
+		return exit.Errorf(exit.Unreachable, "no answer from any node at %s: %w\nallow more time with --timeout, or see what is wrong with 'ringmaster status'", strings.Join(r.Addrs, ", "), silent)
+	}
+	next := "start a cluster with 'ringmaster dev', or choose a node with --addr host:port"
+	if connected(err) {
+		next = "the port does not speak HTTP; use the node's --listen address, not its gossip or peer port"
+	}
+	if advice := r.certificateAdvice(err); advice != "" {
+		next = advice
+	}
+	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", strings.Join(r.Addrs, ", "), NetCause(err), next)
+}
+
+// certificateAdvice explains a failed TLS handshake; empty: the cause is another one.
+func (r *Remote) certificateAdvice(err error) string {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		return "the node's certificate is not valid at this time; check the clocks, or renew it with 'ringmaster certs renew'"
+	}
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return "the node's certificate is not valid for this address; use an address that it has, or create one with 'ringmaster certs node NAME ADDRESS'"
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return "the node's certificate is not of a CA in " + filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
+	}
+	if _, ok := errors.AsType[tls.AlertError](err); ok || strings.Contains(err.Error(), "remote error: tls:") {
+		return "the node rejected the client certificate in --certs-dir; the node's log has the reason"
+	}
+	return ""
+}
+
+// connected reports whether a connection was made, but broke or did not speak HTTP.
+func connected(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op.Op != "dial"
+	}
+	return errors.Is(err, io.EOF) || strings.Contains(err.Error(), "malformed HTTP")
+}
+
+// NetCause removes the HTTP client's own text from an error.
+func NetCause(err error) error {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op
+	}
+	return err
+}

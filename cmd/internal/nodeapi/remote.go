@@ -1,0 +1,124 @@
+package nodeapi
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/files"
+)
+
+// Remote says how a command connects to a cluster.
+type Remote struct {
+	Addrs []string
+	// HTTPS is set if an address begins with https://.
+	HTTPS    bool
+	CertsDir string
+	// TokenFile has the bearer token.
+	TokenFile string
+	Timeout   time.Duration
+}
+
+// tokenVariable has a token, which must not be on a command line: other users can read it.
+const tokenVariable = "RINGMASTER_TOKEN"
+
+// Token returns the bearer token; "" if there is none.
+func (r *Remote) Token() (string, error) {
+	text, from := os.Getenv(tokenVariable), tokenVariable
+	if r.TokenFile != "" {
+		file, err := files.ReadText(r.TokenFile)
+		if err != nil {
+			return "", exit.Errorf(exit.Usage, "--token-file: %w", err)
+		}
+		if text, from = string(file), "--token-file "+r.TokenFile; strings.TrimSpace(text) == "" {
+			return "", exit.Errorf(exit.Usage, "%s is empty", from)
+		}
+	}
+	token := strings.TrimSpace(text)
+	if strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
+		return "", exit.Errorf(exit.Usage, "%s has more than a token: one word without spaces", from)
+	}
+	return token, nil
+}
+
+// TLSConfig returns nil without certificates.
+func (r *Remote) TLSConfig() (*tls.Config, error) {
+	switch {
+	case r.CertsDir != "":
+		token, err := r.Token()
+		if err != nil {
+			return nil, err
+		}
+		return readCertificates(r.CertsDir, token != "")
+	case r.HTTPS:
+		return nil, exit.Errorf(exit.Usage, "--addr has https://, which needs certificates; add --certs-dir or remove https://")
+	}
+	return nil, nil
+}
+
+// readCertificates reads a client's certificates. If optional is set, a directory with only
+// ca.crt is enough, for clients that authenticate with a token.
+func readCertificates(dir string, optional bool) (*tls.Config, error) {
+	c, err := certs.Load(dir, certs.ClientOwner)
+	if optional && errors.Is(err, fs.ErrNotExist) {
+		if authorities, caErr := certs.Load(dir, certs.NoOwner); caErr == nil {
+			return authorities, nil
+		}
+	}
+	return c, certdir.LoadError(err, certs.ClientOwner)
+}
+
+// DashboardURL returns the address of the dashboard at the first node that answers.
+func (r *Remote) DashboardURL(ctx context.Context) (string, error) {
+	c, err := r.NewClient()
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	var failed error
+	for _, addr := range r.Addrs {
+		ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+		header, _, err := c.Request(ctx, http.MethodGet, addr, "/", "", map[string]string{"Accept": "text/html"})
+		cancel()
+		switch {
+		case err != nil:
+			failed = err
+		case !strings.HasPrefix(header.Get("Content-Type"), "text/html"):
+			failed = exit.Errorf(exit.Failed, "the node at %s has no dashboard", addr)
+		default:
+			return c.Scheme + "://" + FriendlyAddr(addr) + "/", nil
+		}
+	}
+	if none, ok := errors.AsType[*exit.Error](failed); ok {
+		return "", none
+	}
+	if IsFinal(failed) {
+		return "", failed
+	}
+	return "", r.unreached(failed)
+}
+
+// IsLoopback reports whether an address is on loopback.
+func IsLoopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	ip := net.ParseIP(host)
+	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
+}
+
+// FriendlyAddr writes localhost for the loopback address.
+func FriendlyAddr(addr string) string {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil || host != "127.0.0.1" {
+		return addr
+	}
+	return "localhost:" + port
+}

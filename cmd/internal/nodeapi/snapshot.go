@@ -1,0 +1,51 @@
+package nodeapi
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+)
+
+// Snapshot is what the nodes reported.
+type Snapshot struct {
+	Client *Client
+	// First is the status of the node that answered first.
+	First *api.Status
+	// Views has the status of each node that answered, by ID, and cluster merges them.
+	Views  map[string]*api.Status
+	Status *operator.ClusterStatus
+	// Err is why no node answered. First, Views and Status are nil then.
+	Err error
+}
+
+// TakeSnapshot reads the status of all nodes.
+func TakeSnapshot(ctx context.Context, r Remote) *Snapshot {
+	s := &Snapshot{}
+	if s.Client, s.Err = r.NewClient(); s.Err != nil {
+		return s
+	}
+	if s.First, s.Views, s.Err = s.Client.NodeViews(ctx); s.Err == nil {
+		s.Status = operator.Merge(s.First, s.Views)
+	}
+	return s
+}
+
+// Members returns the members that should run.
+func (s *Snapshot) Members() []*api.MemberStatus {
+	var members []*api.MemberStatus
+	for i := range s.Status.Members {
+		if m := &s.Status.Members[i]; m.State != "left" && m.Standing != api.StandingFormer {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// ByName returns the views of all nodes that answered.
+func (s *Snapshot) ByName() []*api.Status {
+	return slices.SortedFunc(maps.Values(s.Views), func(a, b *api.Status) int { return cmp.Compare(a.Name, b.Name) })
+}

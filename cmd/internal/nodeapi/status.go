@@ -1,0 +1,97 @@
+package nodeapi
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+)
+
+// PeerTimeout limits the request to each node when all are asked concurrently.
+const PeerTimeout = 1500 * time.Millisecond
+
+// Status merges the status of one node and of all members that it knows.
+func (c *Client) Status(ctx context.Context) (*operator.ClusterStatus, error) {
+	first, views, err := c.NodeViews(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return operator.Merge(first, views), nil
+}
+
+// NodeViews returns the status of one node, and of all members that it knows by node ID.
+func (c *Client) NodeViews(ctx context.Context) (*api.Status, map[string]*api.Status, error) {
+	first, err := Get[api.Status](ctx, c, "/v1/status")
+	if err != nil {
+		return nil, nil, err
+	}
+	addrs := map[string]string{}
+	for _, m := range first.Members {
+		if m.NodeID != first.NodeID && m.State != "left" && m.APIAddress != "" {
+			addrs[m.NodeID] = m.APIAddress
+		}
+	}
+	begin := time.Now()
+	views := c.askAll(ctx, addrs)
+	if time.Since(begin) >= PeerTimeout {
+		// The answers are older than the wait for a node that hangs. By now the others have noticed it.
+		maps.DeleteFunc(addrs, func(id, _ string) bool { return views[id] == nil })
+		maps.Copy(views, c.askAll(ctx, addrs))
+		ctx, cancel := context.WithTimeout(ctx, PeerTimeout)
+		defer cancel()
+		if again, err := Get[api.Status](ctx, c, "/v1/status"); err == nil && again.NodeID == first.NodeID {
+			first = again
+		}
+	}
+	views[first.NodeID] = &first
+	return &first, views, nil
+}
+
+// askAll returns the status of the nodes that answer. Both maps have node IDs as keys.
+func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string]*api.Status {
+	views := map[string]*api.Status{}
+	var mu sync.Mutex
+	var asked sync.WaitGroup
+	for id, addr := range addrs {
+		asked.Go(func() {
+			if view := c.statusOf(ctx, addr); view != nil {
+				mu.Lock()
+				views[id] = view
+				mu.Unlock()
+			}
+		})
+	}
+	asked.Wait()
+	return views
+}
+
+// statusOf returns the status of one node, or nil if it does not answer.
+func (c *Client) statusOf(ctx context.Context, addr string) *api.Status {
+	ctx, cancel := context.WithTimeout(ctx, min(PeerTimeout, c.Remote.Timeout))
+	defer cancel()
+	_, text, err := c.Request(ctx, http.MethodGet, addr, "/v1/status", "", nil)
+	if err != nil {
+		return nil
+	}
+	var view api.Status
+	if json.Unmarshal(text, &view) != nil {
+		return nil
+	}
+	return &view
+}
+
+// AddMembers adds the addresses of the other members, so that --wait survives the loss of the
+// given node. It leaves out the member that is leaving.
+func (c *Client) AddMembers(status *api.Status, leaving string) {
+	for _, m := range status.Members {
+		if m.Name != leaving && m.State == "alive" && m.APIAddress != "" && !slices.Contains(c.Remote.Addrs, m.APIAddress) {
+			c.Remote.Addrs = append(c.Remote.Addrs, m.APIAddress)
+		}
+	}
+}

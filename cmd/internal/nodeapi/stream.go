@@ -1,0 +1,161 @@
+package nodeapi
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+)
+
+const (
+	// watchPause is the pause before a watch continues at another node.
+	watchPause = 300 * time.Millisecond
+	// watchSilenceMax is three heartbeat intervals of a stream.
+	watchSilenceMax = 45 * time.Second
+	// watchLineMax limits a line of a stream. An event of 1 MiB fits as JSON.
+	watchLineMax = 16 << 20
+)
+
+// Stream follows server-sent events, and resumes at the next node when one fails.
+type Stream struct {
+	Client *Client
+	Path   string
+	// Query has the URL parameters besides from.
+	Query url.Values
+	// From is the position after which events are read. It advances with each event.
+	From string
+	// Handle gets each event. It returns [ErrStop] to end the stream.
+	Handle func(name, position, data string) error
+	// Say reports an interruption.
+	Say func(format string, args ...any)
+
+	// failed counts the attempts since the last data.
+	failed int
+	begun  bool
+}
+
+// ErrStop ends a stream without an error.
+var ErrStop = errors.New("the stream was stopped")
+
+// Run follows the events, trying the nodes in turn.
+func (s *Stream) Run(ctx context.Context) error {
+	for at := 0; ; at++ {
+		addrs := s.Client.Remote.Addrs
+		addr := addrs[at%len(addrs)]
+		err := s.follow(ctx, addr)
+		switch {
+		case errors.Is(err, ErrStop), ctx.Err() != nil:
+			return nil
+		case IsFinal(err):
+			return err
+		case !s.begun && at == len(addrs)-1:
+			return s.unreached(err)
+		case s.begun:
+			s.failed++
+		}
+		if s.failed == 1 { // once for each interruption
+			s.Say("%s: %v; resuming at the next node", addr, err)
+		}
+		if sleep.For(ctx, watchPause) != nil {
+			return nil
+		}
+	}
+}
+
+// unreached returns the error of a watch that never started.
+func (s *Stream) unreached(err error) error {
+	if _, answered := errors.AsType[*ProblemError](err); answered {
+		return err
+	}
+	return s.Client.Remote.unreached(err)
+}
+
+// follow reads the stream of one node. It always returns an error.
+func (s *Stream) follow(ctx context.Context, addr string) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(s.Client.Remote.Timeout, func() { cancel(errors.New("no data received in time")) })
+	defer silence.Stop()
+	body, err := s.open(ctx, addr)
+	if err != nil {
+		return errors.Join(context.Cause(ctx), err)
+	}
+	defer body.Close()
+	lines := bufio.NewScanner(body)
+	lines.Buffer(make([]byte, 0, 64<<10), watchLineMax)
+	var e struct{ id, name, data string }
+	for lines.Scan() {
+		silence.Reset(watchSilenceMax)
+		s.begun, s.failed = true, 0
+		name, value, _ := strings.Cut(lines.Text(), ": ")
+		switch name {
+		case "id":
+			e.id = value
+		case "event":
+			e.name = value
+		case "data":
+			e.data = value
+		case "":
+			if lines.Text() != "" { // a comment
+				continue
+			}
+			if e.id != "" {
+				s.From = e.id
+			}
+			if e.name != "" {
+				if err := s.dispatch(e.name, e.data); err != nil {
+					return err
+				}
+			}
+			e.id, e.name, e.data = "", "", ""
+		}
+	}
+	if err := errors.Join(context.Cause(ctx), lines.Err()); err != nil {
+		return err
+	}
+	return errors.New("the node closed the stream")
+}
+
+func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
+	query := url.Values{"from": {s.From}}
+	maps.Copy(query, s.Query)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Client.Scheme+"://"+addr+s.Path+"?"+query.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := s.Client.http.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, BodyMax))
+	if err != nil {
+		return nil, err
+	}
+	return nil, problemOf(addr, resp, text)
+}
+
+// dispatch passes an event on, unless it is the error with which a node closes the stream.
+func (s *Stream) dispatch(name, data string) error {
+	if name != api.EventProblem {
+		return s.Handle(name, s.From, data)
+	}
+	p := &ProblemError{Status: http.StatusBadRequest}
+	if err := json.Unmarshal([]byte(data), &p.Problem); err != nil {
+		return fmt.Errorf("the node closed the watch: %s", data)
+	}
+	return p
+}

@@ -1,0 +1,135 @@
+package noderun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// joinedDir is the directory in --data-dir for what a node receives with a join token.
+const joinedDir = "certs"
+
+// join admits the node with --join-token, or uses the result of an earlier start.
+func (n *Settings) join(ctx context.Context, t *term.Terminal) error {
+	if n.JoinToken == "" {
+		return nil
+	}
+	if n.Dir == "" {
+		return exit.Errorf(exit.Usage, "--join-token needs --data-dir, where the node keeps its certificate")
+	}
+	token, err := enroll.ParseToken(n.JoinToken)
+	if err != nil {
+		return exit.Errorf(exit.Usage, "--join-token: %w", err)
+	}
+	o := enroll.Options{Dir: filepath.Join(n.Dir, joinedDir), Name: n.Name, Hosts: certdir.MachineHosts()}
+	if n.Advertise != "" {
+		o.Hosts = append(o.Hosts, n.Advertise)
+	}
+	joined, err := enroll.ReadJoined(o, token)
+	if errors.Is(err, fs.ErrNotExist) {
+		joined, err = n.joinFirst(ctx, t, token, &o)
+	} else if err == nil {
+		err = replaceExpired(ctx, t, token, o, joined.Name)
+	}
+	if err != nil {
+		return joinError(err)
+	}
+	if n.CertsDir != "" {
+		t.Say("--certs-dir is ignored: with --join-token, the certificates are in %s", o.Dir)
+	}
+	n.CertsDir, n.Name, n.Join = o.Dir, joined.Name, append(n.Join, joined.Join...)
+	if n.choosesPorts() {
+		return nil
+	}
+	listen := joined.Listen
+	if listen == "" || !isFree(ctx, listen) {
+		// Nodes that started at the same time may have chosen the same ports.
+		if listen, err = freeAddress(ctx, token.Address); err != nil {
+			return err
+		}
+	}
+	if joined.Listen == "" {
+		joined.Listen = listen
+		if err := joined.Write(o.Dir); err != nil {
+			return err
+		}
+	}
+	n.listenFrom(listen)
+	return nil
+}
+
+// joinFirst gets the node's certificate.
+func (n *Settings) joinFirst(ctx context.Context, t *term.Terminal, token *enroll.Token, o *enroll.Options) (*enroll.Joined, error) {
+	if _, err := os.Lstat(filepath.Join(n.Dir, "store")); err == nil {
+		return nil, fmt.Errorf("%s belongs to a node that did not join with a token; use another --data-dir", n.Dir)
+	}
+	joined, err := enroll.Join(ctx, token, *o)
+	if err != nil {
+		return nil, err
+	}
+	if err := joined.Write(o.Dir); err != nil {
+		return nil, err
+	}
+	t.Say("%s received its certificate; its files are in %s", joined.Name, o.Dir)
+	return joined, enroll.Finish(o.Dir)
+}
+
+// replaceExpired gets a new certificate with the token if the node's has expired: no member
+// accepts a request for its renewal then.
+func replaceExpired(ctx context.Context, t *term.Terminal, token *enroll.Token, o enroll.Options, name string) error {
+	own, err := certs.Load(o.Dir, certs.NodeOwner)
+	if err != nil {
+		return certdir.LoadError(err, certs.NodeOwner)
+	}
+	expires := own.Certificates[0].Leaf.NotAfter
+	if time.Now().Before(expires) {
+		return nil
+	}
+	t.Say("the certificate of %s expired at %s; a new one needs a valid --join-token", name, expires.UTC().Format(time.RFC3339))
+	o.Name = name
+	if _, err := enroll.Join(ctx, token, o); err != nil {
+		return err
+	}
+	t.Say("%s received a new certificate", name)
+	return enroll.Finish(o.Dir)
+}
+
+// choosesPorts reports whether the command line sets an address to listen on.
+func (n *Settings) choosesPorts() bool {
+	return n.Given("listen") || n.Given("peer-listen") || n.Given("gossip-listen")
+}
+
+// listenFrom sets all addresses to listen on: the given one, and the next two ports.
+func (n *Settings) listenFrom(address string) {
+	host, port, _ := net.SplitHostPort(address)
+	first, _ := strconv.Atoi(port)
+	for i, to := range []*string{&n.Listen, &n.PeerListen, &n.GossipListen} {
+		*to = net.JoinHostPort(host, strconv.Itoa(first+i))
+	}
+}
+
+// joinError adds the exit code to an error of a join.
+func joinError(err error) error {
+	if e, ok := errors.AsType[*api.RouteError](err); ok {
+		return &nodeapi.ProblemError{Problem: api.Problem{Code: e.Code, Message: e.Message}, Status: e.Status}
+	}
+	code := exit.Usage
+	if connection, ok := errors.AsType[*net.OpError](err); ok && connection.Op == "dial" {
+		code = exit.Unreachable
+	}
+	return exit.With(code, err)
+}

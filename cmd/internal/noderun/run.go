@@ -1,0 +1,156 @@
+package noderun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/systemd"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Run runs a node until the context ends.
+func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
+	if err := cfg.join(ctx, t); err != nil {
+		return err
+	}
+	if err := cfg.Complete(t.Err); err != nil {
+		return err
+	}
+	if cfg.DebugListen != "" && cfg.AccessFile == "" {
+		if err := serveDebug(ctx, cfg.DebugListen, profiles(), nil); err != nil {
+			return err
+		}
+	}
+	hangup, ignoreHangups := hangups()
+	defer ignoreHangups()
+	service := systemd.New(cfg.Logger)
+	started := time.Now()
+	n, err := startNode(ctx, cfg.Config)
+	if err != nil {
+		return startError(ctx, err)
+	}
+	service.Watch(n)
+	if cfg.DebugListen != "" && cfg.AccessFile != "" {
+		handler, secure := n.AdminOnly(profiles())
+		if err := serveDebug(ctx, cfg.DebugListen, handler, secure); err != nil {
+			return errors.Join(err, n.Kill())
+		}
+	}
+	fmt.Fprintf(t.Out, "%s listens for clients at %s; waiting for the cluster\n", n.Name(), n.Addr())
+	ready := n.Ready()
+	for {
+		select {
+		case <-ready:
+			fmt.Fprintf(t.Out, "%s is ready after %.1f s\n", n.Name(), time.Since(started).Seconds())
+			WarnFixedFlags(t, n, cfg.Given, cfg.Partitions, cfg.Replicas)
+			ready = nil
+		case err := <-n.Fatal():
+			if _, old := errors.AsType[*cluster.OldCopyError](err); old {
+				// No peer was reachable at startup. One has reported since that the data is
+				// stale, so the node restarts as a new one.
+				_ = n.Kill() // waits until it has ended
+				if n, err = startNode(ctx, cfg.Config); err != nil {
+					return startError(ctx, err)
+				}
+				service.Watch(n)
+				continue
+			}
+			// The node has stopped itself. The process exits, which closes the rest.
+			return fmt.Errorf("node %s failed: %w", n.Name(), err)
+		case <-hangup:
+			done := service.Reloading()
+			_ = cfg.reload(ctx, n, cfg.Logger) // it has logged the errors
+			done()
+		case <-ctx.Done():
+			service.Stopping()
+			awaitOthers(ctx, t, n, cfg.StopWait)
+			return stopNode(ctx, t, n, cfg.DrainTimeout)
+		}
+	}
+}
+
+// stopGrace limits the shutdown after the masterships have been transferred.
+const stopGrace = 15 * time.Second
+
+// stopNode transfers the node's masterships and stops it.
+func stopNode(ctx context.Context, t *term.Terminal, n *cluster.Node, drain time.Duration) error {
+	t.Say("%s is transferring its masterships and stopping; a second signal exits immediately", n.Name())
+	begin := time.Now()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drain+stopGrace)
+	defer cancel()
+	if err := runOrAbandon(ctx, func() error { return n.Stop(ctx) }); err != nil {
+		// Its data is complete, and the other nodes elect new masters.
+		t.Say("%s stopped after %.1f s with errors: %v", n.Name(), time.Since(begin).Seconds(), err)
+		return nil
+	}
+	t.Say("%s stopped after %.1f s", n.Name(), time.Since(begin).Seconds())
+	return nil
+}
+
+// stopWaitInterval is how often a node that waits to stop checks the other nodes.
+const stopWaitInterval = 500 * time.Millisecond
+
+// awaitOthers delays the stop of a node while a partition would lose its majority. The node
+// serves meanwhile.
+func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit time.Duration) {
+	if limit == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
+	defer cancel()
+	next := time.NewTicker(stopWaitInterval)
+	defer next.Stop()
+	var reported []string
+	for {
+		missing, err := n.StopBlockers(ctx)
+		if err == nil && len(missing) == 0 {
+			return
+		}
+		if err == nil && !slices.Equal(missing, reported) {
+			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately", n.Name(), limit, strings.Join(missing, ", "))
+			reported = missing
+		}
+		select {
+		case <-next.C:
+		case <-ctx.Done():
+			t.Say("%s stops although other nodes are missing: --stop-wait has expired", n.Name())
+			return
+		}
+	}
+}
+
+// WarnFixedFlags reports flags that have no effect, because the cluster exists already.
+func WarnFixedFlags(t *term.Terminal, n *cluster.Node, given func(flag string) bool, partitions, replicas int) {
+	count, stored := n.Partitions()
+	if count == 0 {
+		return
+	}
+	if given("partitions") && partitions != count {
+		t.Say("--partitions %d has no effect: the cluster was created with %s", partitions, term.Quantity(count, "partition"))
+	}
+	if given("replicas") && replicas != stored {
+		t.Say("--replicas %d has no effect: the cluster was created with %s", replicas, term.Quantity(stored, "replica"))
+	}
+}
+
+// startError adds the exit code to an error of a start.
+func startError(ctx context.Context, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return exit.Errorf(exit.Failed, "stopped during startup: %w", context.Cause(ctx))
+	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, gossip.ErrListen),
+		errors.Is(err, cluster.ErrConfig), errors.Is(err, gossip.ErrConfig):
+		return exit.With(exit.Usage, err)
+	}
+	return exit.With(exit.Failed, err)
+}

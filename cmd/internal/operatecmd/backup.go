@@ -1,0 +1,278 @@
+package operatecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Backup returns the command 'backup'.
+func Backup(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "backup",
+		Short: "Create, inspect and verify cluster backups",
+		Long: `A backup is a consistent snapshot of all partitions. The masters pause for a
+few milliseconds, then the data of that moment is read while the cluster keeps
+serving. It includes actor states, buckets, timers, undelivered messages and
+the replies that make retries safe.`,
+		Example: "  ringmaster backup create monday.tar\n  ringmaster backup verify monday.tar\n  ringmaster restore monday.tar",
+		Args:    cli.KnownCommand,
+		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(backupCreateCommand(env), backupInspectCommand(env), backupVerifyCommand(env))
+	return c
+}
+
+func backupCreateCommand(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var cfg operator.BackupConfig
+	var out cli.Output
+	rate := operator.DefaultBackupRate
+	c := &cobra.Command{
+		Use:   "create PATH",
+		Short: "Back up the running cluster",
+		Long: `Writes a directory, or an archive if PATH ends in .tar. PATH must not exist.
+Calls wait while the masters pause, for at most --hold; an attempt that takes
+longer is aborted and repeated. If a recovery has left partitions without any
+replica, the backup has the others and is marked as partial.`,
+		Example: "  ringmaster backup create monday\n  ringmaster backup create /mnt/backups/monday.tar --rate 128",
+		Args:    cli.Between(1, 1, "one path"),
+		RunE: func(c *cobra.Command, args []string) error {
+			cfg.Path, cfg.Rate = args[0], rate
+			if rate == 0 {
+				cfg.Rate = -1
+			}
+			return backupCreate(c.Context(), env, &r, cfg, &out)
+		},
+	}
+	cli.RemoteFlags(c, &r, time.Hour, "time limit")
+	f := c.Flags()
+	f.Var(flagvalue.Rate(&rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
+	f.DurationVar(&cfg.HoldMax, "hold", operator.DefaultBackupHold, "maximum pause of the masters")
+	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
+	out.AddFlags(c)
+	return c
+}
+
+// operate runs an operation on the cluster within the time limit of the command.
+func operate[T any](ctx context.Context, env *cli.Env, r *nodeapi.Remote, do func(context.Context, *operator.Operator) (T, error)) (T, error) {
+	var none T
+	c, err := r.NewClient() // checks the flags
+	if err != nil {
+		return none, err
+	}
+	c.Close()
+	tls, err := r.TLSConfig()
+	if err != nil {
+		return none, err
+	}
+	token, err := r.Token()
+	if err != nil {
+		return none, err
+	}
+	o := operator.New(operator.Operator{Addrs: r.Addrs, TLS: tls, Token: token, Program: env.Version, Say: env.Say})
+	defer o.Close()
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	result, err := do(ctx, o)
+	if e, is := errors.AsType[*operator.NodeError](err); is {
+		err = exit.With(exit.OfReply(e.Problem.Code), err)
+	}
+	return result, err
+}
+
+func backupCreate(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.BackupConfig, out *cli.Output) error {
+	if err := out.Check(); err != nil {
+		return err
+	}
+	begin := time.Now()
+	m, err := operate(ctx, env, r, func(ctx context.Context, o *operator.Operator) (*messages.BackupManifest, error) {
+		return o.Backup(ctx, cfg)
+	})
+	if err != nil {
+		return err
+	}
+	v := backupViewOf(cfg.Path, m)
+	if len(v.Lost) > 0 {
+		env.Say("warning: the backup is partial")
+	}
+	v.Took = time.Since(begin).Round(time.Millisecond).String()
+	return env.Print(out, v, v.text, func() []string { return []string{v.Path} })
+}
+
+// backupView describes a backup.
+type backupView struct {
+	Path       string       `json:"path"`
+	ID         string       `json:"id"`
+	Cluster    string       `json:"cluster_id"`
+	Time       time.Time    `json:"time"`
+	Program    string       `json:"program"`
+	Format     uint32       `json:"format"`
+	Partitions int          `json:"partitions"`
+	Rows       uint64       `json:"rows"`
+	Bytes      uint64       `json:"bytes"`
+	HeldMillis float64      `json:"held_ms"`
+	Attempts   uint32       `json:"attempts"`
+	Took       string       `json:"took,omitempty"`
+	Kinds      []backupKind `json:"kinds"`
+	Files      []backupFile `json:"files"`
+	// Lost are the partitions that a partial backup lacks.
+	Lost []uint64 `json:"lost_partitions,omitempty"`
+}
+
+type backupKind struct {
+	Kind    string `json:"kind"`
+	Version uint64 `json:"version"`
+}
+
+type backupFile struct {
+	Partition uint64 `json:"partition"`
+	Name      string `json:"name"`
+	Node      string `json:"node"`
+	Rows      uint64 `json:"rows"`
+	Bytes     uint64 `json:"bytes"`
+	Index     uint64 `json:"index"`
+	SHA256    string `json:"sha256"`
+}
+
+func backupViewOf(path string, m *messages.BackupManifest) *backupView {
+	v := &backupView{
+		Path: path, ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
+		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000, Attempts: m.GetAttempts(), Kinds: []backupKind{},
+		Lost: m.GetLost(),
+	}
+	for _, k := range m.GetKinds() {
+		v.Kinds = append(v.Kinds, backupKind{k.GetKind(), k.GetVersion()})
+	}
+	for _, f := range m.GetFiles() {
+		v.Rows, v.Bytes = v.Rows+f.GetRows(), v.Bytes+f.GetBytes()
+		v.Files = append(v.Files, backupFile{f.GetPartition(), f.GetName(), f.GetNode(), f.GetRows(), f.GetBytes(), f.GetIndex(), fmt.Sprintf("%x", f.GetSha256())})
+	}
+	return v
+}
+
+func (v *backupView) text(p *term.Page) {
+	p.Linef("backup %s of %s, cluster %s", v.ID, v.Time.Format(time.RFC3339), v.Cluster)
+	p.Linef("%s, %s, %s, in %s", term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), v.Path)
+	if len(v.Lost) > 0 {
+		p.Linef("%s it lacks the lost %s; keep your last complete backup", p.Paint(term.Red, "partial:"), ring.Ranges(v.Lost))
+	}
+	p.Linef("masters paused for %.1f ms, in attempt %d", v.HeldMillis, v.Attempts)
+	if v.Took != "" {
+		p.Linef("finished in %s", v.Took)
+	}
+	if !p.Wide {
+		return
+	}
+	var rows [][]string
+	for _, k := range v.Kinds {
+		rows = append(rows, []string{k.Kind, strconv.FormatUint(k.Version, 10)})
+	}
+	p.Linef("")
+	p.Table([]string{"KIND", "VERSION"}, rows)
+	rows = nil
+	for _, f := range v.Files {
+		rows = append(rows, []string{strconv.FormatUint(f.Partition, 10), f.Node, strconv.FormatUint(f.Rows, 10), strconv.FormatUint(f.Bytes, 10), strconv.FormatUint(f.Index, 10)})
+	}
+	p.Linef("")
+	p.Table([]string{"PARTITION", "NODE", "ROWS", "BYTES", "INDEX"}, rows)
+}
+
+func backupInspectCommand(env *cli.Env) *cobra.Command {
+	var out cli.Output
+	c := &cobra.Command{
+		Use:     "inspect PATH",
+		Short:   "Show the contents of a backup",
+		Long:    "Reads the manifest of a backup and checks that all files exist.\nUse 'backup verify' to check their contents.",
+		Example: "  ringmaster backup inspect monday.tar -o wide",
+		Args:    cli.Between(1, 1, "one backup"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			r, err := backup.Open(args[0])
+			if err != nil {
+				return exit.Errorf(exit.Check, "%w", err)
+			}
+			defer r.Close()
+			v := backupViewOf(args[0], r.Manifest())
+			return env.Print(&out, v, v.text, func() []string { return []string{v.ID} })
+		},
+	}
+	out.AddFlags(c)
+	return c
+}
+
+func backupVerifyCommand(env *cli.Env) *cobra.Command {
+	var out cli.Output
+	c := &cobra.Command{
+		Use:   "verify PATH",
+		Short: "Verify a backup's checksums and consistency",
+		Long: `Verifies all checksums, reads every row and checks that the partitions are
+consistent: every received message was sent, and every sent message is
+received or still in an outbox. Exits with 8 if it finds a problem, or if the
+backup is partial.`,
+		Example: "  ringmaster backup verify monday.tar",
+		Args:    cli.Between(1, 1, "one backup"),
+		RunE:    func(_ *cobra.Command, args []string) error { return backupVerify(env, args[0], &out) },
+	}
+	out.AddFlags(c)
+	return c
+}
+
+type verifyView struct {
+	Path string `json:"path"`
+	ID   string `json:"id"`
+	*backup.Report
+}
+
+func backupVerify(env *cli.Env, path string, out *cli.Output) error {
+	r, err := backup.Open(path)
+	if err != nil {
+		return exit.Errorf(exit.Check, "%w", err)
+	}
+	defer r.Close()
+	for p := range r.Manifest().GetFiles() {
+		if err := r.Check(uint64(p)); err != nil {
+			return exit.Errorf(exit.Check, "%w", err)
+		}
+	}
+	report, err := backup.Verify(r)
+	if err != nil {
+		return exit.Errorf(exit.Check, "%w", err)
+	}
+	v := &verifyView{path, r.Manifest().GetId(), report}
+	if err := env.Print(out, v, v.text, func() []string { return []string{v.ID} }); err != nil {
+		return err
+	}
+	if n := len(report.Problems); n > 0 {
+		return exit.Errorf(exit.Check, "the backup is damaged or incomplete: %s", term.Quantity(n, "problem"))
+	}
+	if len(report.Lost) > 0 {
+		return exit.Errorf(exit.Check, "the backup is consistent but partial: it lacks the lost %s", ring.Ranges(report.Lost))
+	}
+	return nil
+}
+
+func (v *verifyView) text(p *term.Page) {
+	p.Linef("%d partitions, %d rows: %d actors, %d bucket entries, %d timers, %d tasks, %d events, %d sessions", v.Partitions, v.Rows,
+		v.Actors, v.Entries, v.Timers, v.Works, v.Events, v.Sessions)
+	p.Linef("%d undelivered messages, %d of them already received, in %d streams", v.Sends, v.Arrived, v.Streams)
+	for _, problem := range v.Problems {
+		p.Linef("%s %s", p.Paint(term.Red, "problem:"), problem)
+	}
+	if len(v.Problems)+len(v.Lost) == 0 {
+		p.Linef("complete and consistent")
+	}
+}

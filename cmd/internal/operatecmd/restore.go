@@ -1,0 +1,119 @@
+package operatecmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Restore returns the command 'restore'.
+func Restore(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var cfg operator.RestoreConfig
+	var abort bool
+	c := &cobra.Command{
+		Use:   "restore PATH",
+		Short: "Restore a backup into a new cluster",
+		Long: `Restores a backup into an empty cluster with any number of nodes and as many
+partitions as the backup (ringmaster node --partitions N). The backup is
+verified first; a cluster that has data is rejected.
+
+The cluster serves no clients until the restore is complete. If the command is
+interrupted, run it again to finish, or run it with --abort to delete the
+restored data and reopen the cluster.`,
+		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n  ringmaster restore --abort",
+		Args: func(c *cobra.Command, args []string) error {
+			if abort {
+				return cli.Between(0, 0, "no arguments with --abort")(c, args)
+			}
+			return cli.Between(1, 1, "one backup")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if abort {
+				return abortRestore(c.Context(), env, &r)
+			}
+			cfg.Path = args[0]
+			return runRestore(c.Context(), env, &r, cfg)
+		},
+	}
+	cli.RemoteFlags(c, &r, time.Hour, "time limit")
+	f := c.Flags()
+	f.BoolVar(&cfg.Check, "dry-run", false, "only verify the backup and check that it fits the cluster")
+	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")
+	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks lost partitions; they start empty")
+	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
+	settings.OnlyGiven(f, "abort")
+	settings.OnlyGiven(f, "partial")
+	c.MarkFlagsMutuallyExclusive("abort", "dry-run")
+	f.IntVar(&cfg.Parallel, "parallel", operator.DefaultRestoreParallel, "number of partitions to restore concurrently")
+	f.DurationVar(&cfg.Patience, "patience", operator.DefaultRestorePatience, "time limit for a partition without progress")
+	return c
+}
+
+func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.RestoreConfig) error {
+	done, err := operate(ctx, env, r, func(ctx context.Context, o *operator.Operator) (*operator.Restored, error) {
+		return o.Restore(ctx, cfg)
+	})
+	if err != nil {
+		return err
+	}
+	m := done.Manifest
+	p := env.Page()
+	switch {
+	case cfg.Check && len(m.GetLost()) > 0:
+		p.Linef("backup %s is partial and fits the cluster: %d rows, %s", m.GetId(), done.Rows, term.Size(done.Bytes))
+	case cfg.Check:
+		p.Linef("backup %s is complete and fits the cluster: %d rows, %s", m.GetId(), done.Rows, term.Size(done.Bytes))
+	case done.Resumed:
+		p.Linef("resumed and restored backup %s: %d rows, %s", m.GetId(), done.Rows, term.Size(done.Bytes))
+	default:
+		p.Linef("restored backup %s: %d rows, %s in %.1f s", m.GetId(), done.Rows, term.Size(done.Bytes), done.Took.Seconds())
+	}
+	if len(m.GetLost()) > 0 {
+		p.Linef("the backup has no actors of the lost %s", ring.Ranges(m.GetLost()))
+	}
+	restoredSubscriptionsText(p, m)
+	return env.Write(p)
+}
+
+func abortRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote) error {
+	done, err := operate(ctx, env, r, func(ctx context.Context, o *operator.Operator) (*operator.AbortedRestore, error) {
+		return o.AbortRestore(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	p := env.Page()
+	emptied := ""
+	if done.Emptied > 0 {
+		emptied = fmt.Sprintf("; deleted its data from %s", term.Quantity(done.Emptied, "partition"))
+	}
+	switch {
+	case done.Backup != "":
+		p.Linef("aborted the restore of backup %s%s; the cluster serves clients again", done.Backup, emptied)
+	case done.Emptied > 0:
+		p.Linef("deleted partially restored data from %s", term.Quantity(done.Emptied, "partition"))
+	default:
+		p.Linef("no restore to abort; nothing changed")
+	}
+	return env.Write(p)
+}
+
+// restoredSubscriptionsText adds a reminder if a restored backup may have subscriptions.
+func restoredSubscriptionsText(p *term.Page, m *messages.BackupManifest) {
+	if slices.ContainsFunc(m.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == actors.SubscriptionKind }) {
+		p.Linef("restored subscriptions start paused; see 'ringmaster subscription list'")
+	}
+}

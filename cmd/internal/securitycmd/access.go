@@ -1,0 +1,331 @@
+package securitycmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// accessPath holds the flags that select an access file.
+type accessPath struct{ file, certsDir string }
+
+func (p *accessPath) flags(c *cobra.Command) {
+	c.Flags().StringVar(&p.certsDir, "certs-dir", "certs", "directory with "+certdir.AccessFile)
+	c.Flags().StringVar(&p.file, "access-file", "", "access file; default: "+certdir.AccessFile+" in --certs-dir")
+	_ = c.MarkFlagFilename("access-file", "yaml", "yml")
+}
+
+func (p *accessPath) name() string {
+	if p.file != "" {
+		return p.file
+	}
+	return filepath.Join(p.certsDir, certdir.AccessFile)
+}
+
+// failed explains why a file cannot be used.
+func (p *accessPath) failed(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return exit.Errorf(exit.Usage, "there is no access file %s; create it with 'ringmaster access init', or name the one of a node with --access-file", p.name())
+	}
+	return exit.Errorf(exit.Usage, "%w", err)
+}
+
+// Access returns the command 'access'.
+func Access(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "access",
+		Short: "Manage tokens and roles",
+		Long: `Manages the access file of a cluster, which says who may do what. The commands
+change the file on this machine; a running node uses it within seconds and
+passes it on to the other nodes.
+
+Roles:
+` + rolesText(),
+		Example: `  ringmaster access token web --role caller --kind counter --method Add
+  ringmaster access list
+  ringmaster access revoke web`,
+		Args: cli.KnownCommand,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(accessInitCommand(env), accessTokenCommand(env), accessRevokeCommand(env), accessListCommand(env))
+	return c
+}
+
+func rolesText() string {
+	lines := make([]string, 0, len(access.Roles()))
+	for _, r := range access.Roles() {
+		lines = append(lines, fmt.Sprintf("  %-9s %s", r.Name, r.About))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func accessInitCommand(env *cli.Env) *cobra.Command {
+	var path accessPath
+	c := &cobra.Command{
+		Use:   "init",
+		Short: "Create an access file, which turns roles on",
+		Long: `Creates an access file without tokens. A node that starts with it accepts only
+clients with a role: those with a certificate of 'ringmaster certs client',
+and those with a token. Restart running nodes one by one.`,
+		Example: "  ringmaster access init --certs-dir /etc/ringmaster/certs",
+		Args:    cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			err := access.Create(path.name())
+			if errors.Is(err, fs.ErrExist) {
+				return exit.Errorf(exit.Usage, "%s exists; nothing was changed. Add tokens with 'ringmaster access token NAME --role ROLE'", path.name())
+			}
+			if err != nil {
+				return err
+			}
+			env.Say("created %s; nodes use it after a restart with the same --certs-dir\nnext: ringmaster access token NAME --role ROLE", path.name())
+			return nil
+		},
+	}
+	path.flags(c)
+	return c
+}
+
+// tokenConfig holds the flags of access token.
+type tokenConfig struct {
+	path    accessPath
+	grant   access.Grant
+	roles   []string
+	expires string
+}
+
+func accessTokenCommand(env *cli.Env) *cobra.Command {
+	var t tokenConfig
+	c := &cobra.Command{
+		Use:   "token NAME",
+		Short: "Create a token and print it",
+		Long: `Creates a token and prints it once; the access file has only its hash. Clients
+send it as 'Authorization: Bearer TOKEN'. Commands read it from --token-file
+or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
+		Example: `  ringmaster access token web --role caller --kind counter --method Add
+  ringmaster access token prometheus --role viewer > token
+  ringmaster access token support --role viewer --read-state --expires 7d`,
+		Args: cli.Between(1, 1, "the name of the token"),
+		RunE: func(_ *cobra.Command, args []string) error { return createToken(env, &t, strings.TrimSpace(args[0])) },
+	}
+	t.path.flags(c)
+	f := c.Flags()
+	f.StringSliceVar(&t.roles, "role", nil, strings.Join(access.RoleNames(), ", ")+"; comma-separated or repeated")
+	f.StringSliceVar(&t.grant.Kinds, "kind", nil, "allow only these kinds of actors")
+	f.StringSliceVar(&t.grant.Methods, "method", nil, "allow only calls of these methods")
+	f.BoolVar(&t.grant.ReadState, "read-state", false, "allow reading states and events of actors")
+	f.StringVar(&t.expires, "expires", "", "time until the token expires, such as 90d, or a date; default: never")
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(access.RoleNames(), cobra.ShellCompDirectiveNoFileComp))
+	return c
+}
+
+func createToken(env *cli.Env, t *tokenConfig, name string) error {
+	if err := access.CheckRoles(t.roles); err != nil {
+		return exit.Errorf(exit.Usage, "--role: %w", err)
+	}
+	if len(t.roles) == 0 && !t.grant.ReadState {
+		return exit.Errorf(exit.Usage, "--role is missing; the roles are %s", strings.Join(access.RoleNames(), ", "))
+	}
+	if name == "" {
+		return exit.Errorf(exit.Usage, "the name of the token is empty")
+	}
+	t.grant.Roles = t.roles
+	warnUnknownNames(env, &t.grant)
+	expires, err := expiryOf(t.expires, time.Now())
+	if err != nil {
+		return exit.Errorf(exit.Usage, "--expires: %w", err)
+	}
+	secret, hash := access.NewToken()
+	token := access.Token{Name: name, Hash: hash, Grant: t.grant, Expires: access.Date{Time: expires}}
+	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
+		return exit.Errorf(exit.Usage, "there is a token %q already; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
+	} else if err != nil {
+		return t.path.failed(err)
+	}
+	env.Say("token %s: %s. It is shown only once:", name, grantText(&t.grant))
+	fmt.Fprintln(env.Out, secret)
+	return nil
+}
+
+// warnUnknownNames warns of kinds that this program does not have. Another program of the
+// cluster may have them.
+func warnUnknownNames(env *cli.Env, g *access.Grant) {
+	for _, kind := range g.Kinds {
+		if near := actors.Nearest(kind, env.Kinds()); near != "" && near != kind {
+			env.Say("warning: this program has no kind %q. Did you mean %q?", kind, near)
+		}
+	}
+}
+
+// expiryOf reads a duration from now, or a date. An empty text means never.
+func expiryOf(text string, now time.Time) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if d, err := api.ParseDuration(text); err == nil && d > 0 {
+		return now.Add(d).UTC().Truncate(time.Second), nil
+	}
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if at, err := time.Parse(layout, text); err == nil {
+			if at.Before(now) {
+				return at, fmt.Errorf("%s has passed", text)
+			}
+			return at, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("%.40q is neither a duration such as 90d nor a date such as 2027-01-31", text)
+}
+
+// grantText describes rights in a few words.
+func grantText(g *access.Grant) string {
+	text := strings.Join(g.Roles, ", ")
+	if g.ReadState {
+		text = strings.TrimPrefix(text+", reads states", ", ")
+	}
+	if g.Kinds != nil {
+		text += " of " + strings.Join(g.Kinds, ", ")
+	}
+	if g.Methods != nil {
+		text += ", only " + strings.Join(g.Methods, ", ")
+	}
+	return text
+}
+
+func accessRevokeCommand(env *cli.Env) *cobra.Command {
+	var path accessPath
+	c := &cobra.Command{
+		Use:   "revoke NAME",
+		Short: "Revoke a token or certificate",
+		Long: `Revokes the token with this name. If there is none, it revokes certificates:
+those with this name, or the one with this serial number. Open connections end
+within seconds.`,
+		Example: "  ringmaster access revoke web\n  ringmaster access revoke 0A:1B:2C",
+		Args:    cli.Between(1, 1, "the name of a token or certificate"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			what, err := access.Revoke(path.name(), args[0])
+			if err != nil {
+				return path.failed(err)
+			}
+			if what == "certificate" {
+				env.Say("there is no token %q, so certificates with this name or serial number are revoked", args[0])
+				return nil
+			}
+			env.Say("token %s is revoked", args[0])
+			return nil
+		},
+	}
+	path.flags(c)
+	c.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		var names []string
+		if file, err := access.ReadFile(path.name()); err == nil && len(args) == 0 {
+			for _, t := range file.Tokens {
+				names = append(names, t.Name)
+			}
+		}
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+	return c
+}
+
+// accessView is an entry of an access file.
+type accessView struct {
+	Name string `json:"name"`
+	// Type is "token", "certificate" or "oidc".
+	Type      string   `json:"type"`
+	Roles     []string `json:"roles"`
+	Kinds     []string `json:"kinds,omitempty"`
+	Methods   []string `json:"methods,omitempty"`
+	ReadState bool     `json:"read_state"`
+	// State is "valid", "revoked" or "expired".
+	State   string     `json:"state"`
+	Expires *time.Time `json:"expires,omitempty"`
+}
+
+func viewOfGrant(name, kind string, g access.Grant, revoked bool, expires time.Time) accessView {
+	v := accessView{Name: name, Type: kind, Roles: slices.Concat([]string{}, g.Roles), Kinds: g.Kinds, Methods: g.Methods, ReadState: g.ReadState, State: "valid"}
+	if !expires.IsZero() {
+		v.Expires = &expires
+	}
+	switch {
+	case revoked:
+		v.State = "revoked"
+	case v.Expires != nil && expires.Before(time.Now()):
+		v.State = "expired"
+	}
+	return v
+}
+
+func accessListCommand(env *cli.Env) *cobra.Command {
+	var path accessPath
+	var out cli.Output
+	c := &cobra.Command{
+		Use:     "list",
+		Short:   "List tokens, and the rules for certificates and identity providers",
+		Example: "  ringmaster access list\n  ringmaster access list -o json",
+		Args:    cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			file, err := access.ReadFile(path.name())
+			if err != nil {
+				return path.failed(err)
+			}
+			entries := accessEntries(file)
+			names := make([]string, len(entries))
+			for i, e := range entries {
+				names[i] = e.Name
+			}
+			return env.Print(&out, entries, func(p *term.Page) { showAccess(p, entries) }, func() []string { return names })
+		},
+	}
+	path.flags(c)
+	out.AddFlags(c)
+	return c
+}
+
+func accessEntries(file *access.File) []accessView {
+	entries := []accessView{}
+	for _, t := range file.Tokens {
+		entries = append(entries, viewOfGrant(t.Name, "token", t.Grant, t.Revoked, t.Expires.Time))
+	}
+	for _, c := range file.Certificates {
+		entries = append(entries, viewOfGrant(c.Name, "certificate", c.Grant, c.Revoked, time.Time{}))
+	}
+	for _, o := range file.OIDC {
+		for _, g := range o.Grants {
+			entries = append(entries, viewOfGrant(g.Value, "oidc", g.Grant, false, time.Time{}))
+		}
+	}
+	return entries
+}
+
+func showAccess(p *term.Page, entries []accessView) {
+	if len(entries) == 0 {
+		p.Linef("no tokens yet; client certificates have their own roles. Create one: ringmaster access token NAME --role ROLE")
+		return
+	}
+	var rows [][]string
+	for _, e := range entries {
+		state := e.State
+		if e.Expires != nil && state == "valid" {
+			state = "expires " + e.Expires.Format(time.DateOnly)
+		}
+		reads := ""
+		if e.ReadState {
+			reads = "yes"
+		}
+		rows = append(rows, []string{e.Name, e.Type, strings.Join(e.Roles, ","), strings.Join(e.Kinds, ","), strings.Join(e.Methods, ","), reads, state})
+	}
+	p.Table([]string{"NAME", "TYPE", "ROLE", "KINDS", "METHODS", "READS STATE", "STATE"}, rows)
+}

@@ -1,0 +1,164 @@
+package securitycmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// certsRenewal holds the flags of 'certs renew'.
+type certsRenewal struct {
+	certdir.Dir
+	ca, finish, force bool
+	addrs             []string
+}
+
+func certsRenewCommand(env *cli.Env) *cobra.Command {
+	d := certsRenewal{addrs: []string{cluster.DefaultListen}}
+	c := &cobra.Command{
+		Use:   "renew",
+		Short: "Replace certificates that expire, or the CA",
+		Long: `Replaces all node and client certificates in the directory with new ones that
+have the same names and roles. Running nodes use new files within seconds.
+
+--ca also replaces the CA, in two steps: 'certs renew --ca' issues
+certificates that are valid with the old CA and the new one, so nodes and
+clients can get theirs in any order. 'certs renew --finish-ca' then removes
+the old CA.`,
+		Example: "  ringmaster certs renew\n  ringmaster certs renew --ca\n  ringmaster certs renew --finish-ca",
+		Args:    cli.NoArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if d.finish {
+				return finishCA(c.Context(), env, &d)
+			}
+			return certsRenew(env, &d)
+		},
+	}
+	certsFlags(c, &d.Dir)
+	f := c.Flags()
+	f.BoolVar(&d.ca, "ca", false, "also replace the CA")
+	f.BoolVar(&d.finish, "finish-ca", false, "remove the previous CA, after all nodes and clients have new certificates")
+	f.Var(flagvalue.Addresses(&d.addrs, nil), "addr", "node addresses; --finish-ca checks the certificates in use")
+	f.BoolVar(&d.force, "force", false, "with --finish-ca: do not check the running nodes")
+	c.MarkFlagsMutuallyExclusive("ca", "finish-ca")
+	return c
+}
+
+func certsRenew(env *cli.Env, d *certsRenewal) error {
+	pairs, rotating, err := d.Renew(d.ca)
+	if err != nil {
+		return err
+	}
+	p := env.Page()
+	for _, pair := range pairs {
+		p.Linef("renewed %s", pair.File())
+	}
+	renewalSteps(p, &d.Dir, pairs, rotating)
+	return env.Write(p)
+}
+
+// renewalSteps says which files to copy, and how a change of the CA continues.
+func renewalSteps(p *term.Page, d *certdir.Dir, pairs []certdir.Pair, rotating bool) {
+	copies := slices.DeleteFunc(slices.Clone(pairs), func(pair certdir.Pair) bool { return pair.Dir == d.Path })
+	p.Linef("Running nodes use the new files within seconds. Nodes that joined with a token")
+	p.Linef("renew their certificates from the node that uses %s.", program.Quote(d.Path))
+	if len(copies) > 0 {
+		p.Linef("Copy these directories to their machines again:")
+		for _, pair := range copies {
+			p.Linef("  %s", program.Quote(pair.Dir))
+		}
+	}
+	if rotating {
+		p.Linef("The previous CA is still accepted. When all nodes and clients have new")
+		p.Linef("certificates, remove it:\n")
+		p.Linef("  ringmaster certs renew --finish-ca%s", d.Flag())
+	}
+}
+
+func finishCA(ctx context.Context, env *cli.Env, d *certsRenewal) error {
+	issuer, err := d.FinishCA(func(issuer string) error {
+		if d.force {
+			return nil
+		}
+		return checkNodes(ctx, env, d, issuer)
+	})
+	if err != nil {
+		return err
+	}
+	p := env.Page()
+	p.Linef("%s has only the CA %s now.", filepath.Join(d.Path, certs.CAFile), issuer)
+	p.Linef("Nodes that joined with a token get it, too. Copy it to other nodes and clients:")
+	p.Linef("until then, they also accept the previous CA.")
+	return env.Write(p)
+}
+
+// noticeWithin is how long running nodes take at most to use new certificates.
+const noticeWithin = time.Minute
+
+// checkNodes returns an error unless all members use certificates of the issuer. Nodes have a
+// moment to notice new files.
+func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer string) error {
+	r := nodeapi.Remote{Addrs: d.addrs, CertsDir: d.Path, Timeout: cli.ViewTimeout}
+	c, err := r.NewClient()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	const advice = "; --force skips this check"
+	next := time.NewTicker(time.Second)
+	defer next.Stop()
+	for began, waits := time.Now(), false; ; waits = true {
+		first, views, err := c.NodeViews(ctx)
+		if err != nil {
+			return exit.Errorf(exit.Code(err), "cannot check the certificates in use: %w%s", err, advice)
+		}
+		for i := range first.Members {
+			if m := &first.Members[i]; m.State != "left" && views[m.NodeID] == nil {
+				return exit.Errorf(exit.Unavailable, "%s does not answer, so its certificate is unknown; start it first%s", m.Name, advice)
+			}
+		}
+		old := usesOther(views, issuer)
+		if old == "" {
+			return nil
+		}
+		if time.Since(began) > noticeWithin {
+			return exit.Errorf(exit.Check, "%s; copy its new files first%s", old, advice)
+		}
+		if !waits {
+			env.Say("%s; waiting up to %v for its new one", old, noticeWithin)
+		}
+		select {
+		case <-next.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// usesOther names a node whose certificate is of another issuer, or returns "".
+func usesOther(views map[string]*api.Status, issuer string) string {
+	for _, id := range slices.Sorted(maps.Keys(views)) {
+		for _, used := range views[id].Certificates {
+			if used.Certificate == "node" && used.Issuer != issuer {
+				return fmt.Sprintf("%s still uses a certificate of %s", views[id].Name, used.Issuer)
+			}
+		}
+	}
+	return ""
+}

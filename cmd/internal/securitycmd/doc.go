@@ -1,0 +1,2 @@
+// Package securitycmd has the commands for certificates, access tokens, gossip keys and join tokens.
+package securitycmd

@@ -1,0 +1,156 @@
+package securitycmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// JoinToken returns the command 'join-token'.
+func JoinToken(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var out cli.Output
+	m := enroll.CreateRequest{}
+	var ttl time.Duration
+	c := &cobra.Command{
+		Use:   "join-token",
+		Short: "Print the command that adds a node on another machine",
+		Long: `Creates a join token and prints a command with it. Paste that on another
+machine: the new node verifies the cluster, receives its certificate and keys,
+and joins. By default, a token admits one node and expires after an hour.
+
+One running node needs the CA's key, ca.key, in its --certs-dir.`,
+		Example: "  ringmaster join-token --certs-dir certs\n  ringmaster join-token --uses 5 --ttl 24h",
+		Args:    cli.KnownCommand,
+		RunE: func(c *cobra.Command, _ []string) error {
+			m.TTLMillis = ttl.Milliseconds()
+			return createJoinToken(c.Context(), env, &r, &out, &m)
+		},
+	}
+	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
+	out.AddFlags(c)
+	c.Flags().DurationVar(&ttl, "ttl", time.Hour, "time until the token expires")
+	c.Flags().IntVar(&m.Uses, "uses", 1, "number of nodes that it admits")
+	c.AddCommand(joinTokenListCommand(env), joinTokenRevokeCommand(env))
+	return c
+}
+
+// joinTokenResult is a new token with the command for the other machine.
+type joinTokenResult struct {
+	enroll.TokenView
+	Command string `json:"command"`
+}
+
+func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.Output, m *enroll.CreateRequest) error {
+	if err := out.Check(); err != nil {
+		return err
+	}
+	c, err := r.NewClient()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	body, err := api.JSONText(m)
+	if err != nil {
+		return err
+	}
+	view, err := nodeapi.Send[enroll.TokenView](ctx, c, http.MethodPost, enroll.TokensPath, string(body))
+	if err != nil {
+		return err
+	}
+	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, program.Quote(view.Token))}
+	where := "another machine"
+	if token, err := enroll.ParseToken(view.Token); err == nil && nodeapi.IsLoopback(token.Address) {
+		where = "this machine (the node listens on loopback only)"
+	}
+	env.Say("Paste this on %s within %s. It admits %s:", where, api.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
+	return env.Print(out, result, func(p *term.Page) { p.Data(result.Command) }, func() []string { return []string{result.ID} })
+}
+
+func joinTokenListCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	c := &cobra.Command{
+		Use:     "list",
+		Short:   "List join tokens and the nodes that they admitted",
+		Example: "  ringmaster join-token list",
+		Args:    cli.NoArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				t, err := nodeapi.Get[enroll.TokensView](ctx, c, enroll.TokensPath)
+				if err != nil {
+					return nil, err
+				}
+				return &cli.Result{Value: t, Text: func(p *term.Page) { tokensText(p, &t) }, Names: func() (ids []string) {
+					for _, token := range t.Tokens {
+						ids = append(ids, token.ID)
+					}
+					return ids
+				}}, nil
+			})
+		},
+	}
+	v.AddFlags(c)
+	return c
+}
+
+func tokensText(p *term.Page, v *enroll.TokensView) {
+	if len(v.Tokens) == 0 {
+		p.Linef("no join tokens; create one with: ringmaster join-token")
+		return
+	}
+	var rows [][]string
+	for _, t := range v.Tokens {
+		rows = append(rows, []string{t.ID, t.State, fmt.Sprintf("%d of %d", len(t.UsedBy), t.Uses), t.Expires.Local().Format(time.DateTime), strings.Join(t.UsedBy, ", ")})
+	}
+	p.Table([]string{"ID", "STATE", "USES", "EXPIRES", "NODES"}, rows)
+}
+
+func joinTokenRevokeCommand(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var out cli.Output
+	c := &cobra.Command{
+		Use:   "revoke ID",
+		Short: "Revoke a join token",
+		Long: `The token admits no more nodes. Nodes that it has admitted remain members; to
+remove one, use 'ringmaster node decommission'.`,
+		Example: "  ringmaster join-token revoke 3f2a91bc",
+		Args:    cli.Between(1, 1, "the ID of a token"),
+		RunE: func(c *cobra.Command, args []string) error {
+			return revokeJoinToken(c.Context(), env, &r, &out, args[0])
+		},
+	}
+	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
+	out.AddFlags(c)
+	return c
+}
+
+func revokeJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.Output, id string) error {
+	if err := out.Check(); err != nil {
+		return err
+	}
+	c, err := r.NewClient()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	body, err := api.JSONText(&enroll.RevokeRequest{ID: id})
+	if err != nil {
+		return err
+	}
+	view, err := nodeapi.Send[enroll.TokenView](ctx, c, http.MethodPost, enroll.RevokePath, string(body))
+	if err != nil {
+		return err
+	}
+	return env.Print(out, view, func(p *term.Page) { p.Linef("join token %s is revoked", view.ID) }, func() []string { return []string{view.ID} })
+}

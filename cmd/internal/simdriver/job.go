@@ -1,0 +1,181 @@
+package simdriver
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
+)
+
+// Defaults of a job, which the command that repeats a run leaves out.
+const (
+	DefaultDuration = time.Minute
+	DefaultClients  = 6
+	DefaultActors   = 10
+)
+
+// Job describes one run to a worker.
+type Job struct {
+	Seed          uint64        `json:"seed"`
+	Shuffle       uint64        `json:"shuffle,omitempty"`
+	Duration      time.Duration `json:"duration"`
+	Nodes         int           `json:"nodes,omitempty"`
+	Clients       int           `json:"clients"`
+	Actors        int           `json:"actors"`
+	Kinds         []string      `json:"kinds,omitempty"`
+	Faults        []string      `json:"faults,omitempty"`
+	Only          []string      `json:"only"`
+	Plant         []string      `json:"plant,omitempty"`
+	Tasks         bool          `json:"tasks,omitempty"`
+	Backup        string        `json:"backup,omitempty"`
+	Hints         []string      `json:"hints,omitempty"`
+	Requests      string        `json:"requests,omitempty"`
+	AllowOverflow bool          `json:"overflow,omitempty"`
+}
+
+// result is the result of a job.
+type result struct {
+	Seed       uint64           `json:"seed"`
+	Trace      uint64           `json:"trace"`
+	Violations []string         `json:"violations"`
+	Repeat     string           `json:"repeat"`
+	Virtual    time.Duration    `json:"virtual"`
+	Wall       time.Duration    `json:"wall"`
+	Operations int              `json:"operations"`
+	Replayed   int              `json:"replayed"`
+	Events     int              `json:"events"`
+	Faults     map[string]int   `json:"faults"`
+	Probes     map[string]int   `json:"probes"`
+	Requests   int              `json:"requests"`
+	Coverage   *coverage.Report `json:"coverage"`
+	// Lost is set if the worker process ended or did not answer.
+	Lost bool `json:"lost"`
+}
+
+func (r *result) faults() int {
+	sum := 0
+	for _, n := range r.Faults {
+		sum += n
+	}
+	return sum
+}
+
+// faultEvery is the mean interval of each requested fault.
+const faultEvery = 10 * time.Second
+
+// Config returns the simulation of the job. The backup may be nil.
+func (j *Job) Config(behaviors []*actors.Behavior, b sim.Backup) sim.Config {
+	if len(j.Kinds) > 0 {
+		behaviors = slices.DeleteFunc(slices.Clone(behaviors), func(b *actors.Behavior) bool { return !slices.Contains(j.Kinds, b.Kind()) })
+	}
+	if !j.Tasks {
+		sim.PretendWorks(behaviors...)
+	}
+	faults := sim.Swarm()
+	if len(j.Faults) > 0 {
+		faults.Every = map[string]time.Duration{}
+		for _, class := range sim.Classes() {
+			faults.Every[class] = 0
+			if slices.Contains(j.Faults, class) {
+				faults.Every[class] = faultEvery
+			}
+		}
+	}
+	faults.Only = j.Only
+	return sim.Vary(sim.Config{
+		Seed: j.Seed, Shuffle: j.Shuffle, Duration: j.Duration, Nodes: j.Nodes, Clients: j.Clients, Actors: j.Actors,
+		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
+	})
+}
+
+// openBackup opens the backup that runs start from; without a path, it returns nil.
+func openBackup(path string) (b sim.Backup, done func(), err error) {
+	if path == "" {
+		return nil, func() {}, nil
+	}
+	r, err := backup.Open(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	return r, r.Close, nil
+}
+
+// CheckBackup rejects a damaged backup, and one with kinds that this run does not include.
+func (j *Job) CheckBackup(behaviors []*actors.Behavior) error {
+	if j.Backup == "" {
+		return nil
+	}
+	r, err := backup.Open(j.Backup)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	report, err := backup.Verify(r)
+	if err != nil {
+		return err
+	}
+	if len(report.Problems) > 0 {
+		return exit.Errorf(exit.Check, "the backup is damaged or incomplete: %s", report.Problems[0])
+	}
+	for _, k := range r.Manifest().GetKinds() {
+		runs := slices.ContainsFunc(behaviors, func(b *actors.Behavior) bool {
+			return b.Kind() == k.GetKind() && b.Version() >= k.GetVersion() && (len(j.Kinds) == 0 || slices.Contains(j.Kinds, b.Kind()))
+		})
+		if !runs && !actors.ReservedKind(k.GetKind()) {
+			return exit.Errorf(exit.Usage, "the backup has actors of kind %[2]q version %[1]d, which this program does not run", k.GetVersion(), k.GetKind())
+		}
+	}
+	return nil
+}
+
+// command converts the test flags that repeat a run to a command line.
+func (j *Job) command(repeat string) string {
+	repeat, requests, scripted := strings.Cut(repeat, " -sim.requests=") // the last flag, already quoted
+	flags := strings.Fields(strings.ReplaceAll(" "+repeat, " -sim.", " --"))
+	add := func(name, value string) {
+		if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") }) {
+			flags = append(flags, "--"+name+"="+program.Quote(value))
+		}
+	}
+	if j.Duration != DefaultDuration {
+		add("duration", j.Duration.String())
+	}
+	if j.Nodes != 0 {
+		add("nodes", fmt.Sprint(j.Nodes))
+	}
+	if j.Clients != DefaultClients {
+		add("clients", fmt.Sprint(j.Clients))
+	}
+	if j.Actors != DefaultActors {
+		add("actors", fmt.Sprint(j.Actors))
+	}
+	if len(j.Kinds) > 0 {
+		add("kind", strings.Join(j.Kinds, ","))
+	}
+	if len(j.Faults) > 0 {
+		add("faults", strings.Join(j.Faults, ","))
+	}
+	if j.Tasks {
+		add("tasks", "true")
+	}
+	if j.Backup != "" {
+		add("backup", j.Backup)
+	}
+	if j.AllowOverflow {
+		add("allow-overflow", "true")
+	}
+	for _, hint := range j.Hints {
+		flags = append(flags, "--hint="+program.Quote(hint))
+	}
+	if scripted {
+		flags = append(flags, "--requests="+requests)
+	}
+	return program.Default + " sim " + strings.Join(flags, " ")
+}

@@ -1,0 +1,157 @@
+package simdriver
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
+)
+
+// Summary sums up all runs.
+type Summary struct {
+	Verdict    string           `json:"verdict"`
+	Seeds      int              `json:"seeds"`
+	Operations int              `json:"operations"`
+	Replayed   int              `json:"turnsRunAgain"`
+	Events     int              `json:"events"`
+	Virtual    float64          `json:"virtualHours"`
+	Wall       float64          `json:"seconds"`
+	Speed      float64          `json:"virtualSecondsPerSecond"`
+	Repeated   int              `json:"seedsRepeated"`
+	Faults     map[string]int   `json:"faults"`
+	Probes     map[string]int   `json:"states"`
+	Coverage   *coverage.Report `json:"coverage"`
+	Missing    []string         `json:"missing"`
+	Failure    *Failure         `json:"failure,omitempty"`
+
+	mu       sync.Mutex
+	say      func(format string, args ...any)
+	all      int
+	spent    time.Duration
+	passed   time.Duration
+	reported time.Time
+	traces   map[uint64]*result
+}
+
+// Failure is the failure with the lowest seed.
+type Failure struct {
+	Seed       uint64            `json:"seed"`
+	Violations []string          `json:"violations"`
+	Faults     []sim.FaultRecord `json:"faults"`
+	Timeline   []string          `json:"timeline"`
+	Again      string            `json:"again"`
+	Report     string            `json:"report"`
+	Picture    string            `json:"picture,omitempty"`
+	// FaultsBefore is the number of faults before the reduction.
+	FaultsBefore int `json:"faultsBefore"`
+	// Requests and RequestsBefore count the requests after and before it.
+	Requests       int      `json:"requests"`
+	RequestsBefore int      `json:"requestsBefore"`
+	Actors         []string `json:"actors"`
+
+	run *result
+}
+
+func newSummary(seeds int, say func(format string, args ...any)) *Summary {
+	return &Summary{say: say, all: seeds, Coverage: coverage.New(), Faults: map[string]int{}, Probes: map[string]int{}, traces: map[uint64]*result{}, reported: time.Now()}
+}
+
+// take returns a function that hands out seeds until one has failed.
+func (s *Summary) take(seeds []uint64) func() (uint64, bool) {
+	return func() (uint64, bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if len(seeds) == 0 || s.Failure != nil {
+			return 0, false
+		}
+		seed := seeds[0]
+		seeds = seeds[1:]
+		return seed, true
+	}
+}
+
+// progressEvery is the interval of progress messages.
+const progressEvery = 5 * time.Second
+
+// add adds a run to the sums.
+func (s *Summary) add(r *result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.Seeds++
+	s.Operations += r.Operations
+	s.Replayed += r.Replayed
+	s.Events += r.Events
+	s.passed += r.Virtual
+	s.spent += r.Wall
+	addCounts(s.Faults, r.Faults)
+	addCounts(s.Probes, r.Probes)
+	s.Coverage.Add(r.Coverage)
+	s.fail(r)
+	s.match(r)
+	if time.Since(s.reported) > progressEvery {
+		s.reported = time.Now()
+		s.say("%d of %d seeds, %s of virtual time, %s operations", s.Seeds, s.all, s.VirtualText(), term.Thousands(int64(s.Operations)))
+	}
+}
+
+func addCounts(sum, more map[string]int) {
+	for name, n := range more {
+		sum[name] += n
+	}
+}
+
+// fail keeps the failure with the lowest seed.
+func (s *Summary) fail(r *result) {
+	if len(r.Violations) > 0 && (s.Failure == nil || r.Seed < s.Failure.Seed) {
+		s.Failure = &Failure{Seed: r.Seed, Violations: r.Violations, run: r}
+	}
+}
+
+// compare adds the second run of a seed.
+func (s *Summary) compare(r *result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.match(r)
+}
+
+// match compares the two runs of a seed once both are complete.
+func (s *Summary) match(r *result) {
+	first := s.traces[r.Seed]
+	if s.traces[r.Seed] = r; first == nil || first.Lost || r.Lost {
+		return
+	}
+	s.Repeated++
+	if first.Trace != r.Trace {
+		r.Violations = append(r.Violations, fmt.Sprintf("not deterministic: two runs of seed %d differ; "+
+			"something other than the seed affects them (docs/guides/simulate.md)", r.Seed))
+		s.fail(r)
+	}
+}
+
+// end computes the totals.
+func (s *Summary) end(wall time.Duration) {
+	s.Virtual, s.Wall = s.passed.Hours(), wall.Seconds()
+	if s.spent > 0 {
+		s.Speed = s.passed.Seconds() / s.spent.Seconds()
+	}
+	switch s.Missing = s.Coverage.Missing(); {
+	case s.Failure != nil:
+		s.Verdict = "broken"
+	case len(s.Missing) > 0:
+		s.Verdict = "incomplete"
+	default:
+		s.Verdict = "sound"
+	}
+}
+
+// VirtualText is the virtual time of all runs, in minutes or hours.
+func (s *Summary) VirtualText() string {
+	if s.passed < 2*time.Hour {
+		return english.Count(int(s.passed.Round(time.Minute)/time.Minute), "minute")
+	}
+	return fmt.Sprintf("%.1f hours", s.passed.Hours())
+}

@@ -1,0 +1,38 @@
+package simdriver
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+)
+
+func TestLowestFailingSeedIsReported(t *testing.T) {
+	s := newSummary(4, t.Logf)
+	next := s.take([]uint64{1, 2, 3, 4})
+	for _, seed := range []uint64{3, 1, 2} {
+		next()
+		r := &result{Seed: seed, Coverage: coverage.New()}
+		if seed > 1 {
+			r.Violations = []string{"lost"}
+		}
+		s.add(r)
+	}
+	if seed, more := next(); more {
+		t.Errorf("seed %d starts after a failure", seed)
+	}
+	if s.end(time.Second); s.Verdict != "broken" || s.Failure.Seed != 2 {
+		t.Errorf("verdict %s, failure %+v; want seed 2", s.Verdict, s.Failure)
+	}
+}
+
+func TestRepeatedSeedMustHaveTheSameTrace(t *testing.T) {
+	for trace, broken := range map[uint64]bool{7: false, 8: true} {
+		s := newSummary(1, t.Logf)
+		s.compare(&result{Seed: 1, Trace: trace}) // the second run may finish first
+		s.add(&result{Seed: 1, Trace: 7, Coverage: coverage.New()})
+		if s.Repeated != 1 || (s.Failure != nil) != broken {
+			t.Errorf("traces 7 and %d: %d repeated, failure %+v", trace, s.Repeated, s.Failure)
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package simdriver
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+)
+
+// workerReady is the line that a worker prints before its results. What precedes it is the
+// program's own output.
+const workerReady = "simulation worker ready\n"
+
+// Work runs jobs from stdin, one per line, until its end. It uses the streams of the
+// process, because those are the ones that its parent holds.
+func Work(ctx context.Context, behaviors []*actors.Behavior) error {
+	fmt.Fprint(os.Stdout, workerReady)
+	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	for ctx.Err() == nil {
+		var j Job
+		if err := in.Decode(&j); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("read a job: %w", err)
+		}
+		b, done, err := openBackup(j.Backup)
+		if err != nil {
+			return err
+		}
+		r := sim.Run(j.Config(behaviors, b), nil)
+		done()
+		err = out.Encode(result{
+			Seed: r.Seed, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
+			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults, Probes: r.Probes, Requests: r.Requests, Coverage: r.Coverage,
+		})
+		if err != nil {
+			return fmt.Errorf("write a result: %w", err)
+		}
+	}
+	return ctx.Err()
+}
+
+// worker is a worker process.
+type worker struct {
+	process *exec.Cmd
+	in      io.WriteCloser
+	out     *bufio.Reader
+	// stderr holds the beginning of its stderr.
+	stderr *headWriter
+}
+
+func startWorker(ctx context.Context, command []string) (_ *worker, err error) {
+	w := &worker{process: exec.CommandContext(ctx, command[0], command[1:]...), stderr: &headWriter{}}
+	w.process.Stderr = w.stderr
+	if w.in, err = w.process.StdinPipe(); err != nil {
+		return nil, err
+	}
+	out, err := w.process.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	w.out = bufio.NewReader(out)
+	if err := w.process.Start(); err != nil {
+		return nil, fmt.Errorf("start a simulation process: %w", err)
+	}
+	for line := ""; !strings.HasSuffix(line, workerReady); {
+		if line, err = w.out.ReadString('\n'); err != nil {
+			w.end()
+			return nil, fmt.Errorf("a simulation process ended before its first run: %s: %s", w.process.ProcessState, w.stderr)
+		}
+	}
+	return w, nil
+}
+
+// run runs one job. If the process ends or takes too long, the result reports that.
+func (w *worker) run(j Job, timeLimit time.Duration) *result {
+	late := time.AfterFunc(timeLimit, func() { _ = w.process.Process.Kill() })
+	lost := func(err error) *result {
+		why := fmt.Sprintf("the process of the run ended: %v: %s", err, w.stderr)
+		if !late.Stop() {
+			why = fmt.Sprintf("the run did not finish within %v; a handler may never return", timeLimit)
+		}
+		return &result{Seed: j.Seed, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true}
+	}
+	if err := json.NewEncoder(w.in).Encode(j); err != nil {
+		return lost(errors.Join(err, w.process.Wait()))
+	}
+	line, err := w.out.ReadBytes('\n')
+	if err != nil {
+		return lost(w.process.Wait())
+	}
+	late.Stop()
+	r := &result{}
+	if err := json.Unmarshal(line, r); err != nil {
+		return lost(fmt.Errorf("unexpected output %q: %w", line, err))
+	}
+	return r
+}
+
+// end closes the input of the worker and waits for its exit.
+func (w *worker) end() {
+	_ = w.in.Close()
+	_ = w.process.Wait() // its results have been read
+}
+
+// headWriter keeps the first bytes written to it.
+type headWriter struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+const headKept = 2000
+
+func (h *headWriter) Write(b []byte) (int, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if left := headKept - len(h.text); left > 0 { // the first lines of a panic have its cause
+		h.text = append(h.text, b[:min(left, len(b))]...)
+	}
+	return len(b), nil
+}
+
+func (h *headWriter) String() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return strings.TrimSpace(string(h.text))
+}

@@ -1,0 +1,107 @@
+package cmd
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+func simText(p *term.Page, s *simdriver.Summary) {
+	tint, verdict := term.Green, "SOUND"
+	if s.Failure != nil {
+		tint, verdict = term.Red, "BROKEN"
+	} else if len(s.Missing) > 0 {
+		tint, verdict = term.Yellow, "INCOMPLETE"
+	}
+	p.Linef("%s  %s   %s of virtual time   %s operations", p.Paint(tint, verdict), term.Quantity(s.Seeds, "seed"),
+		s.VirtualText(), term.Thousands(int64(s.Operations)))
+	p.Linef("  speed    %.0f virtual seconds per second and process", s.Speed)
+	p.Linef("  checks   %s turns repeated; %s repeated with the same result", term.Thousands(int64(s.Replayed)), term.Quantity(s.Repeated, "seed"))
+	counts := func(title string, of map[string]int) {
+		var list []string
+		for _, name := range slices.Sorted(maps.Keys(of)) {
+			list = append(list, fmt.Sprintf("%s %s", name, term.Thousands(int64(of[name]))))
+		}
+		for i, line := range wrap(list, term.LineWidth-11) {
+			if i > 0 {
+				title = ""
+			}
+			p.Linef("  %-8s %s", title, line)
+		}
+	}
+	counts("faults", s.Faults)
+	if p.Wide {
+		counts("states", s.Probes)
+	} else {
+		p.Linef("  states   reached %d kinds of rare states; -o wide lists them", len(s.Probes))
+	}
+	if s.Failure != nil {
+		simFailureText(p, s.Failure)
+		return
+	}
+	if p.Wide {
+		counts("effects", s.Coverage.Effects)
+	}
+	coverageText(p, s.Coverage)
+	if len(s.Missing) > 0 {
+		p.Linef("")
+		p.Linef("To reach more, raise --seeds, or suggest values: --hint kind.Method.field=value")
+	}
+}
+
+// timelineShown limits the printed lines of a timeline.
+const timelineShown = 60
+
+// actorsShown limits the printed names of actors.
+const actorsShown = 8
+
+func simFailureText(p *term.Page, f *simdriver.Failure) {
+	p.Linef("")
+	p.Linef("seed %d: %s", f.Seed, f.Violations[0])
+	if more := len(f.Actors) - actorsShown; more > 0 {
+		p.Linef("actors involved: %s and %d more", strings.Join(f.Actors[:actorsShown], ", "), more)
+	} else if len(f.Actors) > 0 {
+		p.Linef("actors involved: %s", strings.Join(f.Actors, ", "))
+	}
+	if f.Requests < f.RequestsBefore {
+		p.Linef("%s made; reduced to %d", term.Quantity(f.RequestsBefore, "request"), f.Requests)
+	}
+	switch {
+	case f.FaultsBefore > 0 && len(f.Faults) == 0:
+		p.Linef("%d faults injected; none is needed to fail:", f.FaultsBefore)
+	case f.FaultsBefore > 0:
+		p.Linef("%d faults injected; these are enough to fail:", f.FaultsBefore)
+	}
+	p.Linef("")
+	if left := len(f.Timeline) - timelineShown; left > 0 {
+		p.Linef("  ... %d earlier lines", left)
+	}
+	for _, line := range f.Timeline[max(0, len(f.Timeline)-timelineShown):] {
+		p.Linef("%s", line)
+	}
+	p.Linef("")
+	if f.Picture != "" {
+		p.Linef("picture  %s", f.Picture)
+	}
+	if f.Report != "" {
+		p.Linef("report   %s", f.Report)
+	}
+	p.Linef("repeat   %s", f.Again)
+}
+
+// wrap joins parts into lines of limited width.
+func wrap(parts []string, width int) []string {
+	var lines []string
+	for _, part := range parts {
+		if n := len(lines); n > 0 && len(lines[n-1])+3+len(part) <= width {
+			lines[n-1] = strings.Join([]string{lines[n-1], part}, "   ")
+		} else {
+			lines = append(lines, part)
+		}
+	}
+	return lines
+}
