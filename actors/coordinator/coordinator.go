@@ -159,7 +159,7 @@ func (c *coordinator) sendToMaster(r *call.Request) {
 func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 	l := c.cfg.Limits
 	switch {
-	case needsNumber(r.Call) && c.session.span() >= l.MaxNumbered:
+	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
 	case c.backlog.len() >= l.MaxHeld || c.backlog.len() > 0 && c.backlog.bytes+weight(r) > l.MaxHeldBytes:
 		return c.overloadedReply("too many requests are waiting for a master")

@@ -172,7 +172,7 @@ func (c *coordinator) renumber(r *call.Request, reply *messages.Reply) {
 	if r.Trail.Generation == c.session.generation {
 		c.newSession()
 	}
-	if c.session.span() >= c.cfg.Limits.MaxNumbered {
+	if c.session.window.Span() >= c.cfg.Limits.MaxNumbered {
 		c.fail(r, c.overloadedReply("too many pending requests without an idempotency key"))
 		return
 	}

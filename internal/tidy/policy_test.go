@@ -38,7 +38,7 @@ var importRules = []importRule{
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
 	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/cron", "actors/fault", "actors/loop", "actors/replica/rows", "actors/replica/turns", "actors/ring", "actors/internal/call"}},
-	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
+	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call", "internal/window"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
 	{"actors/bootstrap", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
@@ -63,7 +63,7 @@ var importRules = []importRule{
 	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows", "cluster/coverage"}},
 	// The Go client. The format of its link, and the queries that read many partitions, are
 	// packages of their own because cluster/api uses them, too.
-	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport"}},
+	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport", "internal/window"}},
 	{"cluster/client/wire", []string{"messages"}},
 	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring", "cluster/internal/gate", "internal/sleep"}},
 	{"cluster/internal/gate", nil},
@@ -128,6 +128,7 @@ var importRules = []importRule{
 	{"internal/cputime", nil},
 	{"internal/netyield", nil},
 	{"internal/loglimit", nil},
+	{"internal/window", nil},
 	{"internal/english", nil},
 	{"internal/routes", nil},
 	{"internal/sleep", nil},
