@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
@@ -117,8 +118,8 @@ func revoke(t *testing.T, n *Node, name string) {
 func awaitAccessAlert(t *testing.T, n *Node, name string, want bool) {
 	t.Helper()
 	waitFor(t, fmt.Sprintf("the alert %s of %s to be %t", name, n.Name(), want), func() bool {
-		n.readCertificates(t.Context(), time.Now())
-		return slices.ContainsFunc(n.accessAlerts(time.Now()), func(a api.Alert) bool { return a.Name == name }) == want
+		n.certificates.Read(t.Context(), time.Now())
+		return slices.ContainsFunc(n.certificates.Alerts(time.Now()), func(a api.Alert) bool { return a.Name == name }) == want
 	})
 }
 
@@ -132,7 +133,7 @@ func TestRevocationsInACluster(t *testing.T) {
 		}
 	}
 	accepts := func(n *Node, secret string) bool {
-		_, err := n.access.Authenticate(t.Context(), access.Credentials{Token: secret})
+		_, err := n.trust.Policy.Authenticate(t.Context(), access.Credentials{Token: secret})
 		return err == nil
 	}
 	add(configs[0].AccessFile, "leaked")
@@ -152,10 +153,12 @@ func TestRevocationsInACluster(t *testing.T) {
 
 	// A revoked node loses its links, and its edits no longer count.
 	id := nodes[2].ID()
-	waitFor(t, "links", func() bool { return nodes[0].linked(id) && nodes[1].linked(id) })
+	waitFor(t, "links", func() bool { return nodes[0].members.Linked(id) && nodes[1].members.Linked(id) })
 	revoke(t, nodes[0], "n3")
-	waitFor(t, "the links to end", func() bool { return !nodes[0].linked(id) && !nodes[1].linked(id) && !nodes[2].linked(nodes[0].ID()) })
-	if _, err := nodes[0].share.exchange(t.Context(), nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
+	waitFor(t, "the links to end", func() bool {
+		return !nodes[0].members.Linked(id) && !nodes[1].members.Linked(id) && !nodes[2].members.Linked(nodes[0].ID())
+	})
+	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members.Others, nodes[0].logger).Exchange(t.Context(), nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
 		t.Errorf("an exchange with the revoked node: %v", err)
 	}
 	awaitAccessAlert(t, nodes[0], "certificate_revoked", true)
@@ -170,7 +173,7 @@ func TestRevokedNameCannotJoin(t *testing.T) {
 	t.Parallel()
 	nodes, _ := startWithRoles(t, 1)
 	revoke(t, nodes[0], "n2")
-	others := nodes[0].cfg.forward()
+	others := nodes[0].trust.Transport()
 	defer others.CloseIdleConnections()
 	response, err := (&http.Client{Transport: others}).Post("https://"+nodes[0].Addr()+enroll.TokensPath, "application/json", strings.NewReader(`{"ttl_ms":600000,"uses":1}`))
 	if err != nil {
@@ -204,8 +207,8 @@ func TestExpiredCertificates(t *testing.T) {
 	}
 	expire := func(n *Node) {
 		t.Helper()
-		n.certificates.close() // the test renews instead
-		pair, err := ca.Renew(n.cfg.certificate(), -time.Minute)
+		n.watchingCertificates.stop() // the test renews instead
+		pair, err := ca.Renew(n.trust.Certificate(), -time.Minute)
 		if err == nil {
 			err = pair.Write(n.cfg.Certificates.Dir(), certs.NodeOwner)
 		}
@@ -213,13 +216,13 @@ func TestExpiredCertificates(t *testing.T) {
 			t.Fatal(err, reload)
 		}
 	}
-	nodes[1].certificates.close()
+	nodes[1].watchingCertificates.stop()
 	expire(nodes[0])
-	nodes[1].seen.byNode.Clear()
+	nodes[1].certificates.Read(t.Context(), time.Now().Add(time.Hour)) // late enough to read them all again
 	for _, n := range nodes {
 		awaitAccessAlert(t, n, "certificate_expired", true)
 	}
-	nodes[0].certificates.renew(t.Context())
+	nodes[0].certificates.Renew(t.Context())
 	for _, n := range nodes {
 		awaitAccessAlert(t, n, "certificate_expired", false)
 	}
@@ -240,7 +243,7 @@ func TestProbesWithoutCertificate(t *testing.T) {
 	for _, cfg := range []Config{fromFiles, fixed} {
 		n := startNode(t, cfg)
 		await(t, "the node to be ready", n.Ready())
-		stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cfg.currentAPITLS().RootCAs}, DisableKeepAlives: true}}
+		stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.trust.CurrentAPI().RootCAs}, DisableKeepAlives: true}}
 		for path, want := range map[string]int{
 			"/healthz": 200, "/readyz": 200, "/readyz?verbose": 401, "/": 401, "/assets/a.js": 401, "/v1/status": 401, "/v1/join": 401, "/v1/link": 401, "/v1/actors/counter/a": 401,
 		} {
@@ -251,31 +254,6 @@ func TestProbesWithoutCertificate(t *testing.T) {
 			if response.Body.Close(); response.StatusCode != want {
 				t.Errorf("%s: got %s, want %d", path, response.Status, want)
 			}
-		}
-	}
-}
-
-func TestStopBlockers(t *testing.T) {
-	for _, test := range []struct{ about, replicas, down, behind, want string }{
-		{"all are up", "a b c", "", "", ""},
-		{"one is down", "a b c", "b", "", "b"},
-		{"one is behind", "a b c", "", "c", "c"},
-		{"this one is behind", "a b c", "", "a", ""},
-		{"no majority", "a b c", "b c", "", ""},
-		{"one of five is down", "a b c d e", "b", "", ""},
-		{"two of five are down", "a b c d e", "b c", "", "b c"},
-		{"not its partition", "b c d", "b", "", ""},
-		{"a single node", "a", "", "", ""},
-	} {
-		s := &api.Status{
-			Name: "a", Partitions: []api.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
-			Health: &api.HealthStatus{Partitions: []api.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
-		}
-		for name := range strings.FieldsSeq("a b c d e") {
-			s.Members = append(s.Members, api.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
-		}
-		if got := strings.Join(stopBlockers(s), " "); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.about, got, test.want)
 		}
 	}
 }

@@ -9,14 +9,14 @@ import (
 )
 
 // listen opens a port of the node.
-func listen(l listener) (net.Listener, error) {
-	opened, err := net.Listen("tcp", l.address)
+func listen(p port) (net.Listener, error) {
+	opened, err := net.Listen("tcp", p.address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("%s (%s) %s: address in use by another process; stop it, or choose another address with %s: %w",
-			l.field, l.flag, l.address, l.flag, err)
+			p.field, p.flag, p.address, p.flag, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s (%s) %s: not an address of this machine; choose one with %s: %w", l.field, l.flag, l.address, l.flag, err)
+		return nil, fmt.Errorf("%s (%s) %s: not an address of this machine; choose one with %s: %w", p.field, p.flag, p.address, p.flag, err)
 	}
 	return opened, nil
 }

@@ -319,7 +319,7 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 	}
 	answers(2)
 
-	if _, err := (operations{to.Nodes()[0]}).Restoring(ctx, &messages.RestoreRequest{Backup: m.GetId()}); err != nil {
+	if _, err := to.Nodes()[0].operations().Restoring(ctx, &messages.RestoreRequest{Backup: m.GetId()}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := o.Restore(ctx, RestoreConfig{Path: path}); err == nil || !strings.Contains(err.Error(), "restore --abort") {
@@ -361,7 +361,7 @@ func TestAbortPartialRestore(t *testing.T) {
 		}
 		return ""
 	})
-	n := operations{to.Nodes()[0]}
+	n := to.Nodes()[0].operations()
 	change, err := n.Restoring(ctx, &messages.RestoreRequest{Backup: m.GetId()})
 	if err != nil {
 		t.Fatal(err)

@@ -125,7 +125,7 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 		t.Errorf("a call failed: %v", err)
 	}
 	for _, n := range nodes {
-		for _, c := range n.certificateStatus(time.Now()) {
+		for _, c := range n.certificates.Status(time.Now()) {
 			if c.Issuer != ca.Certificate().Subject.String() || c.Warning != "" {
 				t.Errorf("%s uses %+v, want a certificate of %s", n.Name(), c, ca.Certificate().Subject)
 			}
@@ -200,15 +200,15 @@ func TestCertificateWarnings(t *testing.T) {
 		{50 * day, "the certificate of n1 expires in 9 days, on "},
 		{61 * day, "the certificate of n1 expired on "},
 	} {
-		status := n.certificateStatus(time.Now().Add(test.after))
+		status := n.certificates.Status(time.Now().Add(test.after))
 		if len(status) != 2 || !strings.HasPrefix(status[0].Warning, test.want) || (test.want == "") != (status[0].Warning == "") {
 			t.Errorf("after %v: %+v, want %q", test.after, status, test.want)
 		}
 	}
-	if c := cfg.forward(); c.DialTLSContext == nil {
+	if c := n.trust.Transport(); c.DialTLSContext == nil {
 		t.Error("requests to other nodes do not use TLS")
 	}
-	if auth := cfg.apiTLS(tls.VerifyClientCertIfGiven).ClientAuth; auth != tls.VerifyClientCertIfGiven {
+	if auth := n.trust.Server().ClientAuth; auth != tls.VerifyClientCertIfGiven {
 		t.Errorf("ClientAuth = %v", auth)
 	}
 }

@@ -1,39 +1,43 @@
 package cluster
 
 import (
-	"maps"
+	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
-func TestClocksAhead(t *testing.T) {
-	const wrong = 10 * time.Minute
-	tests := []struct {
-		name string
-		// others are their offsets from this node's clock.
-		others []time.Duration
-		want   map[string]time.Duration
-	}{
-		{"alone", nil, map[string]time.Duration{"self": 0}},
-		{"one of three is ahead", []time.Duration{wrong, 0}, map[string]time.Duration{"self": 0, "a": wrong, "b": 0}},
-		{"this one of three is ahead", []time.Duration{-wrong, -wrong}, map[string]time.Duration{"self": wrong, "a": 0, "b": 0}},
-		{"one of two is ahead", []time.Duration{wrong}, map[string]time.Duration{"self": 0, "a": wrong}},
-		{"two of four are ahead", []time.Duration{0, wrong, wrong}, map[string]time.Duration{"self": 0, "a": 0, "b": wrong, "c": wrong}},
-		{"this one of four is behind", []time.Duration{wrong, wrong, wrong}, map[string]time.Duration{"self": -wrong, "a": 0, "b": 0, "c": 0}},
+// TestWrongClockReachesNoLog sets the clock of one of three nodes ahead. Turns in all partitions
+// still see the right time, including those that the node masters.
+func TestWrongClockReachesNoLog(t *testing.T) {
+	t.Parallel()
+	read := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Read")
+	cfg := testConfig(t)
+	cfg.AllowChaos = true
+	cfg.Behaviors = []*actors.Behavior{actors.Define("clock",
+		actors.On(read, func(tx *actors.Tx[*counterpb.Counter], _ *counterpb.AddRequest) (*counterpb.Count, error) {
+			tx.State.Value++
+			return &counterpb.Count{Value: tx.Now().UnixNano()}, nil
+		}))}
+	l := startLocal(t, 3, cfg)
+	wrong := l.Node("n1")
+	waitFor(t, "the clocks of the others to be known", func() bool {
+		return len(clock.Ahead(wrong.gossip.Members())) == 3
+	})
+	if status, answer := chaosRequest(t, wrong, http.MethodPost, `{"clock_offset_ms":600000}`); status != http.StatusOK {
+		t.Fatalf("%d %s", status, answer)
 	}
-	for _, test := range tests {
-		members := []gossip.Member{
-			{NodeID: "self", State: gossip.Alive, Self: true},
-			{NodeID: "dead", State: gossip.Failed, ClockKnown: true, ClockAhead: time.Hour},
-			{NodeID: "old", State: gossip.Alive},
+	for k := range 40 { // enough for every partition
+		reply, err := read.Call(t.Context(), l.Node("n2").Client(), fmt.Sprint(k), &counterpb.AddRequest{})
+		if err != nil {
+			t.Fatal(err)
 		}
-		for i, ahead := range test.others {
-			members = append(members, gossip.Member{NodeID: string(rune('a' + i)), State: gossip.Alive, ClockKnown: true, ClockAhead: ahead})
-		}
-		if got := clocksAhead(members); !maps.Equal(got, test.want) {
-			t.Errorf("%s: %v, want %v", test.name, got, test.want)
+		if ahead := time.Until(time.Unix(0, reply.GetValue())); ahead > time.Minute {
+			t.Errorf("actor %d sees a time that is %v ahead", k, ahead)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,10 +12,14 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
+	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
 // Defaults of Config.
@@ -145,8 +148,6 @@ type Config struct {
 	// OIDCCAFile has CAs in PEM to trust for the OIDC issuers of AccessFile. Default: only
 	// those of the system.
 	OIDCCAFile string
-	// revoked reports whether AccessFile revokes a certificate; nil without one.
-	revoked func(*x509.Certificate) bool
 	// AuditLog is the file that records administrative actions and rejected requests, if there
 	// is an AccessFile. Default: audit.log in Dir; without Dir, the node's log.
 	AuditLog string
@@ -160,8 +161,8 @@ type Config struct {
 	ReplicaLimits     replica.Limits
 	CoordinatorLimits coordinator.Limits
 	APILimits         api.Limits
-	// Works bounds how many works of behaviors (actors.Do) run on this node at a
-	// time; more wait. Default 256: most works wait for something far away.
+	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; more
+	// wait. Default 256: most tasks wait for the network and use little CPU time.
 	Works int
 	// DrainTimeout limits how long Drain waits for the transfer of masterships. Default
 	// 30 s: more than the transfer of every partition takes.
@@ -212,8 +213,8 @@ type Config struct {
 	// mixed versions.
 	level *uint32
 
-	// local, if set, has the node, and can restart it after an injected fault.
-	local *Local
+	// local, if set, is the cluster in this process that has the node, and can restart it after an injected fault.
+	local faults.Local
 
 	// loopOnly runs all handlers on the loop, to compare with workers.
 	loopOnly bool
@@ -226,10 +227,7 @@ var ErrConfig = errors.New("cluster config")
 
 // WithDefaults returns the config as [Start] uses it, or the error that Start would return
 // for it. It opens no ports and no data directory.
-func (c Config) WithDefaults() (Config, error) { return c.withDefaults() }
-
-// withDefaults checks the config and fills in the defaults.
-func (c Config) withDefaults() (Config, error) {
+func (c Config) WithDefaults() (Config, error) {
 	if c.Listen == "" {
 		c.Listen = DefaultListen
 	}
@@ -293,11 +291,34 @@ func setDefault[T int | time.Duration](field *T, value T) {
 }
 
 func withHost(host, address string) string {
-	_, port, err := net.SplitHostPort(address)
+	_, number, err := net.SplitHostPort(address)
 	if err != nil {
 		return address // check reports the error
 	}
-	return net.JoinHostPort(host, port)
+	return net.JoinHostPort(host, number)
+}
+
+// readGossipKeys reads GossipKeyFile.
+func (c *Config) readGossipKeys() error {
+	if c.GossipKeyFile == "" {
+		return nil
+	}
+	text, err := files.ReadText(c.GossipKeyFile)
+	if err != nil {
+		return err
+	}
+	if c.GossipKeys, err = gossip.ParseKeys(string(text)); err != nil {
+		return fmt.Errorf("%s: %w", c.GossipKeyFile, err)
+	}
+	return nil
+}
+
+// featureLevel is the newest feature level that this program supports.
+func (c *Config) featureLevel() uint32 {
+	if c.level != nil {
+		return *c.level
+	}
+	return node.Level
 }
 
 // Limits of Config.
@@ -343,7 +364,7 @@ func (c Config) check() error {
 		return fmt.Errorf("DebugClockDrift (--debug-clock-drift) is %d millionths; it must be above -1000000, where time would stand still, and at most 1000000", c.DebugClockDrift)
 	}
 	if c.TickInterval > time.Second {
-		return fmt.Errorf("TickInterval is %v; above 1s no master would ever be noticed missing in time", c.TickInterval)
+		return fmt.Errorf("TickInterval is %v; it must be at most 1s, because a failover takes about twenty ticks", c.TickInterval)
 	}
 	for _, origin := range c.AllowOrigins {
 		if _, err := api.ParseOrigin(origin); err != nil {
@@ -356,45 +377,45 @@ func (c Config) check() error {
 	if err := checkAdvertise(c.Advertise); err != nil {
 		return err
 	}
-	for _, l := range c.listeners() {
-		if err := l.check(c.Insecure); err != nil {
+	for _, p := range c.ports() {
+		if err := p.check(c.Insecure); err != nil {
 			return err
 		}
 	}
 	return c.checkTracing()
 }
 
-// listener is one address that the node listens on.
-type listener struct {
+// port is one address that the node listens on.
+type port struct {
 	field, flag, address string
-	// secure: the address is protected by a secret. lacks names what would protect it.
+	// secure means that a secret protects the address. lacks names what would protect it.
 	secure bool
 	lacks  string
 }
 
-func (c Config) listeners() []listener {
-	return []listener{
+func (c Config) ports() []port {
+	return []port{
 		{"Listen", "--listen", c.Listen, c.Certificates != nil || c.APITLS != nil, "a certificate (APITLS, --certs-dir)"},
 		{"PeerListen", "--peer-listen", c.PeerListen, c.Certificates != nil || c.PeerTLS != nil, "a certificate (PeerTLS, --certs-dir)"},
 		{"GossipListen", "--gossip-listen", c.GossipListen, len(c.GossipKeys) > 0, "a gossip key (GossipKeys, --gossip-key-file)"},
 	}
 }
 
-func (l *listener) check(insecure bool) error {
-	host, port, err := net.SplitHostPort(l.address)
+func (p *port) check(insecure bool) error {
+	host, number, err := net.SplitHostPort(p.address)
 	if err != nil {
-		return fmt.Errorf("%s (%s) %q is not host:port: %w", l.field, l.flag, l.address, err)
+		return fmt.Errorf("%s (%s) %q is not host:port: %w", p.field, p.flag, p.address, err)
 	}
-	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
-		return fmt.Errorf("%s (%s) %q has no port between 0 and 65535", l.field, l.flag, l.address)
+	if n, err := strconv.Atoi(number); err != nil || n < 0 || n > 65535 {
+		return fmt.Errorf("%s (%s) %q has no port between 0 and 65535", p.field, p.flag, p.address)
 	}
-	if l.secure || insecure || isLoopback(host) {
+	if p.secure || insecure || isLoopback(host) {
 		return nil
 	}
 	return fmt.Errorf("%s (%s) %s accepts connections from other machines without %s; "+
 		"use --certs-dir, a directory with ca.crt, node.crt, node.key (a certificate for the node's name) and gossip.key, "+
 		"or Insecure (--insecure) if everyone who can reach the node may read and change everything",
-		l.field, l.flag, l.address, l.lacks)
+		p.field, p.flag, p.address, p.lacks)
 }
 
 // isLoopback reports whether a host is on this machine only. An empty host means all

@@ -8,7 +8,7 @@ import (
 )
 
 func TestZeroConfigIsOneNodeOnLoopback(t *testing.T) {
-	c, err := Config{}.withDefaults()
+	c, err := Config{}.WithDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -18,7 +18,7 @@ func TestZeroConfigIsOneNodeOnLoopback(t *testing.T) {
 	if c.Expect != 1 || c.Partitions != 256 || c.Replicas != 3 || c.DrainTimeout != 30*time.Second || c.FinalizeAfter != 24*time.Hour {
 		t.Errorf("Expect %d, Partitions %d, Replicas %d, DrainTimeout %v, FinalizeAfter %v", c.Expect, c.Partitions, c.Replicas, c.DrainTimeout, c.FinalizeAfter)
 	}
-	joining, err := Config{Join: []string{"127.0.0.1:7422"}, Listen: "[::1]:0"}.withDefaults()
+	joining, err := Config{Join: []string{"127.0.0.1:7422"}, Listen: "[::1]:0"}.WithDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestConfigSaysWhatIsWrong(t *testing.T) {
 		{"negative time", Config{DrainTimeout: -1}, "--drain-timeout"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := test.cfg.withDefaults()
+			_, err := test.cfg.WithDefaults()
 			switch {
 			case test.want == "" && err != nil:
 				t.Errorf("got %v, want no error", err)

@@ -32,7 +32,7 @@ func (d *sizedDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 
 func statusOfNode(t *testing.T, n *Node) *api.Status {
 	t.Helper()
-	s, err := view{n}.Status(t.Context())
+	s, err := n.status.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,12 +1,9 @@
 package cluster
 
 import (
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/internal/events"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -90,186 +87,50 @@ type EventsDroppedInfo struct {
 	Count int
 }
 
-// eventWatcher finds events by comparing the node's view at each tick. A nil one has no
-// listener.
-type eventWatcher struct {
-	listener EventListener
-	node     string
-	queue    *eventQueue
-	// started: NodeStarted is in the queue.
-	started atomic.Bool
-
-	// The rest is used by ticks.
-	route *messages.Route
-	table *messages.Table
-	// masters has the node ID of the last known master of each partition.
-	masters []string
-	// lost has the time since when a partition has no master.
-	lost map[uint64]time.Time
+// listener queues calls of the functions of an EventListener. It implements events.Observer.
+type listener struct {
+	functions EventListener
+	node      string
+	queue     *events.Queue
+	watcher   *events.Watcher
 }
 
-func newEventWatcher(l *EventListener) *eventWatcher {
-	if l == nil {
-		return nil
-	}
-	w := &eventWatcher{listener: *l, lost: map[uint64]time.Time{}}
-	w.queue = newEventQueue(func(count int) {
-		if l.EventsDropped != nil {
-			l.EventsDropped(EventsDroppedInfo{w.node, count})
+// newListener returns a listener with NodeStarted in its queue.
+func newListener(functions EventListener, self *messages.Member) *listener {
+	l := &listener{functions: functions, node: self.GetName()}
+	l.watcher = events.NewWatcher(l)
+	l.queue = events.NewQueue(func(count int) {
+		if functions.EventsDropped != nil {
+			functions.EventsDropped(EventsDroppedInfo{l.node, count})
 		}
 	})
-	return w
+	emit(l.queue, functions.NodeStarted, NodeStartedInfo{l.node, self.GetNodeId(), self.GetApiAddress()})
+	return l
 }
 
-// emit queues a call of one of the listener's functions; f may be nil.
-func emit[T any](w *eventWatcher, f func(T), info T) {
+// emit queues a call of f unless it is nil.
+func emit[T any](q *events.Queue, f func(T), info T) {
 	if f != nil {
-		w.queue.add(func() { f(info) })
+		q.Add(func() { f(info) })
 	}
 }
 
-// start queues the first event.
-func (w *eventWatcher) start(self *messages.Member) {
-	w.node = self.GetName()
-	emit(w, w.listener.NodeStarted, NodeStartedInfo{w.node, self.GetNodeId(), self.GetApiAddress()})
-	w.started.Store(true)
+// MasterChanged implements events.Observer.
+func (l *listener) MasterChanged(partition uint64, master, previous string) {
+	emit(l.queue, l.functions.MasterChanged, MasterChangedInfo{l.node, partition, master, previous})
 }
 
-// check compares the node's view with that of the tick before.
-func (w *eventWatcher) check(route *messages.Route, table *messages.Table, now time.Time) {
-	if w == nil || !w.started.Load() {
-		return
-	}
-	if table != w.table {
-		w.checkMoves(table)
-	}
-	if route != w.route {
-		w.checkMasters(route.GetMasters(), table, now)
-	}
-	w.route, w.table = route, table
+// PartitionUnavailable implements events.Observer.
+func (l *listener) PartitionUnavailable(partition uint64, previous string) {
+	emit(l.queue, l.functions.PartitionUnavailable, PartitionUnavailableInfo{l.node, partition, previous})
 }
 
-func (w *eventWatcher) checkMasters(masters []string, table *messages.Table, now time.Time) {
-	w.masters = append(w.masters, make([]string, max(0, len(masters)-len(w.masters)))...)
-	name := func(id string) string {
-		if id == "" {
-			return ""
-		}
-		return ring.NameOf(table, id)
-	}
-	for i, master := range masters {
-		p, previous := uint64(i), w.masters[i]
-		since, lost := w.lost[p]
-		if master == "" {
-			if previous != "" && !lost {
-				w.lost[p] = now
-				emit(w, w.listener.PartitionUnavailable, PartitionUnavailableInfo{w.node, p, name(previous)})
-			}
-			continue
-		}
-		if master != previous {
-			w.masters[i] = master
-			emit(w, w.listener.MasterChanged, MasterChangedInfo{w.node, p, name(master), name(previous)})
-		}
-		if lost {
-			delete(w.lost, p)
-			emit(w, w.listener.PartitionAvailable, PartitionAvailableInfo{w.node, p, name(master), now.Sub(since)})
-		}
-	}
+// PartitionAvailable implements events.Observer.
+func (l *listener) PartitionAvailable(partition uint64, master string, unavailable time.Duration) {
+	emit(l.queue, l.functions.PartitionAvailable, PartitionAvailableInfo{l.node, partition, master, unavailable})
 }
 
-// checkMoves finds the partitions whose replicas are now where they were moving to. A move
-// that was called off leaves them where they were.
-func (w *eventWatcher) checkMoves(table *messages.Table) {
-	names := func(t *messages.Table, replicas []*messages.ReplicaAddress) (list []string) {
-		for _, r := range replicas {
-			list = append(list, ring.NameOf(t, r.GetNodeId()))
-		}
-		slices.Sort(list)
-		return list
-	}
-	for _, before := range w.table.GetAssignments() {
-		now := ring.AssignmentOf(table, before.GetPartition())
-		if len(before.GetTarget()) == 0 || len(now.GetTarget()) > 0 {
-			continue
-		}
-		if to := names(table, now.GetReplicas()); slices.Equal(to, names(table, before.GetTarget())) {
-			emit(w, w.listener.MoveFinished, MoveFinishedInfo{w.node, before.GetPartition(), names(w.table, before.GetReplicas()), to})
-		}
-	}
-}
-
-// eventsMax is the number of queued events: with the default number of partitions it is
-// enough for several failovers of all of them.
-const eventsMax = 1024
-
-// eventQueue runs functions in order on a goroutine of their own. It never makes the
-// caller of add wait.
-type eventQueue struct {
-	// dropped is called with the number of functions that were dropped in a row.
-	dropped func(count int)
-
-	mu      sync.Mutex
-	changed *sync.Cond
-	waiting []func()
-	drops   int
-	closed  bool
-}
-
-func newEventQueue(dropped func(count int)) *eventQueue {
-	q := &eventQueue{dropped: dropped}
-	q.changed = sync.NewCond(&q.mu)
-	return q
-}
-
-func (q *eventQueue) add(f func()) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.waiting) >= eventsMax {
-		q.drops++
-		return
-	}
-	q.reportDrops()
-	q.waiting = append(q.waiting, f)
-	q.changed.Signal()
-}
-
-// reportDrops puts the report where the dropped functions would have been.
-func (q *eventQueue) reportDrops() {
-	if count := q.drops; count > 0 {
-		q.drops = 0
-		q.waiting = append(q.waiting, func() { q.dropped(count) })
-	}
-}
-
-// run calls the functions until the queue is closed and empty.
-func (q *eventQueue) run() {
-	for f := q.next(); f != nil; f = q.next() {
-		f()
-	}
-}
-
-func (q *eventQueue) next() func() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for len(q.waiting) == 0 && q.drops == 0 && !q.closed {
-		q.changed.Wait()
-	}
-	if len(q.waiting) == 0 {
-		q.reportDrops()
-	}
-	if len(q.waiting) == 0 {
-		return nil
-	}
-	f := q.waiting[0]
-	q.waiting[0] = nil
-	q.waiting = q.waiting[1:]
-	return f
-}
-
-func (q *eventQueue) close() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.closed = true
-	q.changed.Signal()
+// MoveFinished implements events.Observer.
+func (l *listener) MoveFinished(partition uint64, from, to []string) {
+	emit(l.queue, l.functions.MoveFinished, MoveFinishedInfo{l.node, partition, from, to})
 }

@@ -47,13 +47,11 @@ func TestEventsOfTableAndRoute(t *testing.T) {
 		}
 	}
 	var lines []string
-	w := newEventWatcher(recorder(func(line string) { lines = append(lines, line) }))
+	w := newListener(*recorder(func(line string) { lines = append(lines, line) }), &messages.Member{Name: "n2", NodeId: "b"})
 	tick := func(second int64, table *messages.Table, masters ...string) {
-		w.check(&messages.Route{Masters: masters}, table, time.Unix(second, 0))
+		w.watcher.Check(&messages.Route{Masters: masters}, table, time.Unix(second, 0))
 	}
 	still := table(1, on("a", "b"), nil)
-	tick(0, still, "a", "a") // the node has not started yet
-	w.start(&messages.Member{Name: "n2", NodeId: "b"})
 	tick(1, still, "a", "")
 	tick(2, still, "a", "a")
 	tick(3, still, "a", "")
@@ -62,9 +60,9 @@ func TestEventsOfTableAndRoute(t *testing.T) {
 	tick(6, table(2, on("a", "b"), on("b", "c")), "a", "b")
 	tick(7, table(3, on("b", "c"), nil), "a", "b")
 	tick(8, table(4, on("b", "c"), on("a", "b")), "a", "b")
-	tick(9, table(5, on("b", "c"), nil), "a", "b") // the move was called off
-	w.queue.close()
-	w.queue.run()
+	tick(9, table(5, on("b", "c"), nil), "a", "b") // the move was canceled
+	w.queue.Close()
+	w.queue.Run()
 	want := []string{
 		`n2 started`,
 		`n2: partition 0: master "n1", was ""`,
@@ -76,25 +74,6 @@ func TestEventsOfTableAndRoute(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, lines); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
-	}
-}
-
-// TestSlowListenerLosesEvents queues more events than fit. The number of dropped events is
-// reported in their place.
-func TestSlowListenerLosesEvents(t *testing.T) {
-	var lines []string
-	q := newEventQueue(func(count int) { lines = append(lines, fmt.Sprint(count, " dropped")) })
-	event := func(i int) { q.add(func() { lines = append(lines, fmt.Sprint(i)) }) }
-	for i := range eventsMax + 3 {
-		event(i)
-	}
-	q.next()() // makes room for one event
-	event(-1)
-	event(-2)
-	q.close()
-	q.run()
-	if diff := cmp.Diff([]string{fmt.Sprint(eventsMax - 1), "3 dropped", "-1", "1 dropped"}, lines[eventsMax-1:]); diff != "" {
-		t.Errorf("the last events (-want +got):\n%s", diff)
 	}
 }
 

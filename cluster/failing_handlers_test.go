@@ -95,7 +95,7 @@ func TestPanickingRequestIsQuarantined(t *testing.T) {
 
 func failingActor(t *testing.T, n *Node, actor string) api.FailingActor {
 	t.Helper()
-	status, err := view{n}.Status(t.Context())
+	status, err := n.status.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

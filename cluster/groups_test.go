@@ -35,7 +35,7 @@ func splitAt(t *testing.T, n *Node, starts ...uint64) {
 		table := n.engine.Table()
 		if ring.AssignmentOf(table, starts[0]).GetShared() {
 			// It is rejected if the table has changed.
-			_, _ = operations{n}.table(t.Context(), ringowner.Split.Name(), &messages.SplitRequest{Epoch: table.GetEpoch(), Starts: starts})
+			_, _ = n.operations().ChangeTable(t.Context(), ringowner.Split.Name(), &messages.SplitRequest{Epoch: table.GetEpoch(), Starts: starts})
 			return false
 		}
 		return !slices.ContainsFunc(table.GetAssignments(), (*messages.Assignment).GetSplitting)
@@ -55,7 +55,7 @@ func TestLogsContinueAcrossSplits(t *testing.T) {
 	splitAt(t, n, 2, 6, 8)
 	addToAll(t, n, book, 3)
 	for _, r := range book.all[:48] {
-		page, err := n.turnsOf(t.Context(), r.Partition, actors.ActorID{Kind: r.Kind, Key: r.Key}, 0, 10)
+		page, err := n.operations().Turns(t.Context(), r.Partition, actors.ActorID{Kind: r.Kind, Key: r.Key}, 0, 10)
 		if err != nil || len(page.Turns) != 3 || page.Turns[2].Index != r.Index {
 			t.Fatalf("the history of %s is %+v, %v; want three turns", r, page, err)
 		}
@@ -108,7 +108,7 @@ func TestRecoverReplicaFromBeforeSplit(t *testing.T) {
 		return ""
 	})
 	waitFor(t, "five groups and the system partition", func() bool {
-		r, err := operations{n}.Copies(t.Context())
+		r, err := n.operations().Copies(t.Context())
 		return err == nil && len(r.GetCopies()) == 6
 	})
 	addToAll(t, n, book, 2)

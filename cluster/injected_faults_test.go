@@ -3,13 +3,17 @@ package cluster
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
+	"reflect"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 )
 
 // chaosRequest calls /v1/chaos and returns the status and the body of the response.
@@ -143,24 +147,26 @@ func TestFaultsKeepConfiguredClockOffset(t *testing.T) {
 	cfg.AllowChaos, cfg.DebugClockOffset = true, time.Hour
 	n := startNode(t, cfg)
 	chaosRequest(t, n, http.MethodPost, `{"clock_offset_ms":3600000}`)
-	if ahead := n.clock()() - time.Now().UnixNano(); ahead < int64(119*time.Minute) {
+	if ahead := n.faults.Clock()() - time.Now().UnixNano(); ahead < int64(119*time.Minute) {
 		t.Errorf("the clock is %v ahead, want two hours", time.Duration(ahead))
 	}
 	chaosRequest(t, n, http.MethodDelete, "")
-	if ahead := n.clock()() - time.Now().UnixNano(); ahead < int64(59*time.Minute) || ahead > int64(61*time.Minute) {
+	if ahead := n.faults.Clock()() - time.Now().UnixNano(); ahead < int64(59*time.Minute) || ahead > int64(61*time.Minute) {
 		t.Errorf("after the run the clock is %v ahead, want one hour", time.Duration(ahead))
 	}
 }
 
-func TestSkewedClock(t *testing.T) {
-	now := int64(1_000_000_000)
-	c := newSkewedClock(func() int64 { return now }, -time.Second, 500_000)
-	for _, step := range []struct{ pass, want int64 }{{0, 0}, {1000, 1500}, {1000, 3000}} {
-		if now += step.pass; c.read() != step.want {
-			t.Errorf("at %d the clock reads %d; want %d", now, c.read(), step.want)
+// The types that clients fill in describe exactly what a node reads.
+func TestInjectedFaultsMatchTheirFormat(t *testing.T) {
+	fields := func(v any) (list []string) {
+		for _, f := range reflect.VisibleFields(reflect.TypeOf(v)) {
+			list = append(list, fmt.Sprint(f.Name, " ", f.Type.Kind(), " ", f.Tag))
 		}
+		return list
 	}
-	if c.skew(0, 0); c.read() != now {
-		t.Errorf("without skew the clock reads %d at %d", c.read(), now)
+	for _, pair := range [][2]any{{InjectedFaults{}, faults.Set{}}, {LinkFault{}, faults.Link{}}} {
+		if public, read := fields(pair[0]), fields(pair[1]); !slices.Equal(public, read) {
+			t.Errorf("%T has %q, but a node reads %q", pair[0], public, read)
+		}
 	}
 }

@@ -59,7 +59,7 @@ func TestOldProgramDelaysMoves(t *testing.T) {
 	waitFor(t, "the owner to say why nothing moves", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		v, err := view{d}.Owner(ctx, false)
+		v, err := d.backend().Owner(ctx, false)
 		return err == nil && strings.Contains(v.GetWaits(), "feature level")
 	})
 	table := newest([]*Node{a, b, c, d})
@@ -95,8 +95,8 @@ func (l *Local) setLevel(name string, level *uint32) {
 func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 	t.Parallel()
 	for _, n := range startLocal(t, 3, testConfig(t)).Nodes() {
-		if got := n.engine.Table().GetLevel(); got != n.level() {
-			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.level())
+		if got := n.engine.Table().GetLevel(); got != n.cfg.featureLevel() {
+			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.cfg.featureLevel())
 		}
 	}
 }

@@ -35,6 +35,12 @@ type localNode struct {
 	node *Node
 }
 
+// restartable lets injected faults stop and restart the nodes of a Local.
+type restartable struct{ *Local }
+
+// Running implements faults.Local.
+func (r restartable) Running(name string) bool { return r.Node(name) != nil }
+
 // localNodesMax limits the nodes in one process.
 const localNodesMax = 100
 
@@ -66,7 +72,7 @@ func StartLocal(ctx context.Context, n int, cfg Config) (*Local, error) {
 	var seed string
 	for i := range n {
 		c, err := cfg.forLocal(i, n, seed)
-		c.local = l
+		c.local = restartable{l}
 		if err != nil {
 			return nil, err
 		}
@@ -198,7 +204,7 @@ func (l *Local) Names() []string {
 	return names
 }
 
-// Addrs returns the addresses of the running nodes for Dial.
+// Addrs returns the addresses of the running nodes, for [client.Dial].
 func (l *Local) Addrs() []string {
 	var addrs []string
 	for _, n := range l.Nodes() {
@@ -264,7 +270,7 @@ func (l *Local) Restart(ctx context.Context, name string) error {
 }
 
 // end stops running nodes, each with the given function.
-func (l *Local) end(names []string, way func(*localNode) error) error {
+func (l *Local) end(names []string, stop func(*localNode) error) error {
 	l.life.Lock()
 	defer l.life.Unlock()
 	all := len(names) == 0
@@ -284,7 +290,7 @@ func (l *Local) end(names []string, way func(*localNode) error) error {
 			}
 			continue
 		}
-		if err := way(ln); err != nil {
+		if err := stop(ln); err != nil {
 			errs = append(errs, fmt.Errorf("node %s: %w", name, err))
 		}
 		l.mu.Lock()

@@ -45,7 +45,7 @@ func httpText(t *testing.T, method string, n *Node, path string) string {
 
 func reportsAlert(t *testing.T, n *Node, name string) bool {
 	t.Helper()
-	status, err := view{n}.Status(t.Context())
+	status, err := n.status.Status(t.Context())
 	return err == nil && slices.ContainsFunc(status.Alerts, func(a api.Alert) bool { return a.Name == name })
 }
 
@@ -75,11 +75,11 @@ func TestLostGroup(t *testing.T) {
 	cfg.Partitions, cfg.Replicas, cfg.JoinStable = 8, 1, movesConfig(t).JoinStable
 	l, v := startLocal(t, 2, cfg), &vault{t: t}
 	left, victim := l.Node("n1"), l.Node("n2")
-	if ring.PreferredMaster(left.table(), ring.SystemPartition).GetNodeId() != left.ID() {
+	if ring.PreferredMaster(left.members.Table(), ring.SystemPartition).GetNodeId() != left.ID() {
 		left, victim = victim, left
 	}
-	lost := ring.PartitionsOn(left.table(), victim.ID())
-	kept, gone := accountIn(ring.PartitionsOn(left.table(), left.ID())[1], cfg.Partitions), accountIn(lost[1], cfg.Partitions)
+	lost := ring.PartitionsOn(left.members.Table(), victim.ID())
+	kept, gone := accountIn(ring.PartitionsOn(left.members.Table(), left.ID())[1], cfg.Partitions), accountIn(lost[1], cfg.Partitions)
 	// exchange moves 9 from gone to kept, by sends in both directions.
 	exchange := func(n *Node, before int64) {
 		t.Helper()

@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+
+	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 )
 
 func TestMetricsAreShownAndWellNamed(t *testing.T) {
@@ -24,7 +26,7 @@ func TestMetricsAreShownAndWellNamed(t *testing.T) {
 		waitFor(t, "/metrics to show "+want, func() bool { return strings.Contains(httpText(t, http.MethodGet, n, "/metrics"), want) })
 	}
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(newCollector(n), newRingCollector(n))
+	registry.MustRegister(metrics.Collectors(n.measured())...)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

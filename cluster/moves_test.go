@@ -134,7 +134,7 @@ func settled(t *testing.T, copies int, nodes ...*Node) bool {
 		}
 	}
 	for _, n := range nodes {
-		status, err := view{n}.Status(t.Context())
+		status, err := n.status.Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -198,7 +198,7 @@ func TestThreeToFourToThree(t *testing.T) {
 	eventuallySettled(t, "four nodes", 3, append(l.Nodes(), fourth)...)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if _, err := (view{l.Node("n2")}).Stand(ctx, &messages.StandRequest{Node: "n4", State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "test"}); err != nil {
+	if _, err := l.Node("n2").backend().Stand(ctx, &messages.StandRequest{Node: "n4", State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	eventuallySettled(t, "three nodes again", 3, l.Nodes()...)
@@ -206,7 +206,7 @@ func TestThreeToFourToThree(t *testing.T) {
 		return ring.MemberByID(newest(l.Nodes()), fourth.ID()) == nil
 	})
 	waitFor(t, "the fourth node to learn that", func() bool {
-		status, err := view{fourth}.Status(t.Context())
+		status, err := fourth.status.Status(t.Context())
 		return err == nil && len(status.Unready()) > 0
 	})
 	waitFor(t, "the fourth node to delete its replicas", func() bool { return copiesOn(t, fourth) == 0 })
@@ -216,7 +216,7 @@ func TestThreeToFourToThree(t *testing.T) {
 // copiesOn counts the replicas on a node's disk.
 func copiesOn(t *testing.T, n *Node) int {
 	t.Helper()
-	status, err := view{n}.Status(t.Context())
+	status, err := n.status.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,13 +279,13 @@ func TestDrainAndUndrain(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		if _, err := (view{l.Node("n1")}).Stand(ctx, &messages.StandRequest{Node: "n2", State: state}); err != nil {
+		if _, err := l.Node("n1").backend().Stand(ctx, &messages.StandRequest{Node: "n2", State: state}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	waitFor(t, "n2 to have masterships", func() bool { return masters(t, l.Node("n2")) > 0 })
 	unready := func() bool {
-		status, err := view{l.Node("n2")}.Status(t.Context())
+		status, err := l.Node("n2").status.Status(t.Context())
 		return err == nil && len(status.Unready()) > 0
 	}
 	stand(messages.StandingState_STANDING_STATE_DRAINED)

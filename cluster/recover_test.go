@@ -36,7 +36,7 @@ func TestRecoverFromOneReplica(t *testing.T) {
 	v.until("the plan of the healthy cluster is empty", plansSomething)
 	// Version 0.1.0 looks for a report of each partition.
 	v.until("each partition has a report", func() string {
-		if r, err := (operations{n1}).Copies(t.Context()); err != nil || len(r.GetCopies()) != cfg.Partitions+1 {
+		if r, err := n1.operations().Copies(t.Context()); err != nil || len(r.GetCopies()) != cfg.Partitions+1 {
 			return fmt.Sprint(r.GetCopies(), err)
 		}
 		return ""
@@ -95,7 +95,7 @@ func lagging(l *Local, t *testing.T) string {
 	var reports []*messages.CopyReports
 	last := map[uint64]uint64{}
 	for _, n := range l.Nodes() {
-		r, err := operations{n}.Copies(t.Context())
+		r, err := n.operations().Copies(t.Context())
 		if err != nil {
 			return err.Error()
 		}

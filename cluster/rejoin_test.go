@@ -171,7 +171,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 		t.Errorf("the second node ended with %v", err)
 	}
 	waitFor(t, "the first node to be alone", func() bool {
-		s, err := view{ada}.Status(t.Context())
+		s, err := ada.status.Status(t.Context())
 		return err == nil && len(s.Members) == 1
 	})
 	if got := countUp(t, ada, "page"); got != 1 {
@@ -189,8 +189,8 @@ func TestBootstrapJoinsExistingCluster(t *testing.T) {
 	late := testConfig(t)
 	late.Name, late.Expect, late.Join = "late", 1, []string{l.Node("n1").GossipAddr()}
 	n := startNode(t, late)
-	waitFor(t, "the newcomer to belong to a cluster", func() bool { return n.clusterID() != "" })
-	if got, want := n.clusterID(), l.Node("n1").clusterID(); got != want {
+	waitFor(t, "the newcomer to belong to a cluster", func() bool { return n.store.ClusterID() != "" })
+	if got, want := n.store.ClusterID(), l.Node("n1").store.ClusterID(); got != want {
 		t.Fatalf("the newcomer belongs to cluster %s, want %s", got, want)
 	}
 	if got := countUp(t, n, "page"); got != 2 {
@@ -218,7 +218,7 @@ func TestNamesAndAddressesChange(t *testing.T) {
 		t.Errorf("node %s %s at %s, want %s with a new name and address", n.Name(), n.ID(), n.PeerAddr(), old.ID())
 	}
 	waitFor(t, "the table to have the new name and address", func() bool {
-		for _, m := range l.Node("n1").table().GetMembers() {
+		for _, m := range l.Node("n1").members.Table().GetMembers() {
 			if m.GetNodeId() == n.ID() {
 				return m.GetName() == "eve" && m.GetPeerAddress() == n.PeerAddr()
 			}
@@ -241,7 +241,7 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Name, cfg.Join = t.TempDir(), "bob", []string{ada.GossipAddr()}
 	bob := startNode(t, cfg)
-	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.table(), "bob") != nil })
+	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.members.Table(), "bob") != nil })
 	if err := bob.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +285,7 @@ func TestCopiedDirectoryIsRejected(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Name, cfg.Join = t.TempDir(), "bob", []string{ada.GossipAddr()}
 	bob := startNode(t, cfg)
-	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.table(), "bob") != nil })
+	waitFor(t, "the table to name bob", func() bool { return ring.MemberByName(bob.members.Table(), "bob") != nil })
 	if err := bob.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -313,7 +313,7 @@ func TestCopiedDirectoryIsRejected(t *testing.T) {
 		t.Errorf("the original ended: %v", err)
 	}
 	waitFor(t, "the table to have the original", func() bool {
-		seen := ring.MemberByID(ada.table(), bob.ID())
+		seen := ring.MemberByID(ada.members.Table(), bob.ID())
 		return seen.GetName() == "bob" && seen.GetBoot() == bob.self.GetBoot()
 	})
 	countUp(t, bob, "page")

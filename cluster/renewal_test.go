@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 )
 
@@ -39,11 +40,11 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 	for _, n := range nodes {
 		await(t, n.Name()+" to be ready", n.Ready())
 	}
-	if nodes[0].renewalClient() != nil {
+	if renewalClient(nodes[0]) != nil {
 		t.Error("the node with the CA's key asks others for certificates")
 	}
-	nodes[1].certificates.close() // the test asks instead
-	client := nodes[1].renewalClient()
+	nodes[1].watchingCertificates.stop() // the test asks instead
+	client := renewalClient(nodes[1])
 	renew := func(want bool) {
 		t.Helper()
 		changed, err := client.Renew(t.Context())
@@ -90,9 +91,13 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 	if text, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusForbidden {
 		t.Errorf("a client asked for a node's certificate: %s %s, %v; want it rejected", response.Status, text, err)
 	}
-	client = nodes[1].renewalClient()
+	client = renewalClient(nodes[1])
 	client.Members = func() []string { return []string{nodes[1].Addr()} }
 	if _, err := client.Renew(t.Context()); !errors.Is(err, renewal.ErrNoIssuer) {
 		t.Errorf("Renew without a node that has the CA's key: %v, want ErrNoIssuer", err)
 	}
+}
+
+func renewalClient(n *Node) *renewal.Client {
+	return certwatch.RenewalClient(n.trust, n.self, n.members.Table)
 }

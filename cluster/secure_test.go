@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // authority issues certificates.
@@ -72,28 +71,8 @@ func (a *authority) node(name string) *tls.Config {
 	}
 }
 
-func TestCertificateSpeaksForOneNode(t *testing.T) {
+func TestCertificateIsForANameOrAnID(t *testing.T) {
 	t.Parallel()
-	table := &messages.Table{Members: []*messages.Member{{NodeId: "A", Name: "ada"}, {NodeId: "B", Name: "bob"}}}
-	for _, test := range []struct {
-		about        string
-		table        *messages.Table
-		nodeID, name string
-		down         string
-		fits         bool
-	}{
-		{"a member", table, "A", "ada", "", true},
-		{"a member under the name of another", table, "B", "ada", "", false},
-		{"a member under the name of another that is down", table, "B", "ada", "A", false},
-		{"a stranger under the name of a member", table, "C", "ada", "", false},
-		{"a newcomer in the place of one whose disk was lost", table, "C", "ada", "A", true},
-		{"a newcomer", table, "C", "cyd", "", true},
-		{"before there is a table", nil, "B", "ada", "", true},
-	} {
-		if err := nameFits(test.table, test.nodeID, test.name, func(id string) bool { return id != test.down }); (err == nil) != test.fits {
-			t.Errorf("%s: got %v, want it accepted: %t", test.about, err, test.fits)
-		}
-	}
 	_, cert := newAuthority(t).issue(&x509.Certificate{SerialNumber: big.NewInt(3), DNSNames: []string{"ada", "B"}})
 	n := startNode(t, testConfig(t))
 	await(t, "the node to be ready", n.Ready())
@@ -105,12 +84,12 @@ func TestCertificateSpeaksForOneNode(t *testing.T) {
 		{"by id", "B", "bob", true},
 		{"neither", "C", "cyd", false},
 	} {
-		if err := n.verifyPeer(cert, test.nodeID, test.name); (err == nil) != test.fits {
+		if err := n.trust.VerifyPeer(n.members, cert, test.nodeID, test.name); (err == nil) != test.fits {
 			t.Errorf("a certificate for the name ada and the id B, %s: got %v, want it accepted: %t", test.about, err, test.fits)
 		}
 	}
 	_, stolen := newAuthority(t).issue(&x509.Certificate{SerialNumber: big.NewInt(4), DNSNames: []string{n.Name()}})
-	if err := n.verifyPeer(stolen, "B", n.Name()); err == nil {
+	if err := n.trust.VerifyPeer(n.members, stolen, "B", n.Name()); err == nil {
 		t.Error("a certificate for this node's name was accepted from another node id")
 	}
 }

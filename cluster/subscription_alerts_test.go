@@ -53,7 +53,7 @@ func TestStoppedSubscriptionsRaiseAlerts(t *testing.T) {
 	awaitAlert := func(name string) {
 		t.Helper()
 		waitFor(t, "the alert "+name, func() bool {
-			got, err := view{n}.Status(t.Context())
+			got, err := n.status.Status(t.Context())
 			if err != nil {
 				return false
 			}

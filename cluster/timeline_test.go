@@ -27,10 +27,7 @@ func TestHistoryHasOutagesAtEveryNode(t *testing.T) {
 		return view
 	}
 	n3 := l.Node("n3").ID()
-	linked := func() bool {
-		_, ok := l.Node("n1").reached.Load(n3)
-		return ok
-	}
+	linked := func() bool { return l.Node("n1").history.Linked(n3) }
 	waitFor(t, "a link from n1 to n3", linked)
 	if err := l.Kill("n3"); err != nil {
 		t.Fatal(err)

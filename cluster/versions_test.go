@@ -162,7 +162,7 @@ func without(t *testing.T, l *Local, acknowledged []int64) (served int) {
 // masters counts the partitions that a node masters, as it reports itself.
 func masters(t *testing.T, n *Node) int {
 	t.Helper()
-	status, err := view{n}.Status(t.Context())
+	status, err := n.status.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

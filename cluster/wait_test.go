@@ -28,3 +28,17 @@ func waitFor(t *testing.T, what string, condition func() bool) {
 		}
 	}
 }
+
+// patience limits how long a test waits for an event.
+const patience = 20 * time.Second
+
+func await[T any](t testing.TB, what string, c <-chan T) T {
+	t.Helper()
+	select {
+	case v := <-c:
+		return v
+	case <-time.After(patience):
+		t.Fatalf("%s: nothing happened within %v", what, patience)
+		panic("not reached")
+	}
+}

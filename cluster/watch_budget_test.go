@@ -17,7 +17,7 @@ func TestPartitionLimitsBytesOfEvents(t *testing.T) {
 		w.Kind = "feed"
 		lists := make(chan *messages.EventList, 1)
 		c.Go(&messages.Call{
-			Partition: ring.Partition("feed", "a", view{l.Node("n1")}.Route().GetPartitionCount()), Query: true, TimeoutMs: 60_000,
+			Partition: ring.Partition("feed", "a", l.Node("n1").backend().Route().GetPartitionCount()), Query: true, TimeoutMs: 60_000,
 			Question: &messages.Question{Question: &messages.Question_Watch{Watch: w}},
 		}, func(r *messages.Reply) {
 			list := &messages.EventList{}

@@ -70,7 +70,7 @@ var limitSections = []limitSection{
 	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{
 		title: "Workers", intro: "Workers run slow handlers outside the node's loop. These are fixed.",
-		folder: "cluster", constants: []string{"workersMax", "workersPerKind", "workersQueued", "slotTime"},
+		folder: "cluster/internal/workers", constants: []string{"workersMax", "workersPerKind", "workersQueued", "slotTime"},
 	},
 	{title: "Links between nodes", intro: "These are fixed.", folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"}},
 	{title: "Gossip", intro: "These are fixed.", folder: "cluster/gossip", typ: "Config", except: []string{"Boot"}},

@@ -93,7 +93,21 @@ var importRules = []importRule{
 	// Runs subscriptions. Receivers of their events need only cluster/webhook.
 	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook"}},
 	{"cluster/webhook", nil},
+	// The parts of a node, which package cluster connects.
 	{"cluster/internal/mount", []string{"cluster/api"}},
+	{"cluster/internal/runner", []string{"actors/loop"}},
+	{"cluster/internal/workers", []string{"actors/replica/turns", "cluster/api", "internal/netyield"}},
+	{"cluster/internal/clock", []string{"cluster/api", "cluster/gossip"}},
+	{"cluster/internal/faults", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/internal/clock", "cluster/storage", "cluster/transport"}},
+	{"cluster/internal/events", []string{"messages", "actors/ring"}},
+	{"cluster/internal/members", []string{"messages", "actors/node", "actors/ring", "cluster/gossip", "cluster/transport"}},
+	{"cluster/internal/trust", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/certs", "cluster/transport"}},
+	{"cluster/internal/certwatch", []string{"messages", "actors/ring", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/trust", "cluster/renewal"}},
+	{"cluster/internal/enrollment", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/enroll", "cluster/gossip", "cluster/internal/trust", "cluster/keyring", "cluster/renewal"}},
+	{"cluster/internal/history", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/timeline"}},
+	{"cluster/internal/status", []string{"messages", "actors", "actors/coordinator", "actors/node", "actors/replica", "actors/ring", "actors/ringowner", "actors/supervisor", "cluster/api", "cluster/gossip", "cluster/internal/clock", "cluster/operator", "cluster/storage", "internal/sleep"}},
+	{"cluster/internal/backend", []string{"messages", "actors", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "actors/ringowner", "cluster/api", "cluster/internal/status", "cluster/storage", "internal/sleep"}},
+	{"cluster/internal/metrics", []string{"messages", "actors/node", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport"}},
 	// Changes gossip keys on all members, which it reaches through their API.
 	{"cluster/keyring", []string{"cluster/api", "cluster/gossip", "internal/files"}},
 	// Files for browsers. They use the API over the network.
@@ -111,7 +125,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/sequence", nil},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/cputime", "internal/files", "internal/netyield", "internal/sleep"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/files"}},
 
 	// Uses the exported API of each release, which must keep compiling.
 	{"internal/released", []string{"..."}},
@@ -541,11 +555,11 @@ var exceptions = []exception{
 	{"forbidden", "cluster/gossip", "memberlist is configured with a log.Logger; ours writes to slog"},
 	{"world", "actors/replica/turns/runner.go", "runtime/debug names the line of a handler that panicked"},
 	{"sleep", "cluster/transport/bench_test.go", "a sender that floods a link yields for microseconds"},
-	{"sleep", "cluster/pacer_test.go", "virtual time: the sleep is the work whose pace is measured"},
+	{"sleep", "cluster/internal/runner/pacer_test.go", "virtual time: the sleep is the work whose pace is measured"},
 	{"sleep", "cluster/storage/compactions_test.go", "virtual time: nothing may happen in it"},
 	{"sleep", "cluster/transport/serve_test.go", "virtual time: the sleep is the pace of the messages"},
 	{"sleep", "cluster/overview/feed_test.go", "virtual time: the feed runs while the test waits"},
-	{"sleep", "cluster/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
+	{"sleep", "cluster/internal/runner/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/bad/waiting.go", "a sample that ringvet must report"},

@@ -1,0 +1,153 @@
+package backend
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// historyBytesMax is how much of a log one page reads. A longer search continues with the
+// next page.
+const historyBytesMax = 32 << 20
+
+// Turns reads an actor's turns from the log on this node, the newest first. It needs the
+// engine only for the index of the newest committed entry.
+func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.ActorID, before uint64, limit int) (*api.TurnPage, error) {
+	now, err := o.Status.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Role == api.RoleNone {
+		return nil, &actors.Error{
+			Code: messages.Code_CODE_UNAVAILABLE, Partition: partition,
+			Message: fmt.Sprintf("this node has no log of partition %d; retry", partition),
+		}
+	}
+	end := now.Partitions[partition].Commit + 1
+	if before > 0 {
+		end = min(end, before)
+	}
+	h := historyReader{id: id, limit: limit, page: &api.TurnPage{}}
+	spans, err := logsOf(o.Store, partition, end)
+	for _, s := range slices.Backward(spans) {
+		if err == nil {
+			err = o.Store.ScanBack(s.from, s.to, h.visit(ctx))
+		}
+	}
+	for _, s := range spans {
+		if h.page.Begins == 0 && (err == nil || errors.Is(err, rows.ErrStop)) {
+			err = o.Store.Scan(s.from, s.to, h.begin)
+		}
+	}
+	if err != nil && !errors.Is(err, rows.ErrStop) {
+		return nil, fmt.Errorf("read the log of partition %d: %w", partition, err)
+	}
+	return h.page, nil
+}
+
+type keySpan struct{ from, to []byte }
+
+// logsOf returns where a store has the entries of a partition before an index, the oldest
+// first and without gaps. Those before a split are in the log of the former group.
+func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
+	replicas, err := rows.List(store)
+	if err != nil {
+		return nil, err
+	}
+	var spans []keySpan
+	for _, row := range slices.Backward(replicas) {
+		group, applied := row.GetPartition(), &messages.AppliedRow{}
+		if group > partition {
+			continue
+		}
+		if err := rows.ReadMeta(store, group, rows.MetaApplied, applied); err != nil {
+			return nil, err
+		}
+		if len(spans) > 0 {
+			split := rows.SplitOf(applied, partition)
+			if split == nil {
+				continue
+			}
+			cut := &messages.TruncatedRow{}
+			newer := rows.PartitionOf(spans[0].from)
+			_, kept, err := store.Get(rows.LogKey(newer, split.GetIndex()+1))
+			if err := cmp.Or(err, rows.ReadMeta(store, newer, rows.MetaTruncated, cut)); err != nil || !kept && cut.GetIndex() != split.GetIndex() {
+				return spans, err
+			}
+			end = min(end, split.GetIndex()+1)
+		}
+		spans = slices.Insert(spans, 0, keySpan{rows.LogKey(group, 0), rows.LogKey(group, end)})
+	}
+	return spans, nil
+}
+
+// begin finds the oldest entry with effects.
+func (h *historyReader) begin(key, value []byte) error {
+	e, err := decodeLogged(value)
+	if err != nil || e == nil {
+		return err
+	}
+	h.page.Begins, h.page.BeginsAt = rows.LogIndex(key), time.Unix(0, e.GetTime()).UTC()
+	return rows.ErrStop
+}
+
+// historyReader selects the turns of one actor.
+type historyReader struct {
+	id    actors.ActorID
+	limit int
+	bytes int
+	page  *api.TurnPage
+}
+
+func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error {
+	return func(key, value []byte) error {
+		index := rows.LogIndex(key)
+		if h.bytes += len(value); len(h.page.Turns) >= h.limit || h.bytes > historyBytesMax {
+			h.page.Next = index + 1
+			return rows.ErrStop
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if !bytes.Contains(value, []byte(h.id.Key)) {
+			return nil
+		}
+		e, err := decodeLogged(value)
+		if err != nil {
+			return fmt.Errorf("entry %d: %w", index, err)
+		}
+		for _, t := range slices.Backward(e.GetTurns()) {
+			if t.GetKind() == h.id.Kind && t.GetKey() == h.id.Key {
+				h.page.Turns = append(h.page.Turns, api.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
+			}
+		}
+		return nil
+	}
+}
+
+// decodeLogged decodes a log entry. It returns nil if the entry has no turns that took effect.
+func decodeLogged(value []byte) (*messages.Entry, error) {
+	term, kind, data, err := rows.DecodeLogEntry(value)
+	if err != nil || kind != 0 || len(data) == 0 { // another kind changes the configuration
+		return nil, err
+	}
+	e := &messages.Entry{}
+	if err := proto.Unmarshal(data, e); err != nil {
+		return nil, err
+	}
+	if e.GetTerm() != term {
+		return nil, nil
+	}
+	return e, nil
+}

@@ -1,0 +1,51 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+)
+
+// Metrics of what needs an operator. They come from the ring owner, so all nodes have the same values;
+// without its report they are 0.
+var (
+	failingDesc = prometheus.NewDesc("ringmaster_failing_work",
+		"Timers, sends and tasks that keep failing or wait for another program; the same on every node.", []string{"type"}, nil)
+	overdueTimersDesc = prometheus.NewDesc("ringmaster_timers_overdue",
+		"Timers that have been due for more than 30 s; the same on every node.", nil, nil)
+	stalledSendsDesc = prometheus.NewDesc("ringmaster_sends_stalled",
+		"Sends that have been undelivered for more than 30 s; the same on every node.", nil, nil)
+	newerActorsDesc = prometheus.NewDesc("ringmaster_actors_refused",
+		"Actors that are refused because a newer behavior version wrote them; the same on every node.", nil, nil)
+	blockedPartitionsDesc = prometheus.NewDesc("ringmaster_partitions_blocked",
+		"Partitions whose master does not serve calls; the same on every node.", nil, nil)
+)
+
+func describeBacklog(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{failingDesc, overdueTimersDesc, stalledSendsDesc, newerActorsDesc, blockedPartitionsDesc} {
+		ch <- d
+	}
+}
+
+func collectBacklog(ch chan<- prometheus.Metric, h *api.HealthStatus) {
+	var b api.Backlog
+	if h.Backlog != nil {
+		b = *h.Backlog
+	}
+	var refused, blocked uint64
+	for _, n := range b.Newer {
+		refused += n.Count
+	}
+	for i := range h.Partitions {
+		if h.Partitions[i].Blocked != "" {
+			blocked++
+		}
+	}
+	ch <- gaugeOf(failingDesc, float64(b.FailingTimers), "timer")
+	ch <- gaugeOf(failingDesc, float64(b.FailingSends), "send")
+	ch <- gaugeOf(failingDesc, float64(b.FailingTasks), "task")
+	ch <- gaugeOf(overdueTimersDesc, float64(b.OverdueTimers))
+	ch <- gaugeOf(stalledSendsDesc, float64(b.StalledSends))
+	ch <- gaugeOf(newerActorsDesc, float64(refused))
+	ch <- gaugeOf(blockedPartitionsDesc, float64(blocked))
+}

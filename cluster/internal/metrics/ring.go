@@ -1,0 +1,179 @@
+package metrics
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/internal/status"
+)
+
+// ringCollector exports the state of the ring: figures of the table, which are the same on
+// every node, and figures of this node's replicas, which are to be added up.
+type ringCollector struct {
+	cfg *Config
+
+	epoch, level, moves, memberStates *prometheus.Desc
+	replicas, lacking                 *prometheus.Desc
+	tolerance, missing                *prometheus.Desc
+	restarts, stopped, decisions      *prometheus.Desc
+	partitions                        *prometheus.Desc
+	lost, leftover                    *prometheus.Desc
+	masterless, masterChanges         *prometheus.Desc
+	activations, failing              *prometheus.Desc
+	sends, tasks                      *prometheus.Desc
+}
+
+// metricsTimeout limits the wait for the engine's status. Without it, the metrics that need
+// it are left out.
+const metricsTimeout = time.Second
+
+func newRingCollector(cfg *Config) *ringCollector {
+	return &ringCollector{
+		cfg:          cfg,
+		epoch:        desc("ring_epoch", "Version of the ring's table that the node knows."),
+		level:        desc("ring_level", "Feature level that every member supports, by the table."),
+		moves:        desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node."),
+		memberStates: desc("member_standings", "Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing"),
+		replicas:     desc("replicas", "Replicas on this node.", "role"),
+		lacking:      desc("partitions_under_replicated", "Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes."),
+		tolerance:    desc("failure_tolerance_nodes", "How many nodes can be lost now, whichever and with their disks, without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
+		missing:      desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
+		restarts:     desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
+		stopped:      desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),
+		decisions:    desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event"),
+
+		partitions:    desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node."),
+		lost:          desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node."),
+		leftover:      desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves."),
+		masterless:    desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait."),
+		masterChanges: desc("master_changes_total", "How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node."),
+		activations:   desc("actors_active", "Actors in memory, on the masters of this node."),
+		failing:       desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes."),
+		sends:         desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers."),
+		tasks:         desc("tasks_unfinished", "Tasks of this node's actors that run or wait."),
+	}
+}
+
+// Describe implements prometheus.Collector.
+func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
+	describeBacklog(ch)
+	for _, d := range []*prometheus.Desc{
+		c.epoch, c.level, c.moves, c.memberStates, c.replicas, c.lacking, c.tolerance, c.missing, c.restarts, c.decisions,
+		c.stopped, c.lost, c.leftover,
+		c.partitions, c.masterless, c.masterChanges, c.activations, c.failing, c.sends, c.tasks,
+	} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
+	table := c.cfg.Engine.Table()
+	ch <- gaugeOf(c.epoch, float64(table.GetEpoch()))
+	ch <- gaugeOf(c.level, float64(table.GetLevel()))
+	moves := 0
+	for _, a := range table.GetAssignments() {
+		if len(a.GetTarget()) > 0 {
+			moves++
+		}
+	}
+	ch <- gaugeOf(c.moves, float64(moves))
+	count := map[string]int{api.StandingDrained: 0, api.StandingLeaving: 0, api.StandingDead: 0, api.StandingQuarantined: 0}
+	for _, s := range table.GetStandings() {
+		if name := api.StandingName(s.GetState()); name != "" {
+			count[name]++
+		}
+	}
+	for state, n := range count {
+		ch <- gaugeOf(c.memberStates, float64(n), state)
+	}
+	c.collectReplicas(ch)
+	ch <- gaugeOf(c.partitions, float64(len(table.GetAssignments())))
+	masterless := 0
+	for _, master := range c.cfg.Engine.Route().GetMasters() {
+		if master == "" {
+			masterless++
+		}
+	}
+	ch <- gaugeOf(c.masterless, float64(masterless))
+	ch <- counterOf(c.masterChanges, c.cfg.Masterships.Lost())
+	restarts := map[string]uint64{"replica": 0, "coordinator": 0, "ringowner": 0}
+	for _, s := range c.cfg.Stats.Failures() {
+		actor, _, _ := strings.Cut(s.Name, "/")
+		restarts[actor] += uint64(s.Restarts)
+	}
+	for actor, n := range restarts {
+		ch <- counterOf(c.restarts, n, actor)
+	}
+	ch <- gaugeOf(c.stopped, float64(len(status.StoppedActors(c.cfg.Stats.Failures()))))
+	for event, n := range c.cfg.Stats.OwnerActions() {
+		ch <- counterOf(c.decisions, n, string(event))
+	}
+}
+
+// collectReplicas exports the figures of this node's replicas.
+func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
+	ctx, cancel := context.WithTimeout(context.Background(), metricsTimeout)
+	defer cancel()
+	s, err := c.cfg.Status.Status(ctx)
+	if err != nil {
+		return
+	}
+	up := map[string]bool{}
+	for i := range s.Members {
+		up[s.Members[i].Name] = s.Members[i].Linked
+	}
+	short := map[uint64]bool{}
+	if h := s.Health; h != nil {
+		ch <- gaugeOf(c.tolerance, float64(s.Cluster.CanLose))
+		for _, p := range h.Partitions {
+			short[p.ID] = p.Current < p.Wanted
+		}
+	}
+	ch <- gaugeOf(c.lost, float64(len(s.LostPartitions)))
+	ch <- gaugeOf(c.leftover, float64(len(s.LeftoverKinds)))
+	collectBacklog(ch, cmp.Or(s.Health, &api.HealthStatus{}))
+	ch <- gaugeOf(c.missing, float64(s.MissingReplicas))
+	roles := map[string]int{api.RoleMaster: 0, api.RoleSlave: 0, api.RoleLearner: 0, api.RoleStopped: 0}
+	lacking, activations, failing, sends, tasks := 0, uint64(0), 0, uint64(0), uint64(0)
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		if p.Role == api.RoleNone {
+			continue
+		}
+		roles[p.Role]++
+		activations, failing = activations+p.LiveActors, failing+len(p.Troubled)
+		sends, tasks = sends+p.SendsWaiting, tasks+p.WorksOpen
+		if p.Role == api.RoleMaster && (short[p.ID] || reached(p, up) < s.ReplicationFactor) {
+			lacking++
+		}
+	}
+	for role, n := range roles {
+		ch <- gaugeOf(c.replicas, float64(n), role)
+	}
+	ch <- gaugeOf(c.lacking, float64(lacking))
+	ch <- gaugeOf(c.activations, float64(activations))
+	ch <- gaugeOf(c.failing, float64(failing))
+	ch <- gaugeOf(c.sends, float64(sends))
+	ch <- gaugeOf(c.tasks, float64(tasks))
+}
+
+// reached counts the replicas of a partition whose nodes are connected.
+func reached(p *api.PartitionStatus, up map[string]bool) int {
+	voters := p.Voters
+	if len(voters) == 0 {
+		voters = p.Replicas
+	}
+	n := 0
+	for _, name := range voters {
+		if up[name] {
+			n++
+		}
+	}
+	return n
+}

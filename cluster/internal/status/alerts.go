@@ -1,0 +1,127 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/coordinator"
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// StoppedActors names the engine actors that calls need and that only a restart of the
+// node brings back. Replicas are left out: the ring owner counts and replaces them.
+func StoppedActors(failed []api.SupervisedStatus) []string {
+	var stopped []string
+	for _, s := range failed {
+		needed := strings.HasPrefix(s.Name, "coordinator/") || s.Name == coordinator.CallsName || s.Name == replica.InboxName || s.Name == ringowner.Name
+		if needed && s.State == supervisor.GaveUp.String() {
+			stopped = append(stopped, s.Name)
+		}
+	}
+	return stopped
+}
+
+func engineAlerts(name string, failed []api.SupervisedStatus) []api.Alert {
+	stopped := StoppedActors(failed)
+	if len(stopped) == 0 {
+		return nil
+	}
+	return []api.Alert{{
+		Name: "engine_actor_stopped", FailsCalls: true,
+		Message: fmt.Sprintf("%s stopped %s after repeated failures, so some calls fail", name, strings.Join(stopped, ", ")),
+		Fix:     fmt.Sprintf("see the cause in the log of %s, then restart it", name),
+	}}
+}
+
+// lostAlerts reports the partitions that have no replica left.
+func lostAlerts(lost []uint64) []api.Alert {
+	if len(lost) == 0 {
+		return nil
+	}
+	return []api.Alert{{
+		Name: "partitions_lost", FailsCalls: true,
+		Message: fmt.Sprintf("no replica is left of %s: calls to their actors fail, and backups lack them", ring.Ranges(lost)),
+		Fix:     "restore a complete backup into a new cluster, or let them start empty; see 'ringmaster recover plan'",
+	}}
+}
+
+// leftoverKinds returns the kinds that this node stores actors of, and that neither it nor a
+// linked node serves.
+func (r *Reader) leftoverKinds(s *node.Status) []string {
+	var kinds []string
+	for _, report := range s.Replicas {
+		kinds = append(kinds, report.GetUnservedKinds()...)
+	}
+	slices.Sort(kinds)
+	return slices.DeleteFunc(slices.Compact(kinds), func(kind string) bool { return len(r.cfg.NodesWith(kind)) > 0 })
+}
+
+// leftoverAlerts reports actors whose kind was removed from the program.
+func leftoverAlerts(kinds []string) []api.Alert {
+	var alerts []api.Alert
+	for _, kind := range kinds {
+		alerts = append(alerts, api.Alert{
+			Name:    "kind_not_served",
+			Message: fmt.Sprintf("actors of kind %s are stored, but no running node serves the kind", kind),
+			Fix:     fmt.Sprintf("run a program that has the kind, or list them with 'ringmaster actors %s' and delete each with 'ringmaster actor delete %[1]s/KEY --yes'", kind),
+		})
+	}
+	return alerts
+}
+
+// joinTimeout is how long a new node may take to link with the members.
+const joinTimeout = 10 * time.Second
+
+// refusedAlerts reports the nodes that gossip sees, but that are not members and have no link.
+func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table, now time.Time) []api.Alert {
+	var alerts []api.Alert
+	for _, m := range seen {
+		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.MemberByID(table, m.NodeID) != nil || ring.IsFormer(table, m.NodeID) || slices.Contains(linked, m.NodeID) {
+			continue
+		}
+		alert := api.Alert{Name: "node_not_admitted"}
+		switch needed := ring.LevelNeeded(table); {
+		case m.Level < needed:
+			alert.Message = fmt.Sprintf("%s (%s) cannot join: its version %s has feature level %d, and the cluster needs %d", m.Name, m.APIAddress, m.Version, m.Level, needed)
+			alert.Fix = fmt.Sprintf("start %s with a newer program, or stop it", m.Name)
+		case now.Sub(m.Since) > joinTimeout:
+			alert.Message = fmt.Sprintf("%s (%s) runs but has not joined: members have no link to it", m.Name, m.APIAddress)
+			alert.Fix = fmt.Sprintf("see the log of %s, and check that other nodes can reach its --peer-listen port", m.Name)
+		default:
+			continue
+		}
+		alerts = append(alerts, alert)
+	}
+	return alerts
+}
+
+// diskAlerts reports the node's own disk, and the full disks that make its masters reject
+// writes. One full disk of three fails no call.
+func (r *Reader) diskAlerts(blocking []string) []api.Alert {
+	const fix = "free space or enlarge the disk; see 'ringmaster explain " + api.ErrorIDDiskNearlyFull + "'"
+	var alerts []api.Alert
+	switch s := r.cfg.Store.Space(); {
+	case s.Full:
+		alerts = append(alerts, api.Alert{Name: "disk_full", Fix: fix, Message: fmt.Sprintf(
+			"the disk of %s is nearly full: %d MiB are free, and the node takes no more data until %d MiB are", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
+	case s.Low:
+		alerts = append(alerts, api.Alert{Name: "disk_low", Fix: fix, Message: fmt.Sprintf(
+			"the disk of %s is low on space: %d MiB are free, and the node takes no more data below %d MiB", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
+	}
+	if len(blocking) > 0 {
+		alerts = append(alerts, api.Alert{
+			Name: "writes_rejected", Fix: fix, FailsCalls: true,
+			Message: "commands are rejected because the disk is nearly full on " + strings.Join(blocking, ", ") + "; queries and deletions work",
+		})
+	}
+	return alerts
+}

@@ -1,0 +1,125 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// memberList combines the members of the table with those that gossip sees.
+func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []api.PartitionStatus) []api.MemberStatus {
+	masters := map[string]int{}
+	for _, p := range partitions {
+		masters[p.MasterID]++
+	}
+	linked := map[string]bool{}
+	for _, id := range s.Reachable {
+		linked[id] = true
+	}
+	var list []api.MemberStatus
+	seen := map[string]bool{}
+	known := r.cfg.Gossip.Members()
+	clocks := clock.Ahead(known)
+	for _, m := range known {
+		seen[m.NodeID] = true
+		list = append(list, api.MemberStatus{
+			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State.String(), Since: m.Since, Self: m.Self,
+			RTTMillis: float64(m.RTT.Microseconds()) / 1000, Version: m.Version, Boot: m.Boot,
+			APIAddress: m.APIAddress, PeerAddress: m.PeerAddress, GossipAddress: m.GossipAddress,
+			ClockAheadMillis: clocks[m.NodeID].Milliseconds(),
+		})
+	}
+	for _, m := range table.GetMembers() {
+		if seen[m.GetNodeId()] {
+			continue
+		}
+		list = append(list, api.MemberStatus{
+			Name: m.GetName(), NodeID: m.GetNodeId(), Zone: m.GetZone(), State: "unknown", Version: m.GetVersion(), Boot: m.GetBoot(),
+			APIAddress: m.GetApiAddress(), PeerAddress: m.GetPeerAddress(), GossipAddress: m.GetGossipAddress(),
+		})
+	}
+	for i := range list {
+		m := &list[i]
+		m.Linked = m.Self || linked[m.NodeID]
+		m.Masters = masters[m.NodeID]
+		addTableEntry(m, table)
+	}
+	// Gossip remembers former members for a while, and nodes that never belonged to the
+	// cluster. A refused node has no link, and does not affect the cluster's health.
+	list = slices.DeleteFunc(list, func(m api.MemberStatus) bool {
+		foreign := table.GetEpoch() > 0 && ring.MemberByID(table, m.NodeID) == nil
+		alive, former := m.State == gossip.Alive.String(), m.Standing == api.StandingFormer
+		return former && !alive || foreign && !former && (!alive || !m.Linked)
+	})
+	slices.SortFunc(list, func(a, b api.MemberStatus) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
+	})
+	return list
+}
+
+// addTableEntry adds what the table has about a member.
+func addTableEntry(m *api.MemberStatus, table *messages.Table) {
+	entry := ring.MemberByID(table, m.NodeID)
+	m.Weight, m.Level = max(entry.GetWeight(), 1), entry.GetLevel()
+	if entry != nil {
+		m.Name = entry.GetName() // gossip may have a name that was rejected
+	}
+	for _, s := range table.GetStandings() {
+		if s.GetNodeId() == m.NodeID {
+			m.Standing, m.StandingSince, m.StandingReason = api.StandingName(s.GetState()), timeOf(s.GetSince()), s.GetReason()
+		}
+	}
+	for _, f := range table.GetFormer() {
+		if f.GetNodeId() == m.NodeID {
+			m.Standing, m.StandingSince, m.StandingReason = api.StandingFormer, timeOf(f.GetSince()), f.GetReason()
+		}
+	}
+	on := func(list []*messages.ReplicaAddress) bool {
+		return slices.ContainsFunc(list, func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == m.NodeID })
+	}
+	for _, a := range table.GetAssignments() {
+		here, wanted := on(a.GetReplicas()), on(a.GetTarget())
+		if here {
+			m.Copies++
+		}
+		switch {
+		case len(a.GetTarget()) == 0:
+		case wanted && !here:
+			m.Arriving++
+		case here && !wanted:
+			m.Leaving++
+		}
+	}
+}
+
+// joinProblems returns why a node could not join the nodes of --join, as far as gossip
+// knows.
+func joinProblems(members []gossip.Member, unreached map[string]error) []string {
+	var list []string
+	clusters := map[string]string{}
+	for _, m := range members {
+		if m.State == gossip.Alive && m.ClusterID != "" && clusters[m.ClusterID] == "" {
+			clusters[m.ClusterID] = fmt.Sprintf("%s at %s of cluster %s", m.Name, m.GossipAddress, m.ClusterID)
+		}
+	}
+	if len(clusters) > 1 {
+		list = append(list, "--join names nodes of different clusters: "+strings.Join(slices.Sorted(maps.Values(clusters)), ", "))
+	}
+	for _, address := range slices.Sorted(maps.Keys(unreached)) {
+		list = append(list, unreached[address].Error())
+	}
+	const most = 5
+	if more := len(list) - most; more > 0 {
+		list = append(list[:most], fmt.Sprintf("and %d more", more))
+	}
+	return list
+}

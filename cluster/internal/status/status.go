@@ -1,0 +1,188 @@
+// Package status combines the state of a node's parts into its status, with alerts for operators.
+//
+// A status is one node's view. The engine's part is read in one pass of the loop, and the other
+// parts just after it, so they may differ by a moment. Reading a status asks no other node.
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Config has the parts of a node that a status describes.
+type Config struct {
+	Self    *messages.Member
+	Started time.Time
+	// Rebalance and ReplaceAfter are the node's settings.
+	Rebalance    string
+	ReplaceAfter time.Duration
+
+	Engine       *node.Node
+	Stats        *Stats
+	Store        *storage.Store
+	Gossip       *gossip.Gossip
+	Certificates Certificates
+	Workers      func() api.WorkersStatus
+	// NodesWith returns the members that serve a kind.
+	NodesWith      func(kind string) []string
+	DeliveryAlerts func() []api.Alert
+	// Failure returns the error that stopped the node, or nil.
+	Failure func() error
+}
+
+// Certificates describes a node's certificates and their problems.
+type Certificates interface {
+	Status(now time.Time) []api.CertificateStatus
+	Alerts(now time.Time) []api.Alert
+}
+
+// A Reader reads the status of one node. It is safe for concurrent use, except for Tick.
+type Reader struct {
+	cfg Config
+	// ready is closed when the node can serve for the first time.
+	ready     chan struct{}
+	readyOnce sync.Once
+	// nextSample is when Tick samples the loads next.
+	nextSample time.Time
+}
+
+// New returns the reader of a node's status.
+func New(cfg Config) *Reader { return &Reader{cfg: cfg, ready: make(chan struct{})} }
+
+// Ready is closed when the node can serve for the first time.
+func (r *Reader) Ready() <-chan struct{} { return r.ready }
+
+// Tick samples the loads if that is due, and checks whether the node has become ready.
+func (r *Reader) Tick(now time.Time) {
+	if !now.Before(r.nextSample) {
+		r.nextSample = now.Add(loadWindow)
+		r.cfg.Engine.Replicas(func(reports []*messages.ReplicaReport) { r.cfg.Stats.sample(reports, time.Now()) })
+	}
+	select {
+	case <-r.ready:
+	default:
+		r.cfg.Engine.Status(func(s *node.Status) {
+			if len(r.combine(s).Unready()) == 0 {
+				r.readyOnce.Do(func() { close(r.ready) })
+			}
+		})
+	}
+}
+
+// Status returns the node's status. It waits for the engine until the context ends, and briefly for
+// transfers of masterships.
+func (r *Reader) Status(ctx context.Context) (*api.Status, error) {
+	if r.cfg.Failure() != nil { // the engine no longer answers
+		return r.combine(&node.Status{}), nil
+	}
+	return afterTransfers(ctx, r.cfg.Engine.Route, r.now)
+}
+
+// now returns the status at this moment.
+func (r *Reader) now(ctx context.Context) (*api.Status, error) {
+	s, err := r.OfEngine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	status := r.combine(s)
+	status.Reasons = status.Unready()
+	status.Cluster = operator.Judge(status)
+	return status, nil
+}
+
+// OfEngine returns the status of the engine alone.
+func (r *Reader) OfEngine(ctx context.Context) (*node.Status, error) {
+	got := make(chan *node.Status, 1)
+	r.cfg.Engine.Status(func(s *node.Status) { got <- s })
+	select {
+	case s := <-got:
+		return s, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("node %s: %w", r.cfg.Self.GetName(), ctx.Err())
+	}
+}
+
+// combine adds the other parts of the node to the engine's status.
+func (r *Reader) combine(s *node.Status) *api.Status {
+	table := r.cfg.Engine.Table()
+	status := &api.Status{
+		Name: r.cfg.Self.GetName(), NodeID: r.cfg.Self.GetNodeId(), Version: r.cfg.Self.GetVersion(), Started: r.cfg.Started,
+		ClusterID: s.ClusterID, Draining: s.Draining, Waiting: s.Waiting,
+		Epoch: table.GetEpoch(), PartitionCount: int(table.GetPartitionCount()), ReplicationFactor: int(table.GetReplicationFactor()),
+		Level: table.GetLevel(), Rebalance: r.cfg.Rebalance, ReplaceAfterMillis: r.cfg.ReplaceAfter.Milliseconds(),
+		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(), Former: []api.FormerStatus{}, Approved: api.ApprovedOf(table),
+		Handlers: r.handlers(), Workers: r.cfg.Workers(), MissingReplicas: s.Missing, Lacks: s.Lacks, Health: api.HealthOf(s.Health, table),
+	}
+	if status.Lacks == "" && r.awaitsLevel(s, table) {
+		status.Lacks = "the nodes are preparing their stores"
+	}
+	for _, f := range table.GetFormer() {
+		status.Former = append(status.Former, api.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
+	}
+	status.Certificates = r.cfg.Certificates.Status(time.Now())
+	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
+	status.Alerts = append(status.Alerts, r.diskAlerts(s.BlockingDisks)...)
+	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
+	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())
+	if err := r.cfg.Failure(); err != nil {
+		status.Failure = err.Error()
+	}
+	status.Partitions = r.partitions(s, table)
+	status.OpenStates = api.OpenStates(table, status.Partitions)
+	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
+	status.Members = r.memberList(s, table, status.Partitions)
+	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), r.leftoverKinds(s)
+	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
+		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()))
+	return status
+}
+
+// awaitsLevel reports whether a new node waits for the cluster to reach its feature level.
+// Until then, calls that use schedules, indexes or replies to sends fail. It does not wait for
+// members that are down.
+func (r *Reader) awaitsLevel(s *node.Status, table *messages.Table) bool {
+	select {
+	case <-r.ready:
+		return false
+	default:
+	}
+	down := func(m *messages.Member) bool {
+		return m.GetNodeId() != r.cfg.Self.GetNodeId() && !slices.Contains(s.Reachable, m.GetNodeId())
+	}
+	return !ring.Allows(table, ring.LevelNeeded(table)) && !slices.ContainsFunc(table.GetMembers(), down) && r.cfg.Store.Identity().GetBoot() == 1
+}
+
+// handlers returns the measured times of this node's methods, the slowest first.
+func (r *Reader) handlers() []api.HandlerStatus {
+	var list []api.HandlerStatus
+	r.cfg.Engine.HandlerTimes(func(kind, method string, turns int64, total time.Duration) {
+		if !actors.ReservedKind(kind) {
+			list = append(list, api.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
+		}
+	})
+	slices.SortFunc(list, func(a, b api.HandlerStatus) int {
+		return cmp.Or(cmp.Compare(b.MeanMillis, a.MeanMillis), cmp.Compare(a.Kind+"/"+a.Method, b.Kind+"/"+b.Method))
+	})
+	return list
+}
+
+// timeOf converts a time of the table; 0 is the zero time.
+func timeOf(nanos int64) time.Time {
+	if nanos == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanos).UTC()
+}

@@ -1,0 +1,114 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestStatusWaitsOnlyForTransfers(t *testing.T) {
+	for name, test := range map[string]struct {
+		elected time.Duration
+		linked  bool
+		master  string
+		waited  time.Duration
+	}{
+		"transfer":       {transferPoll * 3 / 2, true, "n2", 2 * transferPoll},
+		"no election":    {time.Hour, true, "", transferWait},
+		"node is absent": {transferPoll * 3 / 2, false, "", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				begin, before, after := time.Now(), &messages.Route{Masters: []string{""}}, &messages.Route{Masters: []string{"n2"}}
+				route := func() *messages.Route {
+					if time.Since(begin) < test.elected {
+						return before
+					}
+					return after
+				}
+				got, err := afterTransfers(t.Context(), route, func(context.Context) (*api.Status, error) {
+					return &api.Status{
+						Members:    []api.MemberStatus{{Name: "n1", Self: true}, {Name: "n2", Linked: true}, {Name: "n3", Linked: test.linked}},
+						Partitions: []api.PartitionStatus{{Master: route().GetMasters()[0], Replicas: []string{"n1", "n2", "n3"}}},
+					}, nil
+				})
+				if waited := time.Since(begin); err != nil || got.Partitions[0].Master != test.master || waited != test.waited {
+					t.Errorf("got %+v, %v after %v; want master %q after %v", got, err, waited, test.master, test.waited)
+				}
+			})
+		})
+	}
+}
+
+func TestJoinProblems(t *testing.T) {
+	members := []gossip.Member{
+		{Name: "n1", State: gossip.Alive, ClusterID: "c1", GossipAddress: "h:1"},
+		{Name: "n2", State: gossip.Alive, ClusterID: "c1", GossipAddress: "h:2"},
+		{Name: "self", State: gossip.Alive, Self: true},
+	}
+	if got := joinProblems(members, nil); len(got) != 0 {
+		t.Errorf("one cluster: %q", got)
+	}
+	members = append(members, gossip.Member{Name: "n3", State: gossip.Alive, ClusterID: "c2", GossipAddress: "h:3"})
+	got := joinProblems(members, map[string]error{"h:4": errors.New("join h:4: refused")})
+	want := "--join names nodes of different clusters: n1 at h:1 of cluster c1, n3 at h:3 of cluster c2|join h:4: refused"
+	if strings.Join(got, "|") != want {
+		t.Errorf("two clusters: %q, want %q", got, want)
+	}
+}
+
+func TestRefusedAlerts(t *testing.T) {
+	now := time.Now()
+	table := &messages.Table{Epoch: 3, Level: ring.Level2, Members: []*messages.Member{{NodeId: "member"}}}
+	for id, test := range map[string]struct {
+		level uint32
+		age   time.Duration
+		want  string
+	}{
+		"member":  {2, time.Hour, ""},
+		"linked":  {2, time.Hour, ""},
+		"joining": {2, time.Second, ""},
+		"old":     {1, time.Second, "feature level 1"},
+		"cut off": {2, time.Hour, "no link"},
+	} {
+		m := gossip.Member{State: gossip.Alive, Since: now.Add(-test.age)}
+		m.NodeID, m.Name, m.Level = id, id, test.level
+		alerts := refusedAlerts([]gossip.Member{m}, []string{"linked"}, table, now)
+		if (len(alerts) > 0) != (test.want != "") || len(alerts) > 0 && !strings.Contains(alerts[0].Message, test.want) {
+			t.Errorf("%s: alerts %v, want %q", id, alerts, test.want)
+		}
+	}
+}
+
+func TestStopBlockers(t *testing.T) {
+	for _, test := range []struct{ about, replicas, down, behind, want string }{
+		{"all are up", "a b c", "", "", ""},
+		{"one is down", "a b c", "b", "", "b"},
+		{"one is behind", "a b c", "", "c", "c"},
+		{"this one is behind", "a b c", "", "a", ""},
+		{"no majority", "a b c", "b c", "", ""},
+		{"one of five is down", "a b c d e", "b", "", ""},
+		{"two of five are down", "a b c d e", "b c", "", "b c"},
+		{"not its partition", "b c d", "b", "", ""},
+		{"a single node", "a", "", "", ""},
+	} {
+		s := &api.Status{
+			Name: "a", Partitions: []api.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
+			Health: &api.HealthStatus{Partitions: []api.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
+		}
+		for name := range strings.FieldsSeq("a b c d e") {
+			s.Members = append(s.Members, api.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
+		}
+		if got := strings.Join(StopBlockers(s), " "); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.about, got, test.want)
+		}
+	}
+}

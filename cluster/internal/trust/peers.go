@@ -1,0 +1,55 @@
+package trust
+
+import (
+	"crypto/x509"
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Members is what a node knows about the other nodes.
+type Members interface {
+	Table() *messages.Table
+	Linked(nodeID string) bool
+}
+
+// VerifyPeer accepts a certificate that was issued for the node's ID or for its name. The
+// table must not have the name for another node: one node's certificate must not
+// authenticate another node.
+func (t *TLS) VerifyPeer(members Members, cert *x509.Certificate, nodeID, name string) error {
+	if t.Revoked(cert) {
+		return transport.ErrCertificateRevoked
+	}
+	if err := cert.VerifyHostname(nodeID); err == nil {
+		return nil
+	}
+	if err := cert.VerifyHostname(name); err != nil {
+		return err
+	}
+	return nameFits(members.Table(), nodeID, name, members.Linked)
+}
+
+// nameFits returns an error if a node may not use a name. A node that lost its disk returns
+// under its old name as a new node. It may do that while the old node is not connected.
+func nameFits(table *messages.Table, nodeID, name string, linked func(nodeID string) bool) error {
+	owner := ring.MemberByName(table, name).GetNodeId()
+	known := ring.MemberByID(table, nodeID) != nil
+	if owner == "" || owner == nodeID || !known && !linked(owner) {
+		return nil
+	}
+	return fmt.Errorf("the certificate is for %s, which is the name of node %s and not of node %s; give each node a name and a certificate of its own", name, owner, nodeID)
+}
+
+// IsMember reports whether a certificate belongs to a member of the table or to this node, whose
+// name is self. Client certificates are not valid for servers.
+func IsMember(table *messages.Table, self string, cert *x509.Certificate) bool {
+	if len(cert.DNSNames) == 0 || !slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth) {
+		return false
+	}
+	return cert.VerifyHostname(self) == nil || slices.ContainsFunc(table.GetMembers(), func(m *messages.Member) bool {
+		return cert.VerifyHostname(m.GetName()) == nil || cert.VerifyHostname(m.GetNodeId()) == nil
+	})
+}

@@ -1,0 +1,157 @@
+package trust
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// shareInterval is how often a node looks for a change of its access file.
+	shareInterval = time.Second
+	// compareEvery is after how many of these intervals it compares the file with that of one
+	// other node, in case that one has missed a change.
+	compareEvery = 10
+	// shareTimeout limits one request.
+	shareTimeout = 5 * time.Second
+	// catchUpTimeout is how long a starting node waits for the files of members that do not
+	// answer, before it serves clients.
+	catchUpTimeout = 2 * time.Second
+	// accessFileMax limits the file of another node.
+	accessFileMax = 16 << 20
+	// noAccessFile is a file without a revision, which no node adopts.
+	noAccessFile = "revision: 0\n"
+)
+
+// A Share exchanges the access file with the other nodes, so that an edit on one counts on all.
+type Share struct {
+	policy *access.Policy
+	others func() []*messages.Member
+	http   *http.Client
+	logger *slog.Logger
+	// running counts the exchanges in progress.
+	running sync.WaitGroup
+
+	mu sync.Mutex
+	// sent has the digest of the file that each member has received, by node ID. busy are the
+	// members with an exchange in progress.
+	sent map[string][sha256.Size]byte
+	busy map[string]bool
+}
+
+// NewShare returns the share of a node with a Policy. others returns a new list of the other members.
+func NewShare(t *TLS, others func() []*messages.Member, logger *slog.Logger) *Share {
+	return &Share{
+		policy: t.Policy, others: others, logger: logger, http: &http.Client{Transport: t.OneShotTransport(), Timeout: shareTimeout},
+		sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
+	}
+}
+
+// CatchUp fetches the edits that the node missed while it was stopped, as far as members answer.
+func (s *Share) CatchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	s.offer(ctx, false)
+	s.running.Wait()
+}
+
+// Run shares the file and ends the links of revoked nodes until the context ends.
+func (s *Share) Run(ctx context.Context, links *transport.Transport) {
+	defer s.running.Wait()
+	next := time.NewTicker(shareInterval)
+	defer next.Stop()
+	for i := 1; ; i++ {
+		select {
+		case <-ctx.Done():
+			return
+		case <-next.C:
+		}
+		links.Disconnect(s.policy.Revoked)
+		s.offer(ctx, i%compareEvery == 0)
+	}
+}
+
+// offer starts an exchange with each member that lacks the current file. With compare, it also
+// starts one with a random member that has it.
+func (s *Share) offer(ctx context.Context, compare bool) {
+	text, revision := s.policy.Shared()
+	if revision == 0 {
+		return
+	}
+	digest := sha256.Sum256(text)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	others := s.others()
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	for _, m := range others {
+		id := m.GetNodeId()
+		if s.busy[id] || s.sent[id] == digest && !compare {
+			continue
+		}
+		compare = compare && s.sent[id] != digest
+		s.busy[id] = true
+		s.running.Go(func() {
+			sent, err := s.Exchange(ctx, m)
+			if err != nil && ctx.Err() == nil {
+				s.logger.Debug("cannot share the access file", "with", m.GetName(), "error", err)
+			}
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			delete(s.busy, id)
+			if delete(s.sent, id); err == nil {
+				s.sent[id] = sha256.Sum256(sent)
+			}
+		})
+	}
+}
+
+// Exchange merges a member's file into this node's, and sends it the result, which it returns.
+// It reads first, because members of older releases replace their file instead of merging it.
+func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, err error) {
+	theirs, err := s.post(ctx, m, []byte(noAccessFile))
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.policy.Adopt(theirs); err != nil {
+		return nil, err
+	}
+	if sent, _ = s.policy.Shared(); !bytes.Equal(sent, theirs) {
+		_, err = s.post(ctx, m, sent)
+	}
+	return sent, err
+}
+
+// post sends a file to a member and returns the member's.
+func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+to.GetApiAddress()+api.AccessFilePath, bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.http.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	theirs, err := io.ReadAll(io.LimitReader(response.Body, accessFileMax+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case response.StatusCode != http.StatusOK:
+		return nil, fmt.Errorf("%s: %.200s", response.Status, theirs)
+	case len(theirs) > accessFileMax:
+		return nil, fmt.Errorf("its file has more than %d bytes", accessFileMax)
+	}
+	return theirs, nil
+}

@@ -1,0 +1,125 @@
+// Package trust decides which nodes a node believes, and keeps their access rules the same.
+//
+// A certificate authenticates one node: the one whose ID or name it was issued for. Certificates
+// and rules can change while the node runs, so every new connection uses the current ones. A
+// [Share] spreads edits of the access file to all members, and ends the links of revoked nodes.
+package trust
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/cluster/transport"
+)
+
+// TLS has the certificates of a node. The zero value is a node without any.
+type TLS struct {
+	// Source, if set, replaces API and Peer, and follows changes of its files.
+	Source *certs.Source
+	// API is for the port for clients, and Peer for the links between nodes.
+	API, Peer *tls.Config
+	// Policy has the access rules, or is nil if there are no roles.
+	Policy *access.Policy
+}
+
+// Secure reports whether the port for clients uses TLS.
+func (t *TLS) Secure() bool { return t.Source != nil || t.API != nil }
+
+// CurrentAPI returns the configuration for one connection to another node's port for clients.
+func (t *TLS) CurrentAPI() *tls.Config {
+	if t.Source != nil {
+		return t.Source.Config()
+	}
+	return t.API
+}
+
+// CurrentPeer returns the configuration for one link.
+func (t *TLS) CurrentPeer() *tls.Config {
+	if t.Source != nil {
+		return t.Source.Config()
+	}
+	return t.Peer
+}
+
+// Dir returns the directory of Source, or "".
+func (t *TLS) Dir() string {
+	if t.Source == nil {
+		return ""
+	}
+	return t.Source.Dir()
+}
+
+// Server returns the configuration of the port for clients. Clients without a certificate can
+// connect, because they may have a token or be probes; see RequiresCertificate.
+func (t *TLS) Server() *tls.Config {
+	switch {
+	case t.Source != nil:
+		return t.Source.Server(tls.VerifyClientCertIfGiven)
+	case t.Policy == nil && !t.RequiresCertificate():
+		return t.API
+	}
+	c := t.API.Clone()
+	c.ClientAuth = tls.VerifyClientCertIfGiven
+	return c
+}
+
+// RequiresCertificate reports whether all clients but probes need a certificate.
+func (t *TLS) RequiresCertificate() bool {
+	return t.Policy == nil && (t.Source != nil || t.API != nil && t.API.ClientAuth == tls.RequireAndVerifyClientCert)
+}
+
+// Revoked reports whether the access file revokes a certificate.
+func (t *TLS) Revoked(cert *x509.Certificate) bool { return t.Policy != nil && t.Policy.Revoked(cert) }
+
+// Transport returns a new transport for requests to other nodes. It rejects revoked nodes when it
+// connects.
+func (t *TLS) Transport() *http.Transport {
+	// Without pings, requests would keep using a dead HTTP/2 connection.
+	others := &http.Transport{ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
+	if t.Secure() {
+		others.DialTLSContext = t.dial
+	}
+	return others
+}
+
+// OneShotTransport is like Transport, but connects for each request. It checks the other node by
+// the current rules every time, and needs no closing.
+func (t *TLS) OneShotTransport() *http.Transport {
+	others := t.Transport()
+	others.DisableKeepAlives = true
+	return others
+}
+
+func (t *TLS) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	current := t.CurrentAPI().Clone()
+	current.NextProtos = []string{"h2", "http/1.1"}
+	conn, err := (&tls.Dialer{Config: current}).DialContext(ctx, network, address)
+	if secure, ok := conn.(*tls.Conn); ok && t.Revoked(secure.ConnectionState().PeerCertificates[0]) {
+		conn.Close()
+		return nil, &net.OpError{Op: "dial", Net: network, Addr: conn.RemoteAddr(), Err: transport.ErrCertificateRevoked}
+	}
+	return conn, err
+}
+
+// Certificate returns the certificate that other nodes see, or nil if it is not known.
+func (t *TLS) Certificate() *x509.Certificate {
+	if config := t.CurrentPeer(); config != nil && len(config.Certificates) > 0 {
+		return config.Certificates[0].Leaf
+	}
+	return nil
+}
+
+// Name returns the node name that the certificate was issued for, or "".
+func (t *TLS) Name() string {
+	cert := t.Certificate()
+	if cert == nil || cert.Subject.CommonName == "" || cert.VerifyHostname(cert.Subject.CommonName) != nil {
+		return ""
+	}
+	return cert.Subject.CommonName
+}

@@ -1,0 +1,55 @@
+package cluster
+
+import (
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
+)
+
+// Files in the data directory: the default audit log, and the edits of the access file.
+const (
+	auditFile         = "audit.log"
+	accessHistoryFile = "access-history.json"
+)
+
+// openAccess reads the access file and opens the audit log. Without roles, the log is only in
+// memory, for the dashboard.
+func (p *parts) openAccess() (err error) {
+	if p.cfg.AccessFile == "" {
+		if err := checkNoRoles(p.cfg.Dir); err != nil {
+			return err
+		}
+		p.audit, err = access.OpenAuditLog("", slog.New(slog.DiscardHandler))
+		return err
+	}
+	name := p.cfg.AuditLog
+	if name == "" && p.cfg.Dir != "" {
+		name = filepath.Join(p.cfg.Dir, auditFile)
+	}
+	if p.audit, err = access.OpenAuditLog(name, p.logger); err != nil {
+		return err
+	}
+	cfg := access.Config{File: p.cfg.AccessFile, OIDCCAFile: p.cfg.OIDCCAFile, Logger: p.logger}
+	cfg.IsNode = func(cert *x509.Certificate) bool { return trust.IsMember(p.members.Table(), p.self.GetName(), cert) }
+	if p.cfg.Dir != "" {
+		cfg.HistoryFile = filepath.Join(p.cfg.Dir, accessHistoryFile)
+	}
+	p.trust.Policy, err = access.New(cfg)
+	return err
+}
+
+// checkNoRoles refuses to start without an access file if the node had one: every certificate,
+// even a revoked one, could then do everything.
+func checkNoRoles(dir string) error {
+	file := filepath.Join(dir, accessHistoryFile)
+	if _, err := os.Stat(file); dir != "" && err == nil {
+		return fmt.Errorf("%w: this node had an access file and has none now, so it would accept revoked clients; "+
+			"copy access.yaml from another node to --certs-dir, or set AccessFile (--access-file). To turn roles off, delete %s", ErrConfig, file)
+	}
+	return nil
+}

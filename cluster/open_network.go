@@ -1,0 +1,66 @@
+package cluster
+
+import (
+	"cmp"
+	"crypto/x509"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/keyring"
+	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func (p *parts) openPort() (err error) {
+	if p.port, err = listen(p.cfg.ports()[0]); err != nil {
+		return err
+	}
+	p.self.ApiAddress, err = advertised(p.cfg.Advertise, p.port.Addr())
+	return err
+}
+
+func (p *parts) openLinks(o *opening) (err error) {
+	var versions []*messages.KindVersion
+	for _, b := range p.cfg.Behaviors {
+		versions = append(versions, &messages.KindVersion{Kind: b.Kind(), Version: b.Version()})
+	}
+	o.system = newSystem(p.self.GetNodeId(), p.logger)
+	p.links, err = transport.Start(transport.Config{
+		System: o.system, NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), Version: p.cfg.Version,
+		Level: p.self.GetLevel(), Behaviors: versions, ClusterID: p.store.ClusterID(), Listen: p.cfg.PeerListen,
+		CurrentTLS: p.trust.CurrentPeer,
+		VerifyPeer: func(cert *x509.Certificate, nodeID, name string) error {
+			return p.trust.VerifyPeer(p.members, cert, nodeID, name)
+		},
+		LevelNeeded: func() uint32 { return ring.LevelNeeded(p.members.Table()) },
+		Types:       wireTypes(), Targets: wireTargets(), Intercept: p.faults.InterceptLinks(p.members.NamesOf),
+		Resolve: p.members.PeerAddress, ResolveOther: p.members.OtherPeerAddress, Notify: p.members.PeerEvent, Logger: p.logger,
+	})
+	if err != nil {
+		return err
+	}
+	p.self.PeerAddress, err = advertised(p.cfg.Advertise, p.links.Addr())
+	return err
+}
+
+func (p *parts) openGossip(o *opening) (err error) {
+	o.clusterTime = clock.NewChecked(p.faults.Clock(), clock.Steady(), max(p.cfg.Expect, len(o.stored.GetMembers())))
+	p.gossip, err = gossip.Start(gossip.Config{
+		NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), ClusterID: p.store.ClusterID,
+		Bind: p.cfg.GossipListen, Advertise: cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise), Join: p.cfg.Join, Keys: p.cfg.GossipKeys,
+		Clock: p.faults.Clock(), Probed: o.clusterTime.Probed, Known: p.members.Known,
+		Intercept: p.faults.InterceptGossip(p.members.NamesOf), Notify: p.members.GossipEvent, Logger: p.logger,
+		Meta: gossip.Meta{
+			APIAddress: p.self.GetApiAddress(), PeerAddress: p.self.GetPeerAddress(),
+			Zone: p.cfg.Zone, Version: p.cfg.Version, Weight: p.cfg.Weight, Level: p.self.GetLevel(), Expect: uint32(p.cfg.Expect),
+		},
+	})
+	if err != nil {
+		return err
+	}
+	p.self.GossipAddress = p.gossip.Address()
+	p.keyring = keyring.NewNode(p.gossip, p.cfg.GossipKeyFile, p.logger)
+	p.followingKeys = startRoutine(p.keyring.Follow)
+	return nil
+}

@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
+	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/cluster/internal/history"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/mount"
+	"github.com/ringmaster/ringmaster/cluster/internal/runner"
+	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
+	"github.com/ringmaster/ringmaster/cluster/internal/workers"
+	"github.com/ringmaster/ringmaster/cluster/keyring"
+	"github.com/ringmaster/ringmaster/cluster/overview"
+	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/cluster/timeline"
+	"github.com/ringmaster/ringmaster/cluster/tracing"
+	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// parts are the parts of a node and the wiring between them. The fields are in the order in which
+// open sets them, and stay nil if the start fails before that.
+type parts struct {
+	cfg     Config
+	logger  *slog.Logger
+	started time.Time
+	failure *failure
+	faults  *faults.Injector
+	trust   *trust.TLS
+
+	store   *storage.Store
+	self    *messages.Member
+	members *members.Directory
+	history *history.Recorder
+	tracer  *tracing.Tracer // nil without a collector
+	audit   *access.AuditLog
+
+	port    net.Listener
+	links   *transport.Transport
+	gossip  *gossip.Gossip
+	keyring *keyring.Node
+
+	workers      *workers.Pool
+	stats        status.Stats
+	engine       *node.Node
+	delivery     *delivery.Service
+	certificates *certwatch.Watch
+	status       *status.Reader
+	feed         *overview.Feed
+	runner       *runner.Runner
+
+	server  *api.Server
+	mounted *mount.Handler
+	client  *client.Client
+
+	followingKeys, sharing, watchingCertificates *routine
+	// listener is set when all parts run, if the config has an EventListener.
+	listener atomic.Pointer[listener]
+}
+
+// opening has what one step of the start passes to later ones, and a running node does not need.
+type opening struct {
+	// stored is the table that the store has, or nil.
+	stored      *messages.Table
+	system      *actor.ActorSystem
+	clusterTime *clock.Checked
+	// checked is closed when the node's data is known to be current.
+	checked chan struct{}
+	// others carries requests to the ports of other nodes. The server closes it.
+	others   api.Peers
+	timeline *timeline.Reader
+}
+
+func newParts(cfg Config) *parts {
+	return &parts{
+		cfg: cfg, logger: cfg.Logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
+		faults: faults.New(faults.Config{Allow: cfg.AllowChaos, ClockOffset: cfg.DebugClockOffset, ClockDrift: cfg.DebugClockDrift}),
+		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS},
+	}
+}
+
+// open starts the parts in the order that the package comment describes. Each step needs the ones
+// before it. After an error, the caller closes the parts.
+func (p *parts) open(ctx context.Context, disk storage.FS) error {
+	o := &opening{checked: make(chan struct{})}
+	for _, step := range []func() error{
+		func() error { return p.openStore(o, disk) },
+		func() error { return p.startTracing(ctx) },
+		p.openAccess,
+		p.openPort,
+		func() error { return p.openLinks(o) },
+		func() error { return p.openGossip(o) },
+		func() error { return p.awaitIntroduction(ctx) },
+		func() error { return p.startEngine(o) },
+		func() error { return p.startServer(ctx, o) },
+		func() error { return p.awaitCheck(ctx, o) },
+	} {
+		if err := errors.Join(ctx.Err(), p.failure.get()); err != nil {
+			return err
+		}
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// introductionTimeout is how long a start waits for a first member to answer, which usually
+// takes milliseconds. After that the start continues without an answer.
+const introductionTimeout = 3 * time.Second
+
+// awaitIntroduction fails the start of a node whose data directory is a copy of one in use,
+// before its links replace those of the running node. The first start on a directory is
+// never that of a copy.
+func (p *parts) awaitIntroduction(ctx context.Context) error {
+	if p.self.GetBoot() < 2 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, introductionTimeout)
+	defer cancel()
+	return p.gossip.Introduced(ctx)
+}
+
+// awaitCheck waits until other nodes have confirmed that the node's data is current, which
+// usually takes as long as its links take to connect.
+func (p *parts) awaitCheck(ctx context.Context, o *opening) error {
+	select {
+	case <-o.checked:
+	case <-p.failure.happened:
+	case <-ctx.Done():
+	}
+	return errors.Join(ctx.Err(), p.failure.get())
+}
+
+// routine is a goroutine that runs until its context ends.
+type routine struct {
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+func startRoutine(run func(context.Context)) *routine {
+	ctx, cancel := context.WithCancel(context.Background())
+	r := &routine{cancel: cancel}
+	r.running.Go(func() { run(ctx) })
+	return r
+}
+
+// stop ends the routine and waits for it. A nil routine was never started.
+func (r *routine) stop() {
+	if r != nil {
+		r.cancel()
+		r.running.Wait()
+	}
+}

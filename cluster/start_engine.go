@@ -1,0 +1,115 @@
+package cluster
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
+	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/runner"
+	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/cluster/internal/workers"
+)
+
+// startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
+// the loop, the ticks and the events of links and gossip use must exist before those begin.
+func (p *parts) startEngine(o *opening) error {
+	l, awake := loop.New(), make(chan struct{}, 1)
+	p.workers = workers.New(p.cfg.loopOnly)
+	engine, err := node.Start(p.engineConfig(o, l, awake))
+	if err != nil {
+		return err
+	}
+	p.engine = engine
+	p.delivery = delivery.New(p.calls(), p.logger)
+	p.certificates = certwatch.New(p.trust, p.self, p.members, p.gossip.Members, p.logger)
+	p.status = status.New(status.Config{
+		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
+		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
+		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get,
+	})
+	p.openFeed(o)
+	p.members.Attach(members.Parts{
+		Engine: engine, Links: p.links, Gossip: p.gossip, Left: p.history.Stopped, Fail: p.failure.fail,
+		LinkChanged: func(nodeID string, up bool) {
+			p.history.LinkChanged(nodeID, up)
+			p.feed.LinkChanged(nodeID, up)
+		},
+	})
+	clocks := clock.NewMonitor(o.clusterTime, p.gossip.Members, p.logger)
+	p.runner = runner.Start(runner.Config{
+		Loop: l, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
+		TicksTogether: engine.TicksTogether, Awake: awake, Paused: p.faults.Paused(),
+		Blocked: func(handler string) {
+			p.logger.Warn("blocking handler; other actors continue", "handler", handler, "running_longer_than", p.cfg.TickInterval)
+		},
+	})
+	return nil
+}
+
+// engineConfig connects the engine to the other parts. It signals awake when the node is no longer idle.
+func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) node.Config {
+	var seed [8]byte
+	rand.Read(seed[:]) // never fails
+	cfg := node.Config{
+		System: o.system, Loop: l, Self: p.self, Behaviors: p.cfg.Behaviors, Seed: binary.BigEndian.Uint64(seed[:]),
+		KindsOf: p.links.KindsOf, VersionOf: p.links.VersionOf, Clustered: p.members.Clustered,
+
+		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
+		DiskFull:   func() bool { return p.store.Space().Full },
+		RejoinWait: p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
+
+		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
+		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
+
+		Workers: p.workers, Work: (&workers.Tasks{Max: p.cfg.Works}).Run,
+		Background: func(f func()) { go f() },
+		Awake: func() {
+			select {
+			case awake <- struct{}{}:
+			default:
+			}
+		},
+
+		Expect: uint32(p.cfg.Expect), Partitions: uint32(p.cfg.Partitions), Replication: uint32(p.cfg.Replicas),
+		SharedLogs: !p.cfg.SeparateLogs, Manual: p.cfg.Rebalance == RebalanceManual,
+		ReplicaLimits: p.cfg.ReplicaLimits, CoordinatorLimits: p.cfg.CoordinatorLimits,
+		OwnerLimits: ringowner.Limits{
+			FinalizeAfter: p.cfg.FinalizeAfter, ReplaceAfter: p.cfg.ReplaceAfter, JoinStable: p.cfg.JoinStable, MovesMax: p.cfg.MovesMax,
+		},
+
+		Faults: p.cfg.Faults, Logger: p.logger, Fatal: p.failure.fail,
+		Observer: node.Observer{
+			Replica: p.cfg.observe, Supervisor: p.stats.Supervised, RingOwner: p.stats.OwnerActed, Panicked: p.stats.Panicked,
+			Subscription: func(key string) { p.delivery.Wake(key) },
+		},
+	}
+	if p.tracer != nil {
+		cfg.Tracer = p.tracer
+	}
+	return cfg
+}
+
+// tick advances the engine, and lets the other parts follow its route and table.
+func (p *parts) tick(clocks *clock.Monitor) {
+	p.engine.Tick()
+	if p.members.Tick() {
+		p.keepName()
+	}
+	route, table, now := p.engine.Route(), p.engine.Table(), time.Now()
+	clocks.Tick(now, len(table.GetMembers()))
+	if p.history.Tick(route, table, now) {
+		p.feed.Changed()
+	}
+	if l := p.listener.Load(); l != nil {
+		l.watcher.Check(route, table, now)
+	}
+	p.status.Tick(now)
+}

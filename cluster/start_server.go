@@ -1,0 +1,96 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"net/http"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/cluster/dashboard"
+	"github.com/ringmaster/ringmaster/cluster/internal/backend"
+	"github.com/ringmaster/ringmaster/cluster/internal/enrollment"
+	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
+	"github.com/ringmaster/ringmaster/cluster/internal/mount"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
+	"github.com/ringmaster/ringmaster/cluster/timeline"
+)
+
+// startServer starts to serve clients.
+func (p *parts) startServer(ctx context.Context, o *opening) error {
+	registry, err := metrics.NewRegistry(p.measured(), p.delivery)
+	if err != nil {
+		return err
+	}
+	engine, operations := p.backend(), p.operations()
+	cfg := api.Config{
+		Engine: engine, Finalize: engine.Finalize, Operations: operations, Turns: operations.Turns, Routes: p.routes(o),
+		Forward: o.others.Transport, Limits: p.cfg.APILimits, Registry: registry, Logger: p.logger, Chaos: p.faults.Handler(),
+
+		TLS: p.trust.Server(), RequireCertificate: p.trust.RequiresCertificate(), Access: p.trust.Policy, Audit: p.audit,
+		AllowOrigins: p.cfg.AllowOrigins, Hosts: []string{p.cfg.Listen, p.cfg.Advertise, p.self.GetApiAddress()},
+
+		Dashboard: p.feed, Masterships: p.history.Masterships.List, Timeline: o.timeline.Events,
+		Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
+	}
+	if p.cfg.AllowChaos {
+		cfg.NodeFaults = &faults.Cluster{
+			NodeID: p.self.GetNodeId(), Table: p.engine.Table, Others: o.others.Transport, Secure: o.others.Secure,
+			Fail: p.failure.fail, Local: p.cfg.local,
+		}
+	}
+	var options []client.Option
+	if p.tracer != nil {
+		cfg.Tracer, options = p.tracer, []client.Option{client.WithInterceptor(p.tracer.Client())}
+	}
+	server, err := api.New(cfg)
+	if err != nil {
+		return err
+	}
+	p.server, p.mounted, p.client = server, mount.New(server, cfg.TLS, p.cfg.Insecure), client.InProcess(p.calls(), options...)
+	if p.trust.Policy != nil {
+		share := trust.NewShare(p.trust, p.members.Others, p.logger)
+		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either
+		p.sharing = startRoutine(func(ctx context.Context) { share.Run(ctx, p.links) })
+	}
+	if p.trust.Secure() {
+		p.watchingCertificates = startRoutine(p.certificates.Run)
+	}
+	go func() {
+		if err := server.Serve(p.port); err != nil {
+			p.failure.fail(err)
+		}
+	}()
+	return nil
+}
+
+func (p *parts) calls() backend.Calls {
+	return backend.Calls{Engine: p.engine, Behaviors: p.cfg.Behaviors}
+}
+
+func (p *parts) backend() *backend.Node {
+	return &backend.Node{Calls: p.calls(), Ring: backend.NewRing(p.engine, p.failure.get), Reader: p.status, Serving: p.members.NodesWith}
+}
+
+func (p *parts) operations() *backend.Operations {
+	return &backend.Operations{Self: p.self, Engine: p.engine, Store: p.store, Status: p.status, Logger: p.logger}
+}
+
+func (p *parts) measured() *metrics.Config {
+	return &metrics.Config{
+		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Workers: p.workers,
+		Stats: &p.stats, Status: p.status, Masterships: &p.history.Masterships, TLS: p.trust, Certificates: p.certificates,
+	}
+}
+
+// routes are the routes of the API that other packages serve.
+func (p *parts) routes(o *opening) map[string]http.Handler {
+	all := enrollment.Routes(&enrollment.Config{
+		Self: p.self, TLS: p.trust, Audit: p.audit, Members: p.members, Gossip: p.gossip, Keyring: p.keyring,
+		Status: p.status.Status, Logger: p.logger,
+	})
+	maps.Copy(all, timeline.Routes(o.timeline.Own))
+	maps.Copy(all, p.delivery.Routes())
+	return all
+}
