@@ -22,7 +22,7 @@ const peersMax = 256
 
 func pass(tx *actors.Tx[*pb.Relay], m *pb.PassRequest) (*pb.PassReply, error) {
 	if err := actors.ValidateKey(m.GetTo()); err != nil {
-		return nil, actors.Reject("bad_relay", "%q is no relay: %v", m.GetTo(), err)
+		return nil, actors.Reject("bad_relay", "%q is not a relay: %v", m.GetTo(), err)
 	}
 	if tx.State.GetSent()[m.GetTo()] == 0 && len(tx.State.GetSent()) >= peersMax {
 		return nil, actors.Reject("full", "%s has sent to %d others, the limit", tx.Actor(), peersMax)

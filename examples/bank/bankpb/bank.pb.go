@@ -256,7 +256,7 @@ func (*BalanceRequest) Descriptor() ([]byte, []int) {
 	return file_bank_bank_proto_rawDescGZIP(), []int{4}
 }
 
-// Funds is the answer to all: the balance now.
+// Funds is the reply of every method: the current balance.
 type Funds struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Balance       int64                  `protobuf:"varint,1,opt,name=balance,proto3" json:"balance,omitempty"`

@@ -205,8 +205,8 @@ func (*ElementsRequest) Descriptor() ([]byte, []int) {
 	return file_checks_checks_proto_rawDescGZIP(), []int{3}
 }
 
-// ElementsReply has them: those of a set in alphabetical order, those of a list in
-// the order they came.
+// ElementsReply has them: those of a set in alphabetical order, those of a list in the order of
+// their arrival.
 type ElementsReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Elements      []string               `protobuf:"bytes,1,rep,name=elements,proto3" json:"elements,omitempty"`
@@ -391,7 +391,7 @@ type Relay struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many notes it sent to each other relay.
 	Sent map[string]int64 `protobuf:"bytes,1,rep,name=sent,proto3" json:"sent,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// What came from each other relay.
+	// What it received from each other relay.
 	Received      map[string]*Tally `protobuf:"bytes,2,rep,name=received,proto3" json:"received,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -444,10 +444,10 @@ func (x *Relay) GetReceived() map[string]*Tally {
 // Tally is what one relay got from another one.
 type Tally struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How many notes came, and the number of the newest one.
+	// How many notes arrived, and the number of the newest one.
 	Count int64 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
 	Last  int64 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
-	// How many came with another number than the one due.
+	// How many arrived out of order.
 	Disorder      int64 `protobuf:"varint,3,opt,name=disorder,proto3" json:"disorder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -504,7 +504,7 @@ func (x *Tally) GetDisorder() int64 {
 	return 0
 }
 
-// PassRequest has a relay send a note to another one.
+// PassRequest makes a relay send a note to another one.
 type PassRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
@@ -824,7 +824,7 @@ func (x *Alarm) GetRung() map[string]int64 {
 type SetRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// When it is to ring, from now on.
+	// The time until it rings.
 	InMs          int64 `protobuf:"varint,2,opt,name=in_ms,json=inMs,proto3" json:"in_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1030,7 +1030,7 @@ func (*RungRequest) Descriptor() ([]byte, []int) {
 	return file_checks_checks_proto_rawDescGZIP(), []int{21}
 }
 
-// RungReply has it for those that rang.
+// RungReply has the counts of the alarms that rang.
 type RungReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rung          map[string]int64       `protobuf:"bytes,1,rep,name=rung,proto3" json:"rung,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`

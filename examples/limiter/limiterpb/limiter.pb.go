@@ -26,11 +26,11 @@ const (
 // Limiter is a limiter's state: a bucket of tokens that fills by itself.
 type Limiter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Tokens a second, and tokens that the bucket holds; both 0: never configured.
+	// Tokens per second, and tokens that the bucket holds; both 0: never configured.
 	Rate  float64 `protobuf:"fixed64,1,opt,name=rate,proto3" json:"rate,omitempty"`
 	Burst uint32  `protobuf:"varint,2,opt,name=burst,proto3" json:"burst,omitempty"`
-	// When the bucket will be full, or was: nanoseconds since 1970. What it lacks at
-	// a moment is what it gains until then.
+	// When the bucket will be full, or was: nanoseconds since 1970. The missing tokens are those
+	// that it gains until then.
 	Full          int64 `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -87,7 +87,7 @@ func (x *Limiter) GetFull() int64 {
 	return 0
 }
 
-// ConfigureRequest sets rate, in tokens a second, and burst, in tokens.
+// ConfigureRequest sets rate, in tokens per second, and burst, in tokens.
 type ConfigureRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rate          float64                `protobuf:"fixed64,1,opt,name=rate,proto3" json:"rate,omitempty"`
@@ -222,14 +222,13 @@ func (x *AllowRequest) GetCost() uint32 {
 	return 0
 }
 
-// AllowReply says whether the tokens were there, and took them if so.
+// AllowReply reports whether the tokens were available. If so, they were taken.
 type AllowReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Allowed bool                   `protobuf:"varint,1,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	// Whole tokens left.
 	Remaining uint32 `protobuf:"varint,2,opt,name=remaining,proto3" json:"remaining,omitempty"`
-	// Where it was not allowed: when as many tokens will be there, if nobody else
-	// takes them.
+	// If it was not allowed: when that many tokens will be available, if nobody else takes them.
 	RetryAfterMs  uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -323,7 +322,7 @@ func (*LimitRequest) Descriptor() ([]byte, []int) {
 	return file_limiter_limiter_proto_rawDescGZIP(), []int{5}
 }
 
-// LimitReply is the limit, and how many whole tokens are there now.
+// LimitReply is the limit, and how many whole tokens are available.
 type LimitReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rate          float64                `protobuf:"fixed64,1,opt,name=rate,proto3" json:"rate,omitempty"`

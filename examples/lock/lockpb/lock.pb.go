@@ -26,7 +26,7 @@ const (
 // Lock is a lock's state.
 type Lock struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who holds it; empty: nobody.
+	// The holder; empty if the lock is free.
 	Owner string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
 	// The newest token given out: 1, 2, 3, ...
 	Token         uint64 `protobuf:"varint,2,opt,name=token,proto3" json:"token,omitempty"`
@@ -82,7 +82,7 @@ func (x *Lock) GetToken() uint64 {
 type AcquireRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Owner string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
-	// How long it is held from now on, unless it is released or asked for again.
+	// How long it is held from now, unless it is released or renewed.
 	TtlMs         int64 `protobuf:"varint,2,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -132,11 +132,11 @@ func (x *AcquireRequest) GetTtlMs() int64 {
 	return 0
 }
 
-// AcquireReply says whether the lock is the asker's.
+// AcquireReply reports whether the caller got the lock.
 type AcquireReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Granted bool                   `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	// The fencing token; 0 where it was not granted.
+	// The fencing token; 0 if the lock was not granted.
 	Token         uint64 `protobuf:"varint,2,opt,name=token,proto3" json:"token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -190,7 +190,7 @@ func (x *AcquireReply) GetToken() uint64 {
 type ReleaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Owner string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
-	// The token that it was granted with; 0: whichever.
+	// The token that it was granted with; 0 matches any token.
 	Token         uint64 `protobuf:"varint,2,opt,name=token,proto3" json:"token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -240,7 +240,7 @@ func (x *ReleaseRequest) GetToken() uint64 {
 	return 0
 }
 
-// ReleaseReply says whether the lock was the asker's until now.
+// ReleaseReply reports whether the caller held the lock.
 type ReleaseReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Released      bool                   `protobuf:"varint,1,opt,name=released,proto3" json:"released,omitempty"`
@@ -404,7 +404,7 @@ func (*HolderRequest) Descriptor() ([]byte, []int) {
 	return file_lock_lock_proto_rawDescGZIP(), []int{7}
 }
 
-// HolderReply names the holder and its token; held is false where there is none.
+// HolderReply names the holder and its token; held is false if there is none.
 type HolderReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Held          bool                   `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`

@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Room is a room's state. What was said is in its bucket.
+// Room is a room's state. Its posts are in its bucket.
 type Room struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// In the order of their names.
@@ -149,7 +149,7 @@ func (x *Post) GetTime() int64 {
 	return 0
 }
 
-// JoinRequest makes a member of whoever is not one yet.
+// JoinRequest adds a member, unless it has already joined.
 type JoinRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        string                 `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
@@ -239,7 +239,7 @@ func (x *LeaveRequest) GetMember() string {
 	return ""
 }
 
-// PostRequest says something.
+// PostRequest adds a post.
 type PostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Author        string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
@@ -337,11 +337,11 @@ func (x *PostReply) GetNumber() uint64 {
 	return 0
 }
 
-// HistoryRequest asks for posts behind a number, the oldest first.
+// HistoryRequest asks for posts after a number, the oldest first.
 type HistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	After uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
-	// At most so many; 0 means 50.
+	// The maximum number of posts; 0 means 50.
 	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -391,7 +391,7 @@ func (x *HistoryRequest) GetLimit() uint32 {
 	return 0
 }
 
-// HistoryReply holds the posts; more says that there are others behind them.
+// HistoryReply holds the posts; more is set if others follow.
 type HistoryReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Posts         []*Post                `protobuf:"bytes,1,rep,name=posts,proto3" json:"posts,omitempty"`
@@ -444,7 +444,7 @@ func (x *HistoryReply) GetMore() bool {
 	return false
 }
 
-// MembersRequest asks who is here.
+// MembersRequest asks for the members.
 type MembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

@@ -23,13 +23,13 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Stage is how far an order is. SHIPPED and CANCELED are ends.
+// Stage is the progress of an order. SHIPPED and CANCELED are final.
 type Stage int32
 
 const (
 	// There is no such order.
 	Stage_STAGE_UNSPECIFIED Stage = 0
-	// The stock was asked to put the goods aside.
+	// The stock was asked to reserve the goods.
 	Stage_STAGE_RESERVING Stage = 1
 	// The goods are reserved; the payment is pending.
 	Stage_STAGE_CHARGING Stage = 2
@@ -238,7 +238,7 @@ func (x *PlaceRequest) GetCents() int64 {
 	return 0
 }
 
-// StatusRequest asks how far the order is.
+// StatusRequest asks for the order's stage.
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -517,8 +517,7 @@ func (x *Receipt) GetPaid() bool {
 	return false
 }
 
-// Stock is the state of one item's stock. What is put aside for each order is in
-// its bucket.
+// Stock is the state of one item's stock. The reservation of each order is in its bucket.
 type Stock struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Available     int64                  `protobuf:"varint,1,opt,name=available,proto3" json:"available,omitempty"`
@@ -624,7 +623,7 @@ func (x *RestockRequest) GetQuantity() int64 {
 	return 0
 }
 
-// ReserveRequest puts goods aside for the order that asks.
+// ReserveRequest reserves goods for the sending order.
 type ReserveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Quantity      int64                  `protobuf:"varint,1,opt,name=quantity,proto3" json:"quantity,omitempty"`
@@ -669,7 +668,7 @@ func (x *ReserveRequest) GetQuantity() int64 {
 	return 0
 }
 
-// SettleRequest ends what is put aside for the order that asks.
+// SettleRequest ends the reservation of the sending order.
 type SettleRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -706,7 +705,7 @@ func (*SettleRequest) Descriptor() ([]byte, []int) {
 	return file_workflow_workflow_proto_rawDescGZIP(), []int{11}
 }
 
-// Reservation is what is put aside for one order.
+// Reservation is the goods that are reserved for one order.
 type Reservation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Quantity      int64                  `protobuf:"varint,1,opt,name=quantity,proto3" json:"quantity,omitempty"`
@@ -751,7 +750,7 @@ func (x *Reservation) GetQuantity() int64 {
 	return 0
 }
 
-// LevelRequest asks how much is there.
+// LevelRequest asks for the stock level.
 type LevelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -788,7 +787,7 @@ func (*LevelRequest) Descriptor() ([]byte, []int) {
 	return file_workflow_workflow_proto_rawDescGZIP(), []int{13}
 }
 
-// StockLevel is the answer to all.
+// StockLevel is the reply of every method.
 type StockLevel struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Available     int64                  `protobuf:"varint,1,opt,name=available,proto3" json:"available,omitempty"`
