@@ -266,7 +266,7 @@ func TestAuditFindsCorruption(t *testing.T) {
 			})
 		}},
 		{"a state changed on one node", "differ: the actor counter/", func(d *disks) { d.corrupt(2, func(s *storage.Store) []rows.Op { return changedState(t, s, mine) }) }},
-		{"a state changed on every node", "has another state than entry", everywhere(func(s *storage.Store) []rows.Op { return changedState(t, s, mine) })},
+		{"a state changed on every node", "differs from the state that entry", everywhere(func(s *storage.Store) []rows.Op { return changedState(t, s, mine) })},
 		{"a session forgotten on one node", "has the session", func(d *disks) {
 			d.corrupt(0, func(s *storage.Store) (ops []rows.Op) {
 				partitionRows(t, s, mine.Partition, 'd', func(key, _ []byte) bool {

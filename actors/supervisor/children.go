@@ -288,7 +288,7 @@ func (c *Children) respawn(ctx actor.Context, ch *child) {
 	if err := c.start(ctx, ch); err != nil {
 		// Another actor uses the name: this counts as a failure, too.
 		ch.state = Running
-		c.onFailed(ctx, c.strategy.judge(ch.pid, err))
+		c.onFailed(ctx, c.strategy.react(ch.pid, err))
 		return
 	}
 	ch.restarts++

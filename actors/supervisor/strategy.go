@@ -50,15 +50,15 @@ func (s *Strategy) Forget(pid *actor.PID) { delete(s.budgets, pid.GetId()) }
 
 // HandleFailure implements actor.SupervisorStrategy. The parent gets a *Failed.
 func (s *Strategy) HandleFailure(system *actor.ActorSystem, parent actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	failed := s.judge(child, reason)
+	failed := s.react(child, reason)
 	parent.StopChildren(child)
 	if self, ok := parent.(interface{ Self() *actor.PID }); ok {
 		system.Root.Send(self.Self(), failed)
 	}
 }
 
-// judge counts a failure and selects the reaction.
-func (s *Strategy) judge(child *actor.PID, reason any) *Failed {
+// react counts a failure and selects the reaction.
+func (s *Strategy) react(child *actor.PID, reason any) *Failed {
 	budget := s.budgets[child.GetId()]
 	if budget == nil {
 		budget = s.policy.NewBudget()

@@ -48,13 +48,13 @@ type Entry struct {
 	// Target is what the action concerned, such as the name of a node.
 	Target string `json:"target,omitempty"`
 	Result string `json:"result"`
-	// Cause is the reason of a rejection or failure.
+	// Cause is the reason for a rejection or failure.
 	Cause string `json:"cause,omitempty"`
 	// Omitted counts the rejections before this one that were not recorded.
 	Omitted int `json:"omitted,omitempty"`
 }
 
-// AuditLog records administrative actions and rejected requests, one JSON object a line. Its
+// AuditLog records administrative actions and rejected requests, one JSON object per line. Its
 // methods are safe for concurrent use. A nil log records nothing.
 type AuditLog struct {
 	name   string
@@ -62,7 +62,7 @@ type AuditLog struct {
 
 	mu   sync.Mutex
 	file *os.File
-	// second has begun at; rejected counts its rejections.
+	// second is when the current second began; rejected counts its rejections.
 	at                time.Time
 	rejected, omitted int
 	// failing means that the last write failed.

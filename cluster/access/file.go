@@ -68,7 +68,7 @@ type OIDCConfig struct {
 	// Claim is the claim, a text or a list, whose values the grants name. Dots separate
 	// nested claims. Default "groups".
 	Claim string `yaml:"claim,omitempty"`
-	// Grants are the rights by value of the claim. The first one that fits counts.
+	// Grants are the rights by value of the claim. The first match applies.
 	Grants []OIDCGrant `yaml:"grants"`
 }
 

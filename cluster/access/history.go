@@ -114,7 +114,7 @@ func (h *history) restart(f *File) *history {
 }
 
 // Nodes send the history in a comment before the file. Programs that do not know it store and
-// return it unchanged, so their edits can be told from what they have missed.
+// return it unchanged, so their edits can be distinguished from those that they have missed.
 const (
 	historyPrefix = "# ringmaster-history: "
 	// historyMax limits a decoded history.
@@ -127,7 +127,7 @@ var historyLine = regexp.MustCompile(`(?m)^[ \t]*` + historyPrefix + `(.*)\n?(?:
 func (h *history) comment() []byte {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	_ = json.NewEncoder(w).Encode(h) // strings and numbers have a JSON form, and memory takes it
+	_ = json.NewEncoder(w).Encode(h) // strings and numbers have a JSON form, and writing to memory cannot fail
 	_ = w.Close()
 	return []byte(historyPrefix + base64.StdEncoding.EncodeToString(packed.Bytes()) + "\n\n")
 }

@@ -130,9 +130,9 @@ func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
 // claim returns the claim whose values the grants name.
 func (c *OIDCConfig) claim() string { return cmp.Or(c.Claim, "groups") }
 
-// claimAt returns a claim, or nil. Dots separate nested claims, but names may have dots, too.
-// A claim that the issuer calls unverified, as with email_verified, is the user's own word and
-// does not count.
+// claimAt returns a claim, or nil. Dots separate nested claims, but names may have dots, too. A
+// claim that the issuer calls unverified, as with email_verified, was supplied by the user and is
+// ignored.
 func claimAt(claims map[string]any, path string) any {
 	if value, ok := claims[path]; ok {
 		// Some issuers write it as a string.

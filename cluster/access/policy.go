@@ -257,7 +257,7 @@ var (
 	ErrExpired       = errors.New("expired")
 )
 
-// Authenticate returns the identity of a client. A token counts before a certificate.
+// Authenticate returns the identity of a client. A token takes precedence over a certificate.
 func (p *Policy) Authenticate(ctx context.Context, c Credentials) (*Identity, error) {
 	rules := p.rules.Load()
 	switch {

@@ -96,8 +96,8 @@ func (c *signatureCheck) VerifySignature(ctx context.Context, token string) ([]b
 	return payload, err
 }
 
-// current returns the keys. It waits for the issuer only if there are none, or if again asks for
-// newer ones.
+// current returns the keys. It waits for the issuer only if there are none, or if again is set to
+// ask for newer ones.
 func (p *provider) current(ctx context.Context, again bool) (*keySet, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

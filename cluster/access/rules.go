@@ -17,10 +17,9 @@ type Rule struct {
 	Action string
 }
 
-// Routes that are no HTTP requests, or have conditions besides the path.
+// Routes that are not HTTP requests, or have conditions besides the path.
 const (
-	// RouteKnown is any request to which a node answers only that it is wrong, such as an
-	// unknown path.
+	// RouteKnown is any request that a node only answers with an error, such as an unknown path.
 	RouteKnown = routes.Known
 	// RouteForward is a request that another node answers, after checks of its own.
 	RouteForward = routes.Forward

@@ -28,7 +28,7 @@ type store struct {
 }
 
 // storeState is the state file. With it, edits that were made while the node was stopped can be
-// told from edits of other nodes that it has missed.
+// distinguished from edits of other nodes that it has missed.
 type storeState struct {
 	Seen    string   `json:"seen"`
 	Current string   `json:"current"`
@@ -64,7 +64,7 @@ func (s *store) outdated() bool {
 
 // read adds the edits in the file to the rules in force.
 func (s *store) read() {
-	// The state comes first: a change during the read is then noticed.
+	// Stat the file first, so that a change during the read is noticed later.
 	var err error
 	var text []byte
 	if s.stat, err = os.Stat(s.name); err == nil {

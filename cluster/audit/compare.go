@@ -92,13 +92,13 @@ func (g *group) byVersion(receipts []*Receipt, versions map[actors.ActorID]uint6
 // state compares an actor's row with the newest turn that changed it.
 func (g *group) state(id actors.ActorID, row *messages.ActorRow, c *change) {
 	switch {
-	case c == nil: // before the oldest entry there is
+	case c == nil: // before the oldest remaining entry
 	case c.gone:
 		g.report.violate("partition %d: entry %d deleted %s/%s, but it has a row", c.partition, c.index, id.Kind, id.Key)
 	case row.GetVersion() != c.version:
 		g.report.violate("partition %d: entry %d made version %d of %s/%s, but its row has version %d", c.partition, c.index, c.version, id.Kind, id.Key, row.GetVersion())
 	case len(c.whole) > 0 && !bytes.Equal(c.whole, row.GetState()):
-		g.report.violate("partition %d: the row of %s/%s has another state than entry %d made", c.partition, id.Kind, id.Key, c.index)
+		g.report.violate("partition %d: the row of %s/%s differs from the state that entry %d wrote", c.partition, id.Kind, id.Key, c.index)
 	}
 }
 

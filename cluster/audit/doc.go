@@ -1,5 +1,5 @@
-// Package audit verifies the stores of stopped nodes: every acknowledged command is there,
-// once, and all replicas of a partition are equal. It only reads.
+// Package audit is part of the engine: it verifies the stores of stopped nodes: every
+// acknowledged command is there, once, and all replicas of a group are equal. It only reads.
 //
 // A receipt names the log entry with the effects of a command. The audit uses the strongest
 // proof that is left:

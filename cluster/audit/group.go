@@ -17,7 +17,8 @@ type storedReplica struct {
 	node string
 }
 
-// group has the replicas of one log, which count partitions share, starting with partition.
+// group has the replicas of one log, which is shared by count partitions, starting with
+// partition.
 type group struct {
 	partition uint64
 	count     int
@@ -40,8 +41,8 @@ type group struct {
 	turns     turnIndex
 }
 
-// choose removes the replicas that no longer belong to the partition: a replaced replica
-// stays on its node until a master removes it.
+// choose removes the replicas that no longer belong to the group: a replaced replica stays on its
+// node until a master removes it.
 func (g *group) choose() {
 	g.replicas = slices.DeleteFunc(g.replicas, func(c *storedReplica) bool { return c.Applied.GetIndex() == 0 }) // not filled yet
 	if len(g.replicas) == 0 {
@@ -108,7 +109,7 @@ func (g *group) audit() error {
 		return err
 	}
 	if !g.complete() {
-		add(&g.report.Open, "partition %d: %d of %d replicas are no majority: acknowledged commands may be on the others",
+		add(&g.report.Open, "partition %d: %d of %d replicas are not a majority: acknowledged commands may be on the others",
 			g.partition, len(g.replicas), len(g.voters))
 	}
 	g.takeReceipts()

@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 )
 
-// mergedLog is the log of a partition, merged from its replicas.
+// mergedLog is the log of a group, merged from its replicas.
 type mergedLog struct {
 	// first is the index of the first entry; entries may be missing.
 	first   uint64
@@ -92,10 +92,10 @@ func (g *group) readLogs() error {
 	return nil
 }
 
-// agreed returns the index up to which a replica's log is that of the partition: the newest
-// entry that it knows to be committed, or the newest one with the same term as in the
-// merged log, because two logs that share an entry of one term are equal up to there. Later
-// entries may never have been acknowledged, and would be replaced.
+// agreed returns the index up to which a replica's log matches the group's: the newest entry that
+// it knows to be committed, or the newest one with the same term as in the merged log, because
+// two logs that share an entry of one term are equal up to there. Later entries may never have
+// been acknowledged, and would be replaced.
 func (g *group) agreed(c *storedReplica) (uint64, error) {
 	if c == g.replicas[0] {
 		return c.Last, nil

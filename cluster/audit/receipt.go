@@ -33,7 +33,7 @@ func ReadReceipts(from io.Reader, numberOfKey func(kind, key, idempotencyKey str
 		if strings.TrimSpace(line) != "" {
 			r, bad := parseReceipt(line, numberOfKey)
 			if bad != nil && (err == nil || n == 1 || !errors.Is(bad, io.ErrUnexpectedEOF)) {
-				return nil, fmt.Errorf("line %d is no receipt: %w", n, bad)
+				return nil, fmt.Errorf("line %d is not a receipt: %w", n, bad)
 			}
 			if bad == nil {
 				all = append(all, r)
@@ -63,7 +63,7 @@ func parseReceipt(line string, numberOfKey func(kind, key, idempotencyKey string
 	}
 	if r.IdempotencyKey != "" {
 		if r.Kind == "" || r.Key == "" {
-			return nil, errors.New(`an idempotency key holds within one actor: add "kind" and "key"`)
+			return nil, errors.New(`an idempotency key is scoped to one actor: add "kind" and "key"`)
 		}
 		r.Client, r.Sequence = numberOfKey(r.Kind, r.Key, r.IdempotencyKey), 0
 	}

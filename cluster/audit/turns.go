@@ -58,7 +58,7 @@ func (g *group) readTurns() error {
 			g.turns.later = append(g.turns.later, waiting[0])
 		}
 		if e.Index != before+1 {
-			clear(g.turns.newest) // what they came to meanwhile is not known
+			clear(g.turns.newest) // the states may have changed in the missing entries
 			clear(g.turns.settled)
 		}
 		before = e.Index
@@ -78,7 +78,7 @@ func (g *group) readTurns() error {
 		}
 		return nil
 	})
-	for _, r := range waiting { // behind the end of the log
+	for _, r := range waiting { // after the end of the log
 		switch {
 		case r.Index <= g.committed:
 			g.turns.later = append(g.turns.later, r)

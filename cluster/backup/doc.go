@@ -1,19 +1,29 @@
-// Package backup is the file format of backups: it writes, reads and verifies them.
+// Package backup is part of the engine: it writes, reads and verifies the files of backups.
 // Package operator makes backups of a cluster and restores them.
 //
 // A backup is a directory, or a tar archive of the same files:
 //
-//	manifest.json        messages.BackupManifest: the cluster, the time and the files
-//	partition-00000.rows ... one file per partition: a list of messages.BackupChunk, each
-//	                     after its length as a uvarint
-//	SHA256SUMS           the checksums of all files, in the format of sha256sum
+//	manifest.json            messages.BackupManifest: the cluster, the time and the files
+//	partition-00000.rows ... one file per partition: a list of messages.BackupChunk,
+//	                         each after its length as a uvarint
+//	SHA256SUMS               the checksums of all files, in the format of sha256sum
 //
-// It is written under a temporary name and renamed when it is complete and on disk, so a
-// file with the final name is always complete.
+// It guarantees:
 //
-// A backup may come from an untrusted source. Archives are read in place, not unpacked.
-// Only regular files with the names above are opened, never through a link. All sizes are
-// limited, and every file is checked against its checksum, beginning with the manifest.
+//  1. A backup with its final name is complete and on disk.
+//  2. Reading is safe even if the backup comes from an untrusted source. Archives are read in
+//     place, not unpacked. Only regular files with the names above are read, never through a
+//     link. All sizes are limited.
+//  3. Damage is detected. [Open] checks the manifest against its checksum, reading a chunk checks
+//     that chunk, and [Reader.Check] checks a whole file.
+//
+// The checksums are not signatures, and the files are not encrypted. The [Writer] assumes that
+// its caller provides the rows of one point in time; [Verify] tests that by comparing the sends
+// between partitions.
+//
+// The Writer works in a temporary directory. It writes and syncs the files of the partitions,
+// then the manifest and the checksums. It packs them if the backup is an archive, and renames the
+// result last.
 package backup
 
 import (
@@ -49,7 +59,8 @@ const (
 const (
 	// manifestBytesMax is many times the size of a table with 4096 partitions and 1000 nodes.
 	manifestBytesMax = 64 << 20
-	sumsBytesMax     = 1 << 20
+	// sumsBytesMax is about three times the size for the most files.
+	sumsBytesMax = 1 << 20
 	// partitionsMax is that of a cluster, without the system partition.
 	partitionsMax = 4096
 	// chunkBytesMax is the largest chunk that a node accepts in a restore.

@@ -62,7 +62,8 @@ func (r *Reader) Close() {
 // Manifest implements Source.
 func (r *Reader) Manifest() *messages.BackupManifest { return r.manifest }
 
-// filesMax limits the number of files in a backup.
+// filesMax limits the number of files in a backup: the partitions, the system partition, the
+// manifest and the checksums.
 const filesMax = partitionsMax + 1 + 2
 
 // openDirectory opens the files of a directory. It follows no links.
@@ -133,7 +134,7 @@ func (r *Reader) openArchive() error {
 		if h.Typeflag != tar.TypeReg {
 			return fmt.Errorf("%q is not a regular file", h.Name)
 		}
-		// The tar reader has read the header and nothing behind it.
+		// The tar reader has read the header and nothing after it.
 		at, err := file.Seek(0, io.SeekCurrent)
 		if err != nil {
 			return err
@@ -162,8 +163,8 @@ func (r *Reader) add(name string, content *io.SectionReader) error {
 	return nil
 }
 
-// small reads a whole file of limited size.
-func (r *Reader) small(name string, most int64) ([]byte, error) {
+// readSmall reads a whole file of limited size.
+func (r *Reader) readSmall(name string, most int64) ([]byte, error) {
 	f := r.files[name]
 	if f == nil {
 		return nil, fmt.Errorf("not a complete backup: %s is missing", name)
@@ -179,11 +180,11 @@ func (r *Reader) small(name string, most int64) ([]byte, error) {
 }
 
 func (r *Reader) readManifest() error {
-	sums, err := r.small(sumsName, sumsBytesMax)
+	sums, err := r.readSmall(sumsName, sumsBytesMax)
 	if err != nil {
 		return err
 	}
-	text, err := r.small(manifestName, manifestBytesMax)
+	text, err := r.readSmall(manifestName, manifestBytesMax)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func (r *Report) problem(format string, args ...any) {
 	}
 }
 
-// route is the way of sends from one partition to another.
+// route identifies the sends from one partition to another.
 type route struct{ from, to uint64 }
 
 // verification collects data about all partitions.
@@ -61,10 +61,9 @@ type verification struct {
 }
 
 // Verify checks every row of a backup: it must be readable and in the right partition. All
-// partitions must have the state of the same point in time, which shows in the sends
-// between them: a received send was sent, and a send is either in the outbox or received.
-// Verify returns an error if the backup cannot be read; the report has the problems of its
-// content.
+// partitions must be from the same point in time. The sends between them reveal that: every
+// received send was sent, and every send is either in the outbox or received. Verify returns an
+// error if the backup cannot be read; the report has the problems of its content.
 func Verify(s Source) (*Report, error) {
 	v := &verification{
 		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost()}, count: s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{},
@@ -83,7 +82,7 @@ func Verify(s Source) (*Report, error) {
 // partition checks the rows of one partition.
 func (v *verification) partition(s Source, p uint64) error {
 	timers, due := map[string]int64{}, map[string]int64{}
-	lastWork := uint64(0)
+	lastTask := uint64(0)
 	var applied *messages.AppliedRow
 	var indexes rows.IndexCheck
 	err := s.Chunks(p, func(c *messages.BackupChunk) error {
@@ -102,7 +101,7 @@ func (v *verification) partition(s Source, p uint64) error {
 			case "due":
 				due[name] = parsed.Due
 			case "work":
-				lastWork = max(lastWork, parsed.Number)
+				lastTask = max(lastTask, parsed.Number)
 			}
 		}
 		applied = c.GetApplied()
@@ -117,8 +116,8 @@ func (v *verification) partition(s Source, p uint64) error {
 	if !maps.Equal(timers, due) {
 		v.report.problem("partition %d: the %d timers do not match the %d entries of the timer queue", p, len(timers), len(due))
 	}
-	if lastWork > applied.GetLastWork() {
-		v.report.problem("partition %d: has task %d, but the newest one is %d", p, lastWork, applied.GetLastWork())
+	if lastTask > applied.GetLastWork() {
+		v.report.problem("partition %d: has task %d, but the newest one is %d", p, lastTask, applied.GetLastWork())
 	}
 	v.emptied[p] = rows.WasEmptied(applied)
 	for _, d := range applied.GetLastSends() {
@@ -167,25 +166,25 @@ func (v *verification) row(p uint64, row *rows.Parsed) {
 // sends compares the sent with the received sends of each route.
 func (v *verification) sends() {
 	routes := map[route]bool{}
-	for w := range v.newest {
-		routes[w] = true
+	for r := range v.newest {
+		routes[r] = true
 	}
-	for w := range v.waiting {
-		routes[w] = true
+	for r := range v.waiting {
+		routes[r] = true
 	}
-	for w := range v.streams {
-		routes[w] = true
+	for r := range v.streams {
+		routes[r] = true
 	}
 	sorted := slices.SortedFunc(maps.Keys(routes), func(a, b route) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
-	for _, w := range sorted {
-		v.route(w)
+	for _, r := range sorted {
+		v.route(r)
 	}
 }
 
 // route compares both ends of one route. The receiver has every send below its low-water
 // mark, and those that it has an answer for.
-func (v *verification) route(w route) {
-	newest, waiting, stream := v.newest[w], v.waiting[w], v.streams[w]
+func (v *verification) route(r route) {
+	newest, waiting, stream := v.newest[r], v.waiting[r], v.streams[r]
 	received := map[uint64]bool{}
 	top := uint64(0)
 	for _, a := range stream.GetAnswers() {
@@ -194,36 +193,36 @@ func (v *verification) route(w route) {
 	}
 	low := max(stream.GetLowWater(), 1)
 	if got := max(top, low-1); got > newest {
-		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are of different times", w.to, got, w.from, newest)
+		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are from different times", r.to, got, r.from, newest)
 		return
 	}
 	// next is the first number from the mark on that was not found yet.
 	next := low
 	for _, n := range waiting { // sorted, as the rows are
 		if n > newest {
-			v.report.problem("partition %d has send %d to partition %d in its outbox, but the newest one is %d", w.from, n, w.to, newest)
+			v.report.problem("partition %d has send %d to partition %d in its outbox, but the newest one is %d", r.from, n, r.to, newest)
 			return
 		}
 		if n < low || received[n] {
 			v.report.Arrived++
 		}
-		next = v.arrived(w, received, next, n)
+		next = v.arrived(r, received, next, n)
 		if n >= next {
 			next = n + 1
 		}
 	}
-	v.arrived(w, received, next, newest+1)
+	v.arrived(r, received, next, newest+1)
 }
 
 // arrived checks that the sends from next up to, but not including, until were received. It
 // returns the first number that it did not check.
-func (v *verification) arrived(w route, received map[uint64]bool, next, until uint64) uint64 {
-	if v.emptied[w.from] || v.emptied[w.to] {
+func (v *verification) arrived(r route, received map[uint64]bool, next, until uint64) uint64 {
+	if v.emptied[r.from] || v.emptied[r.to] {
 		return until
 	}
 	for ; next < until; next++ {
 		if !received[next] {
-			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received", next, w.from, w.to)
+			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received", next, r.from, r.to)
 			return until // report each gap once, however wide it is
 		}
 	}

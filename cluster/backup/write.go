@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Writer writes a backup. Several goroutines may write partitions, each another one; the
+// Writer writes a backup. Several goroutines may write partitions, each a different one; the
 // other methods are for one goroutine.
 type Writer struct {
 	path    string

@@ -1,6 +1,6 @@
-// Package certs creates the certificates of a cluster, and reads those of any certificate
-// authority (CA). A [Source] follows changes of the files, so certificates change without
-// a restart.
+// Package certs is part of the engine: it creates the certificates of a cluster, and reads those
+// of any certificate authority (CA). A [Source] follows changes of the files, so certificates
+// change without a restart.
 //
 // A certificate directory has these PEM files:
 //
@@ -284,8 +284,8 @@ func (a *Authority) Sign(request []byte, name string, hosts []string, lifetime t
 	return a.issue(template, public)
 }
 
-// requestedKey returns the public key of a certificate request, whose sender has the private
-// one.
+// requestedKey returns the public key of a certificate request, and checks that its sender has
+// the private key.
 func requestedKey(request []byte) (crypto.PublicKey, error) {
 	if block, _ := pem.Decode(plain(request)); block != nil {
 		request = block.Bytes

@@ -18,8 +18,8 @@ type Expiry struct {
 	Warning time.Time
 }
 
-// WarningTime returns when operators should hear that a certificate expires: 30 days before, but
-// not before the last quarter of its lifetime. Automatic renewal comes earlier, after two thirds.
+// WarningTime returns when to warn operators that a certificate expires: 30 days before, but not
+// before the last quarter of its lifetime. Automatic renewal comes earlier, after two thirds.
 func WarningTime(c *x509.Certificate) time.Time {
 	return c.NotAfter.Add(-min(30*24*time.Hour, c.NotAfter.Sub(c.NotBefore)/4))
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// checkInterval is how often a Source looks for new files at most.
+// checkInterval is the minimum time between two checks for new files.
 const checkInterval = 3 * time.Second
 
 // Source provides the current certificates of a directory. It looks for new files when a

@@ -32,10 +32,10 @@ func newBank(b *bench, m *methodsOf) (*transfers, error) {
 }
 
 // begin opens the accounts.
-func (k *transfers) begin(c *caller, deadline time.Time) error {
-	for _, s := range k.accounts {
+func (t *transfers) begin(c *caller, deadline time.Time) error {
+	for _, s := range t.accounts {
 		for {
-			op := c.call(s, k.open, request(k.open, `{"deposit":%d}`, deposit), false)
+			op := c.call(s, t.open, request(t.open, `{"deposit":%d}`, deposit), false)
 			if op.Outcome == consistency.Acked { // or rejected: an earlier try opened it
 				break
 			}
@@ -47,22 +47,22 @@ func (k *transfers) begin(c *caller, deadline time.Time) error {
 	return nil
 }
 
-func (k *transfers) step(c *caller, rng *rand.Rand) {
-	from := k.accounts[rng.IntN(len(k.accounts))]
+func (t *transfers) step(c *caller, rng *rand.Rand) {
+	from := t.accounts[rng.IntN(len(t.accounts))]
 	if rng.IntN(4) == 0 {
-		k.look(c, from)
+		t.look(c, from)
 		return
 	}
-	to := k.accounts[rng.IntN(len(k.accounts))].id.Key
+	to := t.accounts[rng.IntN(len(t.accounts))].id.Key
 	if rng.IntN(20) == 0 {
-		to = k.bench.run + "-never-opened" // it comes back
+		to = t.bench.run + "-never-opened" // it comes back
 	}
-	c.call(from, k.transfer, request(k.transfer, `{"to":%q,"amount":%d}`, to, 1+rng.IntN(300)), false)
+	c.call(from, t.transfer, request(t.transfer, `{"to":%q,"amount":%d}`, to, 1+rng.IntN(300)), false)
 }
 
 // look reads a balance.
-func (k *transfers) look(c *caller, s *subject) (balance int64, known bool) {
-	op := c.call(s, k.balance, nil, false)
+func (t *transfers) look(c *caller, s *subject) (balance int64, known bool) {
+	op := c.call(s, t.balance, nil, false)
 	if op.Outcome != consistency.Acked {
 		return 0, false
 	}
@@ -71,34 +71,34 @@ func (k *transfers) look(c *caller, s *subject) (balance int64, known bool) {
 	}](op)
 	switch {
 	case err != nil:
-		k.bench.verifier.violate("%s returned an invalid balance: %v", s.id, err)
-	case funds.Balance < 0 || funds.Balance > int64(len(k.accounts))*deposit:
-		k.bench.verifier.violate("%s has a balance of %d, and all deposits are %d", s.id, funds.Balance, len(k.accounts)*deposit)
+		t.bench.verifier.violate("%s returned an invalid balance: %v", s.id, err)
+	case funds.Balance < 0 || funds.Balance > int64(len(t.accounts))*deposit:
+		t.bench.verifier.violate("%s has a balance of %d, and all deposits are %d", s.id, funds.Balance, len(t.accounts)*deposit)
 	}
 	return funds.Balance, true
 }
 
-func (k *transfers) finish(c *caller, deadline time.Time) {
-	want := int64(len(k.accounts)) * deposit
+func (t *transfers) finish(c *caller, deadline time.Time) {
+	want := int64(len(t.accounts)) * deposit
 	for {
 		sum, complete := int64(0), true
-		for _, s := range k.accounts {
-			balance, known := k.look(c, s)
+		for _, s := range t.accounts {
+			balance, known := t.look(c, s)
 			sum, complete = sum+balance, complete && known
 		}
 		switch {
 		case complete && sum == want:
 			return
 		case complete && sum > want:
-			k.bench.verifier.violate("the accounts hold %d, and all deposits are %d", sum, want)
+			t.bench.verifier.violate("the accounts hold %d, and all deposits are %d", sum, want)
 			return
 		case time.Now().After(deadline) && complete:
-			k.bench.verifier.violate("the accounts hold only %d of %d that were deposited", sum, want)
+			t.bench.verifier.violate("the accounts hold only %d of %d that were deposited", sum, want)
 			return
 		case time.Now().After(deadline):
-			k.bench.verifier.violate("some accounts return no balance after recovery")
+			t.bench.verifier.violate("some accounts return no balance after recovery")
 			return
 		}
-		k.bench.pause(50 * time.Millisecond)
+		t.bench.pause(50 * time.Millisecond)
 	}
 }

@@ -12,9 +12,9 @@ import (
 const (
 	chartWidth  = 1000
 	chartHeight = 100
-	// pointsMost limits the points of a line, because a long run has more seconds than a
-	// screen has columns.
-	pointsMost = 300
+	// pointsMax limits the points of a line, because a long run has more seconds than a screen
+	// has columns.
+	pointsMax = 300
 )
 
 // lane has all faults of one type over time.
@@ -109,7 +109,7 @@ func (p *page) clock() []tick {
 		time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second,
 		time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour,
 	}
-	const most = 6 // as many as a telephone has room for
+	const most = 6 // as many as fit on a phone's screen
 	step := steps[len(steps)-1]
 	if i := slices.IndexFunc(steps, func(s time.Duration) bool { return p.Duration/s <= most }); i >= 0 {
 		step = steps[i]
@@ -131,7 +131,7 @@ type point struct {
 // thinned merges seconds until there are few enough points: counts are averaged, and
 // latencies are the worst.
 func (p *page) thinned() []point {
-	each := (len(p.Seconds) + pointsMost - 1) / pointsMost
+	each := (len(p.Seconds) + pointsMax - 1) / pointsMax
 	var points []point
 	for at := 0; at < len(p.Seconds); at += each {
 		some := p.Seconds[at:min(at+each, len(p.Seconds))]

@@ -62,7 +62,7 @@ func (d *derived) element(m *actors.Method, n int64) []byte {
 			r.Set(f, protoreflect.ValueOfString(fmt.Sprintf("e%d", n)))
 		}
 	}
-	// It has texts alone.
+	// It has only string fields.
 	payload, _ := proto.Marshal(r.Interface())
 	return payload
 }

@@ -36,7 +36,7 @@ type country struct {
 	uncertain map[string]bool
 }
 
-// isUsersExample tells examples/users from other behaviors of the kind "user".
+// isUsersExample distinguishes examples/users from other behaviors of the kind "user".
 func isUsersExample(b *actors.Behavior) bool {
 	indexes := b.Indexes()
 	return b.Kind() == "user" && b.State().Descriptor().FullName() == "users.User" && len(indexes) == 2 && indexes[1].Name == "country,age"

@@ -29,7 +29,7 @@ func TestMemoryDoesNotGrow(t *testing.T) {
 			rec := &recorder{zero: time.Now(), timeline: newTimeline()}
 			world := newLiar(t, "")
 			c := &caller{rec: rec, client: world, index: 1, timeout: time.Second}
-			if begins, ok := w.(beginner); ok {
+			if begins, ok := w.(preparer); ok {
 				if err := begins.begin(c, time.Now().Add(time.Second)); err != nil {
 					t.Fatal(err)
 				}

@@ -48,7 +48,7 @@ func MakeNamespaces(hosts int) (*Namespaces, error) {
 			fmt.Sprintf("-n %s route add default via 10.213.%d.1", host, i))
 	}
 	for _, line := range lines {
-		if out, err := exec.Command("ip", strings.Fields(line)...).CombinedOutput(); err != nil { //nolint:noctx // it is over in a moment
+		if out, err := exec.Command("ip", strings.Fields(line)...).CombinedOutput(); err != nil { //nolint:noctx // it finishes at once
 			return n, fmt.Errorf("make network namespaces: ip %s: %w: %s", line, err, out)
 		}
 	}
@@ -79,7 +79,7 @@ func (n *Namespaces) Become(program string, args, env []string) error {
 }
 
 func (n *Namespaces) inside(args ...string) *exec.Cmd {
-	return exec.Command("ip", append([]string{"netns", "exec", n.router}, args...)...) //nolint:noctx // it is over in a moment
+	return exec.Command("ip", append([]string{"netns", "exec", n.router}, args...)...) //nolint:noctx // it finishes at once
 }
 
 // Remove deletes the router and the namespaces. Stop the processes in them first.
@@ -90,7 +90,7 @@ func (n *Namespaces) Remove() error {
 		if i > 0 {
 			name = n.host(i)
 		}
-		if out, err := exec.Command("ip", "netns", "del", name).CombinedOutput(); err != nil { //nolint:noctx // it is over in a moment
+		if out, err := exec.Command("ip", "netns", "del", name).CombinedOutput(); err != nil { //nolint:noctx // it finishes at once
 			errs = append(errs, fmt.Errorf("remove the network namespace %s: %w: %s", name, err, out))
 		}
 	}
@@ -167,7 +167,7 @@ func (n *Namespaces) cut(from int, links []cluster.LinkFault, to func(node strin
 		}
 	}
 	all.WriteString("}\n}\n")
-	c := exec.Command("nft", "-f", "-") //nolint:noctx // it is over in a moment
+	c := exec.Command("nft", "-f", "-") //nolint:noctx // it finishes at once
 	c.Stdin = strings.NewReader(all.String())
 	if out, err := c.CombinedOutput(); err != nil {
 		return delays, fmt.Errorf("drop packets with nft: %w: %s", err, out)

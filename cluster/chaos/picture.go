@@ -64,14 +64,14 @@ func excerpt(ops []*consistency.Op, about *consistency.Op, stuck []*consistency.
 	return e
 }
 
-// briefMost limits the text of an operation.
-const briefMost = 160
+// briefMax limits the text of an operation.
+const briefMax = 160
 
 // brief describes an operation.
 func brief(op *consistency.Op) string {
 	text := []rune(strings.Replace(op.String(), op.Actor.String()+" ", "", 1))
-	if len(text) <= briefMost {
+	if len(text) <= briefMax {
 		return string(text)
 	}
-	return fmt.Sprintf("%s ... %s", string(text[:briefMost/2]), string(text[len(text)-briefMost/2:]))
+	return fmt.Sprintf("%s ... %s", string(text[:briefMax/2]), string(text[len(text)-briefMax/2:]))
 }

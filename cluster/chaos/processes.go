@@ -223,7 +223,7 @@ func (p *Processes) Start(_ context.Context, node string) error {
 	if spaces := p.cfg.Namespaces; spaces != nil {
 		program, flags = "ip", append([]string{"netns", "exec", spaces.host(n.host), program}, flags...)
 	}
-	cmd := exec.Command(program, flags...) //nolint:noctx // it outlives whoever starts it
+	cmd := exec.Command(program, flags...) //nolint:noctx // the process outlives the call
 	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, environment()
 	ownGroup(cmd)
 	if err := cmd.Start(); err != nil {
@@ -283,34 +283,34 @@ func (p *Processes) PID(node string) int {
 }
 
 // pid is the ID of the node's process; 0: it is down.
-func (n *process) pid() int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.cmd == nil {
+func (p *process) pid() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cmd == nil {
 		return 0
 	}
 	select {
-	case <-n.ended:
+	case <-p.ended:
 		return 0
 	default:
-		return n.cmd.Process.Pid
+		return p.cmd.Process.Pid
 	}
 }
 
 // signal sends a signal to a running node, and reports whether it runs.
-func (n *process) signal(s syscall.Signal) (bool, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.cmd == nil {
+func (p *process) signal(s syscall.Signal) (bool, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cmd == nil {
 		return false, nil
 	}
 	select {
-	case <-n.ended:
+	case <-p.ended:
 		return false, nil
 	default:
 	}
-	if err := n.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return true, fmt.Errorf("send %v to %s: %w", s, n.name, err)
+	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		return true, fmt.Errorf("send %v to %s: %w", s, p.name, err)
 	}
 	return true, nil
 }

@@ -92,7 +92,7 @@ func (s *subject) begin(op *consistency.Op, keep bool) {
 	if keep {
 		s.ops = append(s.ops, op)
 	}
-	// A pause without calls is no outage.
+	// A pause without calls is not an outage.
 	const pause = time.Second
 	if now := time.Duration(op.CallTime); s.since == 0 || s.waiting == 0 && now > s.failed+pause {
 		s.since = now

@@ -55,12 +55,11 @@ type Result struct {
 	verifier *verifier
 }
 
-// ackedLeast is how many calls per second must succeed for a run to prove anything.
-const ackedLeast = 20
+// ackedMin is how many calls per second must succeed for a run to prove anything.
+const ackedMin = 20
 
-// undecidedShare is the number of histories for each one whose check may time out. Checking
-// takes exponential time now and then, if many calls had no answer; that should not void an
-// hour's run.
+// undecidedShare allows one in so many checks of histories to time out. Checking takes
+// exponential time now and then, if many calls had no answer; that should not void an hour's run.
 const undecidedShare = 100
 
 func (r *run) result() *Result {
@@ -83,7 +82,7 @@ func (r *run) result() *Result {
 	res.outages()
 	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)
 	res.Coverage, res.Missing = r.rec.coverage, r.rec.coverage.Missing()
-	if least := int(r.cfg.Duration.Seconds() * ackedLeast); res.Acked < least {
+	if least := int(r.cfg.Duration.Seconds() * ackedMin); res.Acked < least {
 		res.NoVerdict = fmt.Sprintf("%d calls succeeded, and a verdict needs %d", res.Acked, least)
 	} else if j.open*undecidedShare > j.actors {
 		res.NoVerdict = fmt.Sprintf("checking %d of %d histories timed out", j.open, j.actors)
@@ -94,7 +93,7 @@ func (r *run) result() *Result {
 
 // outages finds the longest outage that began in each fault.
 func (r *Result) outages() {
-	// A call that the fault meets may have begun a moment before.
+	// A call that the fault affects may have begun a moment before.
 	const moment = 20 * time.Millisecond
 	for i := range r.Events {
 		e := &r.Events[i]

@@ -79,16 +79,16 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 	return r.result(), nil
 }
 
-// clientsMost is the number of connections that callers share. One per caller would measure
+// clientsMax is the number of connections that callers share. One per caller would measure
 // connections.
-const clientsMost = 4
+const clientsMax = 4
 
 func (r *run) dial() error {
 	ctx, cancel := context.WithTimeout(r.ctx, r.cfg.Patience)
 	defer cancel()
 	addresses := r.target.Addresses()
-	for i := range clientsMost {
-		// Each begins with another node.
+	for i := range clientsMax {
+		// Each starts with a different node.
 		at := i % len(addresses)
 		c, err := client.Dial(ctx, append(slices.Clone(addresses[at:]), addresses[:at]...), client.WithTimeout(r.cfg.CallTimeout))
 		if err != nil {
@@ -103,8 +103,8 @@ func (r *run) caller(index int) *caller {
 	return &caller{rec: r.rec, client: r.clients[index%len(r.clients)], index: index, timeout: r.cfg.CallTimeout, receipt: r.cfg.Receipt}
 }
 
-// beginner is a workload with a setup before the run.
-type beginner interface {
+// preparer is a workload with a setup before the run.
+type preparer interface {
 	begin(c *caller, deadline time.Time) error
 }
 
@@ -119,7 +119,7 @@ func (r *run) prepare() error {
 		if err != nil {
 			return fmt.Errorf("workload %s: %w", name, err)
 		}
-		if b, ok := w.(beginner); ok {
+		if b, ok := w.(preparer); ok {
 			if err := b.begin(r.caller(0), time.Now().Add(r.cfg.Patience)); err != nil {
 				return fmt.Errorf("workload %s: %w", name, err)
 			}
@@ -154,7 +154,7 @@ func (r *run) load() (stop func()) {
 	}
 }
 
-// injectFaults injects faults until the time is over.
+// injectFaults injects faults until the run's duration has passed.
 func (r *run) injectFaults(ctx context.Context) error {
 	rng := rand.New(rand.NewPCG(r.cfg.Seed, 0xfa))
 	end := time.Now().Add(r.cfg.Duration)

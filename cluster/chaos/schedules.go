@@ -52,40 +52,40 @@ func newSchedules(b *bench, m *methodsOf) (*schedules, error) {
 	return w, m.err
 }
 
-func (w *schedules) step(c *caller, rng *rand.Rand) {
-	s := <-w.places
+func (ss *schedules) step(c *caller, rng *rand.Rand) {
+	s := <-ss.places
 	if s == nil {
-		s = w.startOne(c, rng)
+		s = ss.startOne(c, rng)
 	}
 	// Some schedules are read right after their start, others only later.
-	if rng.IntN(4) > 0 && w.pending(c, s) == "" {
+	if rng.IntN(4) > 0 && ss.pending(c, s) == "" {
 		if s.checks++; s.checks == scheduleChecks {
 			s = nil
 		}
 	}
-	w.places <- s
+	ss.places <- s
 }
 
-func (w *schedules) startOne(c *caller, rng *rand.Rand) *schedule {
+func (ss *schedules) startOne(c *caller, rng *rand.Rand) *schedule {
 	s := &[]schedule{{missed: "fire_once"}, {missed: "skip"}, {missed: "all"}, {missed: "all", missedMax: 2}}[rng.IntN(4)]
-	s.id = actors.ActorID{Kind: "schedule", Key: fmt.Sprintf("%s-%d", w.bench.run, w.number.Add(1))}
+	s.id = actors.ActorID{Kind: "schedule", Key: fmt.Sprintf("%s-%d", ss.bench.run, ss.number.Add(1))}
 	when := `"cron":"* * * * * *","zone":"Europe/Berlin"`
 	if rng.IntN(2) == 0 {
 		when = fmt.Sprintf(`"every_ms":%d`, schedulePeriod)
 	}
-	op := c.call(&subject{id: s.id}, w.start, request(w.start, `{%s,"missed":%q,"missed_max":%d,"times":%d}`, when, s.missed, s.missedMax, scheduleRuns), false)
+	op := c.call(&subject{id: s.id}, ss.start, request(ss.start, `{%s,"missed":%q,"missed_max":%d,"times":%d}`, when, s.missed, s.missedMax, scheduleRuns), false)
 	if s.outcome = op.Outcome; op.Failed {
 		s.outcome = consistency.Refused
 	}
 	if op.Rejection != nil {
-		w.bench.verifier.violate("%s rejected its only start: %s", s.id, op.Rejection.GetMessage())
+		ss.bench.verifier.violate("%s rejected its only start: %s", s.id, op.Rejection.GetMessage())
 	}
 	return s
 }
 
 // pending describes what a schedule still has to do, and reports violations.
-func (w *schedules) pending(c *caller, s *schedule) string {
-	op := c.call(&subject{id: s.id}, w.runs, nil, false)
+func (ss *schedules) pending(c *caller, s *schedule) string {
+	op := c.call(&subject{id: s.id}, ss.runs, nil, false)
 	if op.Outcome != consistency.Acked || op.Failed {
 		return fmt.Sprintf("%s does not answer", s.id)
 	}
@@ -93,7 +93,7 @@ func (w *schedules) pending(c *caller, s *schedule) string {
 		Times int           `json:"times"`
 		Runs  []scheduleRun `json:"runs"`
 	}](op)
-	switch violate := w.bench.verifier.violate; {
+	switch violate := ss.bench.verifier.violate; {
 	case err != nil:
 		violate("%s returned an invalid reply: %v", s.id, err)
 	case state.Times == 0 && s.outcome == consistency.Acked:
@@ -105,14 +105,14 @@ func (w *schedules) pending(c *caller, s *schedule) string {
 	case len(state.Runs) < state.Times:
 		return fmt.Sprintf("%s ran %d of %d times", s.id, len(state.Runs), state.Times)
 	}
-	w.bench.verifier.count(len(state.Runs))
+	ss.bench.verifier.count(len(state.Runs))
 	return ""
 }
 
 // allows reports whether runs follow the schedule's policy.
 func (s *schedule) allows(runs []scheduleRun) bool {
 	for i, run := range runs {
-		// behind counts the later times that were due, too.
+		// behind counts the later times that were also due.
 		behind := run.Late / schedulePeriod
 		if run.Late < 0 || s.missed == "skip" && behind > 0 || s.missedMax > 0 && behind >= s.missedMax {
 			return false
@@ -131,10 +131,10 @@ func (s *schedule) allows(runs []scheduleRun) bool {
 	return true
 }
 
-func (w *schedules) finish(c *caller, deadline time.Time) {
+func (ss *schedules) finish(c *caller, deadline time.Time) {
 	for range schedulesOpen {
-		if s := <-w.places; s != nil {
-			w.bench.await(deadline, func() string { return w.pending(c, s) })
+		if s := <-ss.places; s != nil {
+			ss.bench.await(deadline, func() string { return ss.pending(c, s) })
 		}
 	}
 }

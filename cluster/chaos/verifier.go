@@ -64,61 +64,61 @@ func newVerifier(behaviors []*actors.Behavior, tell func(kind, text string)) *ve
 }
 
 // end waits until all queued actors are checked.
-func (j *verifier) end() {
-	close(j.queue)
-	j.done.Wait()
+func (v *verifier) end() {
+	close(v.queue)
+	v.done.Wait()
 }
 
-func (j *verifier) look(s *subject) {
+func (v *verifier) look(s *subject) {
 	if len(s.ops) == 0 {
 		return
 	}
 	// Each actor gets a new checker: its cache would not help the next one, and would grow.
-	verdict, err := consistency.NewChecker(j.behaviors...).Check(s.ops)
-	j.count(len(s.ops))
+	verdict, err := consistency.NewChecker(v.behaviors...).Check(s.ops)
+	v.count(len(s.ops))
 	switch {
 	case err != nil:
-		j.violate("%s: %v", s.id, err)
+		v.violate("%s: %v", s.id, err)
 	case verdict.Undecided:
-		j.undecide(s.id.Kind, "%s: checking %d operations timed out", s.id, len(s.ops))
+		v.recordTimeout(s.id.Kind, "%s: checking %d operations timed out", s.id, len(s.ops))
 	case verdict.OK:
-		j.remember(s.ops)
+		v.remember(s.ops)
 	default:
-		j.unexplained(s, verdict)
+		v.unexplained(s, verdict)
 	}
 }
 
 // count records that the operations of one actor were checked.
-func (j *verifier) count(operations int) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.actors++
-	j.operations += operations
+func (v *verifier) count(operations int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.actors++
+	v.operations += operations
 }
 
 // remember keeps an excerpt around the slowest call.
-func (j *verifier) remember(ops []*consistency.Op) {
+func (v *verifier) remember(ops []*consistency.Op) {
 	took := func(op *consistency.Op) time.Duration { return time.Duration(op.ReturnTime - op.CallTime) }
 	slowest := slices.MaxFunc(ops, func(a, b *consistency.Op) int { return cmp.Compare(took(a), took(b)) })
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if took(slowest) > j.longest {
-		j.longest = took(slowest)
-		j.waited = excerpt(ops, slowest, nil, "The slowest call, and other calls to the same actor at that time. All answers are consistent")
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if took(slowest) > v.longest {
+		v.longest = took(slowest)
+		v.waited = excerpt(ops, slowest, nil, "The slowest call, and other calls to the same actor at that time. All answers are consistent")
 	}
 }
 
 // unexplained reports a history that is not linearizable.
-func (j *verifier) unexplained(s *subject, verdict consistency.Verdict) {
+func (v *verifier) unexplained(s *subject, verdict consistency.Verdict) {
 	last, stuck := verdict.Stuck(s.ops)
-	j.mu.Lock()
-	if len(j.pictures) < picturesMax {
-		j.pictures = append(j.pictures, picture{s.id.String(), verdict})
+	v.mu.Lock()
+	if len(v.pictures) < picturesMax {
+		v.pictures = append(v.pictures, picture{s.id.String(), verdict})
 		if len(stuck) > 0 {
-			j.excerpts = append(j.excerpts, excerpt(s.ops, stuck[0], stuck, "No order of these calls explains every answer"))
+			v.excerpts = append(v.excerpts, excerpt(s.ops, stuck[0], stuck, "No order of these calls explains every answer"))
 		}
 	}
-	j.mu.Unlock()
+	v.mu.Unlock()
 	text := []string{fmt.Sprintf("%s is not linearizable: no order of its operations explains the answers", s.id)}
 	if last != nil {
 		text = append(text, "the longest valid order ends with: "+last.String())
@@ -126,38 +126,38 @@ func (j *verifier) unexplained(s *subject, verdict consistency.Verdict) {
 	for _, op := range stuck {
 		text = append(text, "no valid position for: "+op.String())
 	}
-	j.violate("%s", strings.Join(text, "\n    "))
+	v.violate("%s", strings.Join(text, "\n    "))
 }
 
-// undecide records a check that timed out.
-func (j *verifier) undecide(kind, format string, args ...any) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.open++
-	j.timedOut[kind] = fmt.Sprintf(format, args...)
-	if len(j.undecided) < violationsMax {
-		j.undecided = append(j.undecided, fmt.Sprintf(format, args...))
+// recordTimeout records a check that timed out.
+func (v *verifier) recordTimeout(kind, format string, args ...any) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.open++
+	v.timedOut[kind] = fmt.Sprintf(format, args...)
+	if len(v.undecided) < violationsMax {
+		v.undecided = append(v.undecided, fmt.Sprintf(format, args...))
 	}
 }
 
 // violate records a violation. It may be called from any goroutine.
-func (j *verifier) violate(format string, args ...any) {
+func (v *verifier) violate(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	j.mu.Lock()
-	fresh := len(j.violations) < violationsMax && !slices.Contains(j.violations, text)
+	v.mu.Lock()
+	fresh := len(v.violations) < violationsMax && !slices.Contains(v.violations, text)
 	if fresh {
-		j.violations = append(j.violations, text)
+		v.violations = append(v.violations, text)
 	}
-	j.mu.Unlock()
+	v.mu.Unlock()
 	if fresh {
-		j.tell("violation", text)
+		v.tell("violation", text)
 	}
 }
 
 // draw writes the pictures into a directory and returns their names.
-func (j *verifier) draw(dir string) ([]string, error) {
+func (v *verifier) draw(dir string) ([]string, error) {
 	var names []string
-	for _, p := range j.pictures {
+	for _, p := range v.pictures {
 		name := "history-" + strings.NewReplacer("/", "-", string(os.PathSeparator), "-").Replace(p.name) + ".html"
 		if err := p.verdict.Draw(filepath.Join(dir, name)); err != nil {
 			return names, fmt.Errorf("draw the history of %s: %w", p.name, errors.Unwrap(err))

@@ -83,7 +83,7 @@ func trial(t *testing.T, name string, client actors.Client) []string {
 	}
 	rec := &recorder{zero: time.Now(), timeline: newTimeline()}
 	callers := []*caller{{rec: rec, client: client, index: 1, timeout: time.Second}, {rec: rec, client: client, index: 2, timeout: time.Second}}
-	if begins, ok := w.(beginner); ok {
+	if begins, ok := w.(preparer); ok {
 		if err := begins.begin(callers[0], time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
 		}

@@ -1,11 +1,3 @@
-// Package client calls actors from any Go program. [Dial] connects to a cluster, and the
-// contract of a kind makes typed calls through the returned [Client]:
-//
-//	c, err := client.Dial(ctx, []string{"127.0.0.1:7420"})
-//	reply, err := counter.Add.Call(ctx, c, "alice", &counterpb.AddRequest{Delta: 1})
-//
-// The package links neither the engine nor its storage, so a program that only calls
-// actors stays small.
 package client
 
 import (

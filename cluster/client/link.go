@@ -17,14 +17,17 @@ import (
 const (
 	// replyFrameMax limits the frames that a node may send.
 	replyFrameMax = 16 << 20
-	// callFrameBytes is the size at which a frame of calls is closed and the next begun.
+	// callFrameBytes is the size at which a frame of calls is closed and the next one starts, so
+	// that the node can begin on the first calls.
 	callFrameBytes = 256 << 10
 	// linkCallsMax limits the calls in flight on one link, to half of the node's own
 	// limit. Further calls wait.
 	linkCallsMax = 8192
-	// linkBacklogMax limits the bytes that wait to be written.
+	// linkBacklogMax limits the bytes that wait to be written, if the node stops reading. Further
+	// calls wait.
 	linkBacklogMax = 32 << 20
-	// bufferKeptMax is the size up to which a written buffer is reused.
+	// bufferKeptMax is the size up to which a written buffer is reused. A larger one results from
+	// a burst, and is released.
 	bufferKeptMax = 1 << 20
 	// pingAfter is how long a link with calls in flight may be silent before the client
 	// sends a ping; pingIdle applies to a link without calls.

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// attemptTimeout limits one attempt. Whatever swallowed the call, the client sends
-	// it again under the same request ID. The nodes' own limit is lower.
+	// attemptTimeout limits one attempt. After that, the client sends the call again under the
+	// same request ID. The nodes' own limit is lower.
 	attemptTimeout = 5 * time.Second
 	// attemptGrace is how much longer than the node the client waits for an attempt.
 	attemptGrace = time.Second
@@ -174,8 +174,8 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 	}
 }
 
-// settleAttempt ends a call with a reply that holds only for the last attempt. unsure means that
-// an earlier one may still take effect.
+// settleAttempt ends a call with a reply that applies only for the last attempt. unsure means
+// that an earlier one may still take effect.
 func (c *Client) settleAttempt(op *operation, r *messages.Reply, unsure bool) {
 	if unsure && !op.call.GetQuery() {
 		op.refusal.Store(r)

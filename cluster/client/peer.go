@@ -24,7 +24,8 @@ import (
 const (
 	// dialTimeout limits one attempt to connect, including the handshake.
 	dialTimeout = 3 * time.Second
-	// redialMin and redialMax limit the pause between two attempts.
+	// redialMin and redialMax limit the pause between two attempts, which doubles. A restarted
+	// node is back in use within about a second.
 	redialMin = 25 * time.Millisecond
 	redialMax = time.Second
 )
@@ -72,7 +73,7 @@ func (p *peer) healthy() bool {
 	return p.local != nil || l != nil && !l.suspect.Load()
 }
 
-// lastError says why the peer is not connected.
+// lastError returns why the peer is not connected.
 func (p *peer) lastError() string {
 	if err := p.failure.Load(); err != nil {
 		return (*err).Error()
@@ -140,6 +141,7 @@ func (p *peer) dial() (*link, error) {
 		conn net.Conn
 		err  error
 	)
+	// Pings detect a dead node sooner. TCP keepalives are only a fallback.
 	dialer := &net.Dialer{KeepAlive: 15 * time.Second}
 	if current := p.client.opts.tls; current != nil {
 		c := current().Clone()
@@ -184,7 +186,7 @@ func (p *peer) upgrade(conn net.Conn) (*bufio.Reader, error) {
 	line, err := response.ReadLine()
 	protocol, status, _ := strings.Cut(line, " ")
 	if err == nil && !strings.HasPrefix(protocol, "HTTP/1.") {
-		err = fmt.Errorf("%.40q is no HTTP response", line)
+		err = fmt.Errorf("%.40q is not an HTTP response", line)
 	}
 	var header textproto.MIMEHeader
 	if err == nil {
@@ -256,7 +258,7 @@ func (p *peer) token(conn net.Conn) (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("the client's token: %w", err)
 	case strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }):
-		return "", errors.New("the client's token has characters that no token has; it is not repeated here")
+		return "", errors.New("the client's token has invalid characters")
 	}
 	if _, encrypted := conn.(*tls.Conn); encrypted || token == "" {
 		return token, nil
@@ -267,7 +269,7 @@ func (p *peer) token(conn net.Conn) (string, error) {
 	return "", errors.New("the connection is not encrypted, so the token was not sent; use WithTLS")
 }
 
-// refusal is the beginning of a response's body, which says why there is no link.
+// refusal returns the start of a response's body, which explains why the upgrade failed.
 func refusal(in io.Reader, header textproto.MIMEHeader) string {
 	if header.Get("Transfer-Encoding") != "" {
 		return ""

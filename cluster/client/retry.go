@@ -10,10 +10,12 @@ import (
 )
 
 const (
-	// backoffMin and backoffMax limit the pause between attempts that were refused.
+	// backoffMin and backoffMax limit the pause between attempts that were refused, which
+	// doubles. The minimum is one sweepInterval, the precision of parked calls.
 	backoffMin = 20 * time.Millisecond
 	backoffMax = time.Second
-	// sweepInterval is how often the client checks parked calls and deadlines.
+	// sweepInterval is how often the client checks parked calls and deadlines. One periodic check
+	// is cheaper than a timer for each call.
 	sweepInterval = 20 * time.Millisecond
 	// After idleAfter of these checks without a call, the client is idle and checks its
 	// links at idleInterval only. The client of a node in this process has no links, and

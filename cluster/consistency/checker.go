@@ -99,8 +99,8 @@ func (c *Checker) CheckWithin(ops []*Op, timeout time.Duration) (Verdict, error)
 	return v, nil
 }
 
-// Stuck returns the operations where the longest valid order ends: its last operation, and
-// the first three to return of those that do not fit behind it.
+// Stuck returns the operations where the longest valid order ends: its last operation, and the
+// first three to return of those that cannot follow it.
 func (v Verdict) Stuck(ops []*Op) (last *Op, unexplained []*Op) {
 	explained := map[*Op]bool{}
 	for _, o := range v.longestOrder() {

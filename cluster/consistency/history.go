@@ -28,7 +28,7 @@ const (
 	Refused
 )
 
-// String gives the outcome's name.
+// String returns the outcome's name.
 func (o Outcome) String() string {
 	switch o {
 	case Acked:
@@ -78,7 +78,7 @@ type History struct {
 	next     int64
 }
 
-// Tick gives the next position in the order of all operations.
+// Tick returns the next position in the order of all operations.
 func (h *History) Tick() int64 {
 	h.next++
 	return h.next
@@ -207,12 +207,12 @@ func CauseText(cause *messages.Cause) string {
 	return "a client"
 }
 
-// request gives method and request message as text.
+// request returns method and request message as text.
 func (op *Op) request() string {
 	return op.Method.Name + "{" + MessageText(op.Method.Request, op.Payload) + "}"
 }
 
-// Answer gives the outcome as text.
+// Answer returns the outcome as text.
 func (op *Op) Answer() string {
 	switch {
 	case op.Outcome != Acked:
@@ -226,7 +226,7 @@ func (op *Op) Answer() string {
 	}
 }
 
-// MessageText gives an encoded message as text.
+// MessageText returns an encoded message as text.
 func MessageText(t protoreflect.MessageType, encoded []byte) string {
 	m := t.New().Interface()
 	if err := proto.Unmarshal(encoded, m); err != nil {

@@ -42,7 +42,7 @@ func bucketEntryLess(a, b bucketEntry) bool {
 
 var _ actors.Buckets = (*ActorState)(nil)
 
-// encode gives the state as a string. Equal states have equal strings, and that of the zero
+// encode returns the state as a string. Equal states have equal strings, and that of the zero
 // value is empty.
 func (s *ActorState) encode() string {
 	if len(s.State) == 0 && len(s.Timers) == 0 && (s.buckets == nil || s.buckets.Len() == 0) {
@@ -147,7 +147,7 @@ func (s *ActorState) Scan(bucket string, from, to []byte, reverse bool, visit fu
 	return nil
 }
 
-// bucketsText gives the bucket entries as text.
+// bucketsText returns the bucket entries as text.
 func (s *ActorState) bucketsText() string {
 	var b strings.Builder
 	s.Buckets(func(bucket string, key, value []byte) { fmt.Fprintf(&b, " %s[%q]=%x", bucket, key, value) })

@@ -1,5 +1,5 @@
-// Package coverage records which parts of a program a verification ran, and which it skipped.
-// Simulations, chaos runs and audits report it in the same form.
+// Package coverage is part of the engine: it records which parts of a program a verification ran,
+// and which it skipped. Simulations, chaos runs and audits report it in the same form.
 package coverage
 
 import (

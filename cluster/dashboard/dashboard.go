@@ -1,5 +1,5 @@
-// Package dashboard serves the web dashboard. Its pages are files that read the API of the
-// node that serves them; package api documents the routes.
+// Package dashboard is part of the engine: it serves the web dashboard. Its pages are files that
+// read the API of the node that serves them; package api documents the routes.
 //
 // The source is in the folder web. "make dashboard" builds it into dist, which is committed,
 // so that a build of the program needs no Node.js.

@@ -24,6 +24,7 @@ func newMetrics() metrics {
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: prefix + "attempts_total", Help: "Attempts to deliver an event, by result: ok or failed.",
 		}, []string{label, "result"}),
+		// From 5 ms to about 14 hours, since retries can delay an event that long.
 		lag: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: prefix + "lag_seconds", Help: "Time from an event to its delivery.", Buckets: prometheus.ExponentialBuckets(0.005, 5, 11),
 		}, []string{label}),

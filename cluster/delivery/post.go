@@ -19,6 +19,8 @@ import (
 )
 
 const (
+	// postTimeout limits one attempt. A slow post does not delay other actors' events, so the
+	// limit can be generous.
 	postTimeout = 15 * time.Second
 	// responseBytesMax limits a response's headers, and how much of its body is read to reuse
 	// the connection.
@@ -30,6 +32,7 @@ const (
 	retryAfterMax = 24 * time.Hour
 )
 
+// newTransport keeps enough idle connections for several subscriptions to one host.
 func newTransport() *http.Transport {
 	return &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: postTimeout}).DialContext, TLSHandshakeTimeout: postTimeout,

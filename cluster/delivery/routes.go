@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// urlBytesMax limits an endpoint's URL, which every cursor stores.
 const urlBytesMax = 2048
 
 // Routes returns the routes for api.Config.

@@ -1,5 +1,3 @@
-// Package delivery runs subscriptions on a node. It connects the logic of package subscription
-// to HTTP and the clock, and has the API routes and metrics.
 package delivery
 
 import (

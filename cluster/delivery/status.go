@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// shownEventsMax limits the undelivered events in a response.
 const shownEventsMax = 1000
 
 func (s *Service) definition(m *messages.Subscription) Definition {
@@ -113,15 +114,15 @@ func (s *Service) status(ctx context.Context, m *messages.Subscription, withEven
 	return v
 }
 
-func (v *Status) add(c *messages.SubscriptionCursor) {
+func (s *Status) add(c *messages.SubscriptionCursor) {
 	queued, failing := subscription.Count(c)
-	v.Queued += queued
-	v.Failing += failing
-	v.Delivered += c.GetDelivered()
-	v.Skipped += c.GetSkipped()
-	v.Gaps += c.GetGaps()
-	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(v.LastGap) {
-		v.LastGap = at
+	s.Queued += queued
+	s.Failing += failing
+	s.Delivered += c.GetDelivered()
+	s.Skipped += c.GetSkipped()
+	s.Gaps += c.GetGaps()
+	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(s.LastGap) {
+		s.LastGap = at
 	}
 }
 

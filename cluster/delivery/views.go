@@ -73,7 +73,8 @@ type Undelivered struct {
 	Skipped  bool      `json:"skipped"`
 	Attempts uint32    `json:"attempts"`
 	Error    string    `json:"error"`
-	// NextAttempt and Blocked, the number of queued events behind it, are for failing events.
+	// NextAttempt and Blocked, the number of queued events that wait for it, are for failing
+	// events.
 	NextAttempt time.Time `json:"next_attempt,omitzero"`
 	Blocked     uint64    `json:"blocked"`
 }

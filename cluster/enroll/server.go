@@ -150,7 +150,7 @@ func (s *Server) serveJoin(w http.ResponseWriter, r *http.Request) {
 	api.Respond(w, response, err)
 }
 
-// join admits a node. Its errors tell a stranger nothing about the token.
+// join admits a node. Its errors reveal nothing about the token to the caller.
 func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	name := m.Name
 	record := func(result string, cause error) {

@@ -152,7 +152,7 @@ func (s *store) use(id, secret string, u use, sign func(earlier string) (name st
 // rejection is the reason to reject a token.
 type rejection struct{ error }
 
-func (e *rejection) Unwrap() error { return e.error }
+func (r *rejection) Unwrap() error { return r.error }
 
 // revoke ends a token.
 func (s *store) revoke(id string, now time.Time) (*record, error) {

@@ -44,7 +44,7 @@ func ParseToken(text string) (*Token, error) {
 	text = strings.Trim(strings.TrimSpace(text), `"'`)
 	address, rest, found := strings.Cut(strings.TrimPrefix(text, "https://"), "/")
 	if _, _, err := net.SplitHostPort(address); !found || err != nil {
-		return nil, errors.New("it is no join token; copy the whole line that 'ringmaster join-token' printed")
+		return nil, errors.New("this is not a join token; copy the whole line that 'ringmaster join-token' printed")
 	}
 	parts := strings.Split(strings.ToLower(rest), ".")
 	lengths := []int{idBytes, secretBytes, sha256.Size}

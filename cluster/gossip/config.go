@@ -12,8 +12,8 @@ import (
 // Config describes this node and the nodes that it looks for. NodeID, Name and Bind are
 // required; other zero values mean the defaults.
 type Config struct {
-	// NodeID never changes. Name is for humans and must be unique in the cluster. Boot
-	// grows with each start of the node.
+	// NodeID never changes. Name is human-readable and must be unique in the cluster. Boot grows
+	// with each start of the node.
 	NodeID string
 	Name   string
 	Boot   uint64

@@ -10,7 +10,7 @@ import (
 // duplicatesMax limits the suspected duplicates that wait for a check.
 const duplicatesMax = 16
 
-// pingTries is how often a rival is pinged before it counts as dead.
+// pingTries is how often a rival is pinged before it counts as dead. UDP may lose a single ping.
 const pingTries = 3
 
 // suspectDuplicate records a process that seems to run with this node's identity. The caller holds
@@ -51,7 +51,7 @@ func (g *Gossip) resolveConflict(m *Member, yield bool, err error) {
 	g.mu.Lock()
 	done := g.resolved[key]
 	g.mu.Unlock()
-	if done || !g.lives(m) {
+	if done || !g.isAlive(m) {
 		return
 	}
 	g.mu.Lock()
@@ -64,8 +64,8 @@ func (g *Gossip) resolveConflict(m *Member, yield bool, err error) {
 	g.mailbox.put(notice{kind: noticeConflictError, record: record{Member: *m}, err: err})
 }
 
-// lives pings a member directly.
-func (g *Gossip) lives(m *Member) bool {
+// isAlive pings a member directly.
+func (g *Gossip) isAlive(m *Member) bool {
 	host, port, err := net.SplitHostPort(m.GossipAddress)
 	if err != nil {
 		return false

@@ -25,11 +25,11 @@ func newGoodbye(m Member) goodbye { return goodbye{memberName(&m), encodeDepartu
 // Invalidates leaves this to the queue, which keeps one message per name.
 func (goodbye) Invalidates(memberlist.Broadcast) bool { return false }
 
-func (b goodbye) Message() []byte { return b.message }
+func (g goodbye) Message() []byte { return g.message }
 
 func (goodbye) Finished() {}
 
-func (b goodbye) Name() string { return b.name }
+func (g goodbye) Name() string { return g.name }
 
 // newGoodbyes returns the queue of announcements that this node passes on. Each is sent
 // as often as the largest cluster needs, because they are rare and small.
@@ -70,6 +70,7 @@ func decodeDepartures(b []byte) ([]record, error) {
 // Leave announces the departure, so that the others do not report a failure. The node
 // remains reachable until Close.
 func (g *Gossip) Leave(timeout time.Duration) error {
+	// Half of the time is for the updated record, and half for memberlist's own message.
 	if err := g.announce(true, timeout/2); err != nil {
 		return err
 	}

@@ -20,8 +20,8 @@ func (g *Gossip) record() record {
 	return g.directory.self
 }
 
-// rivalOf returns another living process with the node ID of the sender of a hello; nil:
-// there is none.
+// rivalOf returns another live process with the node ID of the sender of a hello; nil: there is
+// none.
 func (g *Gossip) rivalOf(h *messages.GossipHello) *messages.Member {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -38,8 +38,8 @@ func (g *Gossip) rivalOf(h *messages.GossipHello) *messages.Member {
 	return &messages.Member{NodeId: m.NodeID, Name: m.Name, Boot: m.Boot, GossipAddress: m.GossipAddress}
 }
 
-// checkRival returns an error if another living process had this node's ID first. It has no
-// effect after this node was admitted: see settle.
+// checkRival returns an error if another live process had this node's ID first. It has no effect
+// after this node was admitted; see setIntroduced.
 func (g *Gossip) checkRival(rival *messages.Member) error {
 	select {
 	case <-g.introduced:

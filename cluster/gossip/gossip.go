@@ -164,6 +164,7 @@ func (g *Gossip) memberlistConfig(host string, port int, logger logLogger) *memb
 	c.PushPullInterval = g.config.PushPullInterval
 	// Each boot has its own name, so the names of dead boots are not needed for long.
 	c.GossipToTheDeadTime = 15 * time.Second
+	// A dead boot's name may be used at another address almost at once.
 	c.DeadNodeReclaimTime = time.Second
 	// Compression costs more than it saves for such small records.
 	c.EnableCompression = false

@@ -39,7 +39,7 @@ func (s *streams) hello(conn net.Conn, address string) (*messages.GossipVerdict,
 	conn.SetReadDeadline(time.Now().Add(s.timeout / 2))
 	err := readMessage(conn, verdict)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		err = silent(conn, err)
+		err = probeHTTP(conn, err)
 	}
 	if err != nil {
 		return nil, notGossip(address, err)
@@ -48,9 +48,9 @@ func (s *streams) hello(conn net.Conn, address string) (*messages.GossipVerdict,
 	return verdict, nil
 }
 
-// silent finds out whether the other side is an HTTP server that waits for the end of a
+// probeHTTP finds out whether the other side is an HTTP server that waits for the end of a
 // request.
-func silent(conn net.Conn, err error) error {
+func probeHTTP(conn net.Conn, err error) error {
 	conn.SetDeadline(time.Now().Add(silentTimeout))
 	if _, err := io.WriteString(conn, "\r\n\r\n"); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Keys are rotated without interruption: AddKey on all nodes, then UseKey on all, then
-// RemoveKey on all. A node that started without a key stays without.
+// Keys are rotated without interruption: AddKey on all nodes, then UseKey on all, then RemoveKey
+// on all. A node that started without a key cannot get one.
 
 var errNoKeys = errors.New("gossip is not encrypted; restart all nodes with --gossip-key")
 
@@ -83,9 +83,9 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 	})
 }
 
-// keepKeys removes the other keys. memberlist removes a key by moving those behind it, in a
-// slice that its other goroutines may be reading. So only the last key is ever removed, and
-// keys that were behind a removed one are added again. The first key must stay.
+// keepKeys removes the other keys. memberlist removes a key by shifting the later ones, in a
+// slice that its other goroutines may be reading. So only the last key is ever removed, and keys
+// that came after a removed one are added again. The first key must stay.
 func (g *Gossip) keepKeys(keep func(key []byte) bool) error {
 	var again [][]byte
 	keys := g.Keys()

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// joinsMax limits the addresses tried per round; the others follow later.
+// joinsMax limits the addresses tried per round, because each may take a whole StreamTimeout; the
+// others follow later.
 const joinsMax = 8
 
 // searchMembers repeatedly tries missing members, and resolves conflicts.
@@ -50,7 +51,7 @@ func (g *Gossip) pause(d time.Duration) {
 	}
 }
 
-// searchNow ends the pause of look.
+// searchNow ends the pause of searchMembers.
 func (g *Gossip) searchNow() {
 	select {
 	case g.rejoin <- struct{}{}:

@@ -26,7 +26,8 @@ const (
 	nonceSize     = 16
 	instanceSize  = 16
 
-	// acceptingMax limits the streams that have not sent their hello yet.
+	// acceptingMax limits the streams that have not sent their hello yet, so that idle
+	// connections cannot exhaust the node.
 	acceptingMax = 64
 )
 
@@ -39,8 +40,8 @@ type streams struct {
 	timeout   time.Duration
 	// refused is called for streams that were refused here.
 	refused func(from string, err error)
-	// self is this node's own record. rivalOf returns another process with the node ID of
-	// the sender of a hello. meet checks the rival that another node reported.
+	// self is this node's own record. rivalOf returns another process with the node ID of the
+	// sender of a hello. checkRival checks the rival that another node reported.
 	self       func() record
 	rivalOf    func(h *messages.GossipHello) *messages.Member
 	checkRival func(rival *messages.Member) error
@@ -51,7 +52,7 @@ type streams struct {
 	cancel context.CancelFunc
 	out    chan net.Conn
 	slots  chan struct{}
-	// taking waits for memberlist's side, greeting for the goroutines of new streams.
+	// taking waits for take, and accepting for the goroutines of new streams.
 	taking, accepting sync.WaitGroup
 
 	// mu guards dialErrors: why the newest dial of an address failed. memberlist returns

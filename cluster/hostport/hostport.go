@@ -1,4 +1,4 @@
-// Package hostport parses node addresses as humans type them.
+// Package hostport is part of the engine: it parses node addresses as humans type them.
 package hostport
 
 import (
@@ -67,7 +67,7 @@ func parse(address string, secure bool) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// explain says how to fix an address without a port, or with too many colons.
+// explain describes how to fix an address without a port, or with too many colons.
 func explain(address string, err error) error {
 	if net.ParseIP(address) != nil && strings.Contains(address, ":") {
 		return fmt.Errorf("write an IPv6 address in brackets, followed by the port: [%s]:PORT", address)

@@ -28,7 +28,7 @@ const (
 type Request struct {
 	// Key is a key in base64 or hex, or the ID of a known one.
 	Key string `json:"key"`
-	// Force continues although a member has not confirmed the step before.
+	// Force continues even if a member has not confirmed the previous step.
 	Force bool `json:"force,omitempty"`
 	// Change is for NodePath only.
 	Change string `json:"change,omitempty"`

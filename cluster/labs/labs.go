@@ -1,5 +1,5 @@
-// Package labs has the scripted simulations of docs/labs. Each shows one idea of distributed
-// systems on a small cluster. Equal seeds give equal runs.
+// Package labs is part of the engine: it has the scripted simulations of docs/labs. Each shows
+// one idea of distributed systems on a small cluster. Equal seeds give equal runs.
 package labs
 
 import (

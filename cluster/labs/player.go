@@ -19,8 +19,8 @@ type Player struct {
 	seed      uint64
 	recording *Recording
 	pages     http.Handler
-	// told is called with each step when it is reached for the first time.
-	told func(Step)
+	// onStep is called with each step when it is reached for the first time.
+	onStep func(Step)
 
 	mu sync.Mutex
 	// at is the position at the moment since; speed 0 means paused.
@@ -31,8 +31,8 @@ type Player struct {
 
 // NewPlayer returns a player at the beginning of a recording. pages serves the dashboard's
 // files.
-func NewPlayer(l *Lab, seed uint64, r *Recording, pages http.Handler, told func(Step)) *Player {
-	p := &Player{lab: l, seed: seed, recording: r, pages: pages, told: told, since: time.Now(), speed: 1}
+func NewPlayer(l *Lab, seed uint64, r *Recording, pages http.Handler, onStep func(Step)) *Player {
+	p := &Player{lab: l, seed: seed, recording: r, pages: pages, onStep: onStep, since: time.Now(), speed: 1}
 	p.at = r.Frames[0].At
 	return p
 }
@@ -74,7 +74,7 @@ func (p *Player) control(do string, speed float64) bool {
 func (p *Player) Tell(done <-chan struct{}) {
 	for next := 0; next < len(p.recording.Steps); {
 		if at, _ := p.position(); at >= p.recording.Steps[next].At {
-			p.told(p.recording.Steps[next])
+			p.onStep(p.recording.Steps[next])
 			next++
 			continue
 		}

@@ -16,13 +16,13 @@ import (
 // failover stops the machine of a master, then a majority.
 func failover(s *stage) {
 	s.say("3 nodes form a cluster: 8 partitions, each with a master and 2 slaves")
-	s.invite(8)
+	s.startClients(8)
 	s.say("8 clients call actors, one in each partition")
 	s.wait(4 * time.Second)
 
 	victim := s.busiest()
 	lost := s.masters(victim)
-	s.rest()
+	s.resetLongest()
 	s.say("%s loses power; it was master of %d partitions", name(victim), len(lost))
 	s.w.Lose(victim)
 	left := len(lost)
@@ -43,7 +43,7 @@ func failover(s *stage) {
 		down = append(down, i)
 		s.w.Crash(i)
 	}
-	s.say("%s are killed; one of three replicas is no majority", names(down))
+	s.say("%s are killed; one of three replicas is not a majority", names(down))
 	s.wait(3 * time.Second)
 	s.say("%d of 8 calls wait; %s may not serve alone", s.blocked(), name(2))
 	s.w.Start(down[0])
@@ -58,7 +58,7 @@ func failover(s *stage) {
 func hashing(s *stage) {
 	const count = 24
 	s.say("3 nodes share %d partitions: %s", count, s.shares())
-	s.invite(6)
+	s.startClients(6)
 	s.wait(3 * time.Second)
 
 	before := s.homes()
@@ -141,7 +141,7 @@ func partitions(s *stage) {
 		p := s.partition(city)
 		s.say("a client asks %s for %s: the hash says partition %d, and its master %s answers", name(0), city, p, name(s.w.MasterOf(p)))
 	}
-	s.invite(6)
+	s.startClients(6)
 	s.wait(3 * time.Second)
 
 	p := s.partition("oslo")
@@ -149,9 +149,9 @@ func partitions(s *stage) {
 		p = s.partition("rome")
 	}
 	old := s.w.MasterOf(p)
-	s.rest()
+	s.resetLongest()
 	s.w.Pause(old)
-	s.say("%s freezes; it is master of partition %d and does not know that it is out", name(old), p)
+	s.say("%s freezes; it is master of partition %d and does not know that it is being replaced", name(old), p)
 	s.until(func() bool { return s.blocked() > 0 })
 	s.say("the coordinators of partition %d keep their requests, because these may or may not have run", p)
 	s.until(func() bool { m := s.w.MasterOf(p); return m >= 0 && m != old })
@@ -174,14 +174,14 @@ func order(c *sim.Client, key string) {
 // split separates two of five nodes from the others.
 func split(s *stage) {
 	s.say("5 nodes form a cluster; each of the 6 partitions has 5 replicas")
-	s.invite(6)
+	s.startClients(6)
 	s.wait(3 * time.Second)
 	few, many := []int{0, 1}, []int{2, 3, 4}
 	var lost []uint64
 	for _, node := range few {
 		lost = append(lost, s.masters(node)...)
 	}
-	s.rest()
+	s.resetLongest()
 	for _, a := range few {
 		for _, b := range many {
 			s.w.Cut(a, b)
@@ -197,7 +197,7 @@ func split(s *stage) {
 	s.wait(time.Second)
 
 	for _, node := range []int{0, 2} {
-		a := s.w.Client().Once(node, actors.ActorID{Kind: "kitchen", Key: s.guests[0].key}, meals.Name(), &emptypb.Empty{}, 5*time.Second)
+		a := s.w.Client().Once(node, actors.ActorID{Kind: "kitchen", Key: s.clients[0].key}, meals.Name(), &emptypb.Empty{}, 5*time.Second)
 		verdict := "answers"
 		if a.Code != messages.Code_CODE_OK {
 			verdict = "rejects it: " + a.Message
@@ -220,7 +220,7 @@ func split(s *stage) {
 // supervision makes a handler panic, then a replica fail.
 func supervision(s *stage) {
 	s.say("3 nodes form a cluster with 4 partitions")
-	s.invite(4)
+	s.startClients(4)
 	s.wait(2 * time.Second)
 	c := s.w.Client()
 	c.Typical()

@@ -18,16 +18,16 @@ type stage struct {
 	w         *sim.World
 	recording *Recording
 	behavior  *actors.Behavior
-	guests    []*guest
+	clients   []*labClient
 	over      bool
 }
 
-// guest is a client that orders one meal after the other from its own kitchen.
-type guest struct {
+// labClient is a client that orders one meal after the other from its own kitchen.
+type labClient struct {
 	key    string
 	client *sim.Client
 	// served and failed count its calls. since is when its present call began, longest the
-	// longest wait since rest was called.
+	// longest wait since resetLongest was called.
 	served, failed int64
 	since, longest time.Duration
 }
@@ -80,18 +80,18 @@ func (s *stage) masters(node int) []uint64 {
 	return slices.DeleteFunc(s.w.Masters(node), func(p uint64) bool { return p == 0 || s.w.MasterOf(p) != node })
 }
 
-// invite starts one client for each partition. It orders about 20 meals a second.
-func (s *stage) invite(partitions int) {
+// startClients starts one client for each partition. It orders about 20 meals a second.
+func (s *stage) startClients(partitions int) {
 	for p := range partitions {
-		g := &guest{key: s.w.KeyIn("kitchen", uint64(p+1))}
-		s.guests = append(s.guests, g)
-		s.w.Go(func(c *sim.Client) { s.dine(g, c) })
+		g := &labClient{key: s.w.KeyIn("kitchen", uint64(p+1))}
+		s.clients = append(s.clients, g)
+		s.w.Go(func(c *sim.Client) { s.runClient(g, c) })
 	}
-	s.until(func() bool { return !slices.ContainsFunc(s.guests, func(g *guest) bool { return g.served == 0 }) })
+	s.until(func() bool { return !slices.ContainsFunc(s.clients, func(g *labClient) bool { return g.served == 0 }) })
 }
 
-// dine is the life of a guest.
-func (s *stage) dine(g *guest, c *sim.Client) {
+// runClient orders meals until the lab ends.
+func (s *stage) runClient(g *labClient, c *sim.Client) {
 	g.client = c
 	c.Typical()
 	for c.Running() && !s.over {
@@ -107,17 +107,17 @@ func (s *stage) dine(g *guest, c *sim.Client) {
 	}
 }
 
-// rest starts a new measurement of the longest wait.
-func (s *stage) rest() {
-	for _, g := range s.guests {
+// resetLongest starts a new measurement of the longest wait.
+func (s *stage) resetLongest() {
+	for _, g := range s.clients {
 		g.longest = 0
 	}
 }
 
-// longest returns the longest time that a call took since rest, and how many calls have
+// longest returns the longest time that a call took since resetLongest, and how many calls have
 // failed in the whole run.
 func (s *stage) longest() (wait time.Duration, failed int64) {
-	for _, g := range s.guests {
+	for _, g := range s.clients {
 		wait, failed = max(wait, g.longest), failed+g.failed
 	}
 	return wait, failed
@@ -125,7 +125,7 @@ func (s *stage) longest() (wait time.Duration, failed int64) {
 
 // served returns the number of successful calls.
 func (s *stage) served() (sum int64) {
-	for _, g := range s.guests {
+	for _, g := range s.clients {
 		sum += g.served
 	}
 	return sum
@@ -134,7 +134,7 @@ func (s *stage) served() (sum int64) {
 // blocked returns how many calls have waited longer than a moment.
 func (s *stage) blocked() int {
 	n := 0
-	for _, g := range s.guests {
+	for _, g := range s.clients {
 		if g.since > 0 && s.w.Now()-g.since > 200*time.Millisecond {
 			n++
 		}
@@ -142,11 +142,11 @@ func (s *stage) blocked() int {
 	return n
 }
 
-// stored returns the sum of the meals that all kitchens remember. Guests must have left.
+// stored returns the sum of the meals that all kitchens remember. The clients must have stopped.
 func (s *stage) stored() (sum int64) {
 	c := s.w.Client()
 	c.Typical()
-	for _, g := range s.guests {
+	for _, g := range s.clients {
 		n, err := meals.Call(c.Context(), c, g.key, &emptypb.Empty{})
 		if err != nil {
 			return -1
@@ -156,10 +156,10 @@ func (s *stage) stored() (sum int64) {
 	return sum
 }
 
-// close ends the guests and reports whether the kitchens remember every served meal.
+// close stops the clients and reports whether the kitchens remember every served meal.
 func (s *stage) close() {
 	s.over = true
-	s.until(func() bool { return !slices.ContainsFunc(s.guests, func(g *guest) bool { return g.since > 0 }) })
+	s.until(func() bool { return !slices.ContainsFunc(s.clients, func(g *labClient) bool { return g.since > 0 }) })
 	served, stored := s.served(), s.stored()
 	verdict := "nothing is lost, and nothing was done twice"
 	if served != stored {

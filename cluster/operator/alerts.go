@@ -28,8 +28,8 @@ func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
 	return slices.CompactFunc(alerts, func(a, b api.Alert) bool { return a.Message == b.Message })
 }
 
-// judgeAlerts lowers the verdict for the alerts that fail calls.
-func (c *ClusterStatus) judgeAlerts() {
+// applyAlerts lowers the verdict for the alerts that fail calls.
+func (c *ClusterStatus) applyAlerts() {
 	serves := func(p Partition) bool { return p.ID != 0 && p.Master != "" && p.Blocked == "" }
 	if c.Word != api.Forming && c.WithMaster > 0 && !slices.ContainsFunc(c.Partitions, serves) {
 		c.Word = api.Unavailable

@@ -24,8 +24,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// read copies a snapshot into a backup: all nodes at the same time, one partition of each
-// after the other.
+// read copies a snapshot into a backup: all nodes at the same time, and each node's partitions
+// one after the other.
 func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *backup.Writer) (*messages.BackupManifest, error) {
 	limit := &rateLimiter{rate: cfg.Rate}
 	m := &messages.BackupManifest{

@@ -1,12 +1,10 @@
-// Package operator does what the people who run a cluster need: it checks the health of
-// the cluster, makes backups, restores them, and recovers partitions that lost their
-// majority for good.
+// Package operator checks the health of a cluster, makes backups, restores them, and recovers
+// partitions that lost their majority for good.
 //
 // [Merge] combines what the nodes report into one [ClusterStatus] with one verdict, such
 // as "HEALTHY" and how many nodes may fail. [Judge] gives the same verdict from the report
 // of a single node. The command line, the HTTP API and metrics all show it.
 //
-// An [Operator] reaches the nodes through their ports for clients, as the command line
-// does; it never runs inside a node. The part of a backup that does is behind the
-// interface api.Operations.
+// An [Operator] reaches the nodes through their ports for clients, as the command line does; it
+// never runs inside a node. The nodes' side of a backup is in package api.
 package operator

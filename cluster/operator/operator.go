@@ -34,8 +34,8 @@ type Operator struct {
 	Say func(format string, args ...any)
 
 	http *http.Client
-	// learned are addresses from the status of nodes. With them a command outlives the
-	// node that it was given.
+	// learned are addresses from the status of nodes. With them, a command can continue after the
+	// node that it was given has failed.
 	learned *addressList
 }
 
@@ -96,7 +96,7 @@ func (e *NodeError) Error() string {
 	return fmt.Sprintf("node at %s: %s", e.Address, text)
 }
 
-// rejected reports whether a node has rejected a request, so that a retry is of no use.
+// rejected reports whether a node has rejected a request, so that a retry is pointless.
 func rejected(err error) bool {
 	e, ok := errors.AsType[*NodeError](err)
 	return ok && e.Problem.Rejection != nil

@@ -85,7 +85,7 @@ func mergePartition(seen *api.PartitionStatus, views map[string]*api.Status, up 
 	if len(p.Target) > 0 && p.Step == "" {
 		p.Step = "waiting for its master"
 	}
-	p.judge()
+	p.setState()
 	return p
 }
 
@@ -137,8 +137,8 @@ func (p *Partition) live() int {
 	return live
 }
 
-// judge sets the state.
-func (p *Partition) judge() {
+// setState derives the state from the replicas.
+func (p *Partition) setState() {
 	p.State = StateOK
 	for _, r := range p.Replicas {
 		if r.Up && r.Commit > 0 && !r.Arriving {
@@ -162,8 +162,8 @@ func (p *Partition) judge() {
 	}
 }
 
-// partitionOf finds a partition in a node's view; nil: it is not there. The list is in the
-// order of the IDs. That of a node's own partitions has gaps.
+// partitionOf finds a partition in a node's view; nil: it is not there. The list is in the order
+// of the IDs. A node's list of its own partitions has gaps.
 func partitionOf(s *api.Status, id uint64) *api.PartitionStatus {
 	if s == nil {
 		return nil

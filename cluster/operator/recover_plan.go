@@ -32,7 +32,7 @@ type RecoverPlan struct {
 	Partitions []PartitionRecovery
 	// Obstacles are the reasons why the plan must not be applied; empty: there are none.
 	Obstacles []string
-	// Confirm is the text that Recover needs to apply the plan. Every plan has another one.
+	// Confirm is the text that Recover needs to apply the plan. It differs for every plan.
 	Confirm string
 	// Empty are the partitions without any replica, once nothing else is left to recover.
 	// ConfirmReset is the text that Reset needs to recreate them.
@@ -167,7 +167,7 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 	slices.SortFunc(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// findPartitions finds the partitions whose remaining replicas are no majority.
+// findPartitions finds the partitions whose remaining replicas are not a majority.
 func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) {
 	for _, a := range p.Table.GetAssignments() {
 		r := PartitionRecovery{Partition: a.GetPartition()}

@@ -214,7 +214,7 @@ func (r *restore) run(ctx context.Context) error {
 }
 
 // failed handles an error of a partition. If the partition rejected the backup, a retry is
-// of no use, so the restore is aborted.
+// pointless, so the restore is aborted.
 func (r *restore) failed(ctx context.Context, err error) error {
 	const closed = "the cluster stays closed to clients; run the command again to continue, or reopen the cluster: ringmaster restore --abort"
 	switch _, refused := errors.AsType[*refusedError](err); {

@@ -137,8 +137,8 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 		c.Rebalance, c.ReplaceAfterMillis = v.Rebalance, v.ReplaceAfterMillis
 	}
 	c.Alerts = c.alerts(views)
-	c.judge(first)
-	c.judgeAlerts()
+	c.setVerdict(first)
+	c.applyAlerts()
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		c.addMasters(byName[name])
 	}
@@ -228,8 +228,8 @@ type HotPartition struct {
 	Times float64 `json:"times"`
 }
 
-// A partition is hot if it gets hotTimes the mean and at least hotMin calls per second:
-// less load than that matters to nobody.
+// A partition is hot if it gets hotTimes the mean and at least hotMin calls per second: a lower
+// load causes no problems.
 const (
 	hotTimes = 4
 	hotMin   = 200

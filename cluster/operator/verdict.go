@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 )
 
-// judge counts partitions and sets the verdict.
-func (c *ClusterStatus) judge(first *api.Status) {
+// setVerdict counts partitions and sets the verdict.
+func (c *ClusterStatus) setVerdict(first *api.Status) {
 	if c.Epoch == 0 {
 		c.Word, c.CanLose, c.Reasons = api.Forming, -1, append(c.Reasons, first.Reasons...)
 		c.FailureTolerance = c.toleranceText()
@@ -193,7 +193,7 @@ func (c *ClusterStatus) applyHealth() {
 		if h.Master == p.Master && h.Master != "" && !slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == api.RoleMaster }) {
 			p.Blocked = h.Blocked // its master did not answer itself
 		}
-		p.judge()
+		p.setState()
 	}
 }
 

@@ -115,40 +115,40 @@ func (c *collector) ask(own *api.Status, now time.Time) {
 		if m.Self || m.APIAddress == "" {
 			continue
 		}
-		k := c.members[m.NodeID]
-		if k == nil {
-			k = &member{}
-			c.members[m.NodeID] = k
+		mem := c.members[m.NodeID]
+		if mem == nil {
+			mem = &member{}
+			c.members[m.NodeID] = mem
 		}
 		switch {
 		case m.Linked:
-			k.unlinked = time.Time{}
-		case k.unlinked.IsZero():
-			k.unlinked, urgent = now, true // the others know whether it is down or only this link
+			mem.unlinked = time.Time{}
+		case mem.unlinked.IsZero():
+			mem.unlinked, urgent = now, true // the others know whether it is down or only this link
 		}
 	}
 	var pending []chan struct{}
 	for i := range own.Members {
 		m := &own.Members[i]
-		k := c.members[m.NodeID]
-		if k == nil || m.Self || m.State == "left" {
+		mem := c.members[m.NodeID]
+		if mem == nil || m.Self || m.State == "left" {
 			continue
 		}
-		if k.pending != nil {
+		if mem.pending != nil {
 			select {
-			case <-k.pending:
-				k.pending = nil
+			case <-mem.pending:
+				mem.pending = nil
 			default:
 			}
 		}
 		// A tenth of a period early, so that each update has new reports.
-		if k.pending == nil && (urgent || now.Sub(k.asked) >= every-period/10) {
-			k.asked, k.pending = now, make(chan struct{})
-			done, address := k.pending, m.APIAddress
-			c.asking.Go(func() { c.askOne(k, address, now, done) })
+		if mem.pending == nil && (urgent || now.Sub(mem.asked) >= every-period/10) {
+			mem.asked, mem.pending = now, make(chan struct{})
+			done, address := mem.pending, m.APIAddress
+			c.asking.Go(func() { c.askOne(mem, address, now, done) })
 		}
-		if k.pending != nil {
-			pending = append(pending, k.pending)
+		if mem.pending != nil {
+			pending = append(pending, mem.pending)
 		}
 	}
 	for id := range c.members {
@@ -168,28 +168,28 @@ func (c *collector) ask(own *api.Status, now time.Time) {
 }
 
 // askOne requests the report of one member.
-func (c *collector) askOne(k *member, address string, now time.Time, done chan struct{}) {
+func (c *collector) askOne(mem *member, address string, now time.Time, done chan struct{}) {
 	defer close(done)
 	ctx, cancel := context.WithTimeout(c.life, askTimeout)
 	defer cancel()
 	report := &api.NodeReport{}
 	err := c.cfg.Others.Get(ctx, address, api.DashboardNodePath, report)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.failed = err != nil || report.Status == nil; !k.failed {
-		k.report, k.reported = report, now
+	mem.mu.Lock()
+	defer mem.mu.Unlock()
+	if mem.failed = err != nil || report.Status == nil; !mem.failed {
+		mem.report, mem.reported = report, now
 	}
 }
 
 // reports returns the newest reports of the members that answer.
 func (c *collector) reports(own *api.Status) map[string]*api.NodeReport {
 	found := map[string]*api.NodeReport{}
-	for id, k := range c.members {
-		k.mu.Lock()
-		if !k.failed && k.report != nil && id != own.NodeID && k.report.Status.NodeID == id {
-			found[id] = k.report
+	for id, mem := range c.members {
+		mem.mu.Lock()
+		if !mem.failed && mem.report != nil && id != own.NodeID && mem.report.Status.NodeID == id {
+			found[id] = mem.report
 		}
-		k.mu.Unlock()
+		mem.mu.Unlock()
 	}
 	return found
 }
@@ -202,22 +202,22 @@ func (c *collector) markSilent(own *api.Status, reports map[string]*api.NodeRepo
 	}
 	for i := range own.Health.Members {
 		h := &own.Health.Members[i]
-		k := c.members[h.NodeID]
-		if k == nil || k.unlinked.IsZero() || reports[h.NodeID] != nil {
+		mem := c.members[h.NodeID]
+		if mem == nil || mem.unlinked.IsZero() || reports[h.NodeID] != nil {
 			continue
 		}
 		h.Silent = !slices.ContainsFunc(own.Members, func(m api.MemberStatus) bool {
 			r := reports[m.NodeID]
-			return r != nil && !c.members[m.NodeID].reportedBefore(k.unlinked) &&
+			return r != nil && !c.members[m.NodeID].reportedBefore(mem.unlinked) &&
 				slices.ContainsFunc(r.Status.Members, func(o api.MemberStatus) bool { return o.NodeID == h.NodeID && o.Linked })
 		})
 	}
 }
 
-func (k *member) reportedBefore(t time.Time) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.reported.Before(t)
+func (mem *member) reportedBefore(t time.Time) bool {
+	mem.mu.Lock()
+	defer mem.mu.Unlock()
+	return mem.reported.Before(t)
 }
 
 func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string]*api.NodeReport) []Member {
@@ -231,11 +231,11 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 		out := Member{
 			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State, Since: m.Since.UTC().Truncate(time.Millisecond), Standing: m.Standing,
 			StandingSince: m.StandingSince, StandingReason: m.StandingReason, APIAddress: m.APIAddress, Version: m.Version,
-			RTTMillis: tidy(m.RTTMillis), Masters: masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
+			RTTMillis: threeDigits(m.RTTMillis), Masters: masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
 		}
 		if r := reports[m.NodeID]; r != nil {
 			out.Answers, out.Started, out.MemoryBytes = true, r.Status.Started.UTC().Truncate(time.Millisecond), rounded(r.MemoryBytes)
-			out.FsyncP99Millis = tidy(c.traffic.fsync(m.NodeID, 0.99))
+			out.FsyncP99Millis = threeDigits(c.traffic.fsync(m.NodeID, 0.99))
 		}
 		list = append(list, out)
 	}

@@ -8,32 +8,32 @@ import (
 )
 
 // deltaTo returns what changed from one state to the next one.
-func (p *Snapshot) deltaTo(next *Snapshot) *Snapshot {
+func (s *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 	d := &Snapshot{Seq: next.Seq, Time: next.Time, Load: next.Load}
-	if p.History != next.History {
+	if s.History != next.History {
 		d.History = next.History
 	}
-	if !reflect.DeepEqual(p.Cluster, next.Cluster) {
+	if !reflect.DeepEqual(s.Cluster, next.Cluster) {
 		d.Cluster = next.Cluster
 	}
-	if !reflect.DeepEqual(p.Health, next.Health) {
+	if !reflect.DeepEqual(s.Health, next.Health) {
 		d.Health = next.Health
 	}
-	if !reflect.DeepEqual(p.Failover, next.Failover) {
+	if !reflect.DeepEqual(s.Failover, next.Failover) {
 		d.Failover = next.Failover
 	}
-	if !reflect.DeepEqual(p.Failing, next.Failing) {
+	if !reflect.DeepEqual(s.Failing, next.Failing) {
 		d.Failing = next.Failing
 	}
-	if !slices.Equal(p.Rates, next.Rates) {
+	if !slices.Equal(s.Rates, next.Rates) {
 		d.Rates = next.Rates
 	}
-	if !reflect.DeepEqual(p.Methods, next.Methods) {
+	if !reflect.DeepEqual(s.Methods, next.Methods) {
 		d.Methods = next.Methods
 	}
 	before := map[string]*Member{}
-	for i := range p.Members {
-		before[p.Members[i].NodeID] = &p.Members[i]
+	for i := range s.Members {
+		before[s.Members[i].NodeID] = &s.Members[i]
 	}
 	for i := range next.Members {
 		m := &next.Members[i]
@@ -42,13 +42,13 @@ func (p *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 		}
 		delete(before, m.NodeID)
 	}
-	for _, m := range p.Members {
+	for _, m := range s.Members {
 		if before[m.NodeID] != nil {
 			d.RemovedMembers = append(d.RemovedMembers, m.NodeID)
 		}
 	}
 	for i := range next.Partitions {
-		if i >= len(p.Partitions) || !p.Partitions[i].equal(&next.Partitions[i]) {
+		if i >= len(s.Partitions) || !s.Partitions[i].equal(&next.Partitions[i]) {
 			d.Partitions = append(d.Partitions, next.Partitions[i])
 		}
 	}
@@ -60,14 +60,14 @@ func (p *Partition) equal(o *Partition) bool {
 		p.MoveReason == o.MoveReason && p.MoveSince.Equal(o.MoveSince) && slices.Equal(p.Replicas, o.Replicas) && slices.Equal(p.Target, o.Target)
 }
 
-// rounded keeps the four highest bits of a size, so that it changes seldom.
+// rounded keeps the four highest bits of a size, so that it rarely changes.
 func rounded(bytes uint64) uint64 {
 	drop := max(bits.Len64(bytes)-4, 0)
 	return bytes >> drop << drop
 }
 
-// tidy keeps three digits.
-func tidy(v float64) float64 {
+// threeDigits rounds to three digits.
+func threeDigits(v float64) float64 {
 	if v == 0 || math.IsInf(v, 0) || math.IsNaN(v) {
 		return 0
 	}

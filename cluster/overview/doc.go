@@ -1,5 +1,5 @@
-// Package overview merges what the nodes of a cluster report into the live data of the
-// dashboard.
+// Package overview is part of the engine: it merges what the nodes of a cluster report into the
+// live data of the dashboard.
 //
 // A node does this only while somebody watches, and once for all viewers: every second, and
 // soon after a link breaks or a master changes. Viewers receive a snapshot, then the

@@ -45,16 +45,16 @@ const (
 	// least time between any two.
 	period = time.Second
 	gapMin = 100 * time.Millisecond
-	// costShare limits the share of time that updates take: after one follows a pause of so
-	// many times its duration, at most half a period.
+	// costShare limits the share of time that updates take: each is followed by a pause of so
+	// many times its duration, but at most half a period.
 	costShare = 20
 	// backlog is how many messages a viewer may be behind, resumable how many are kept for
 	// viewers that reconnect.
 	backlog   = 64
 	resumable = backlog / 2
-	// lingering is how long the feed runs without viewers.
-	lingering = 10 * time.Second
-	// loadsMax and eventsMax limit what a snapshot has of the past.
+	// lingerTime is how long the feed runs without viewers.
+	lingerTime = 10 * time.Second
+	// loadsMax and eventsMax limit the history in a snapshot.
 	loadsMax  = 300
 	eventsMax = 50
 )
@@ -254,7 +254,7 @@ func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 func (f *Feed) abandoned() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return len(f.viewers) == 0 && time.Since(f.emptySince) >= lingering
+	return len(f.viewers) == 0 && time.Since(f.emptySince) >= lingerTime
 }
 
 // update computes the next state and sends it, to viewers that have the previous one only

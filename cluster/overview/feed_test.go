@@ -259,7 +259,7 @@ func TestFeedRestsWithoutViewers(t *testing.T) {
 		var p Snapshot
 		next(t, messages, &p)
 		stop()
-		time.Sleep(2 * lingering)
+		time.Sleep(2 * lingerTime)
 		asked := w.asked
 		time.Sleep(time.Minute)
 		if w.asked != asked {

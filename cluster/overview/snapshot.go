@@ -31,7 +31,7 @@ type Snapshot struct {
 	History  *History  `json:"history,omitzero"`
 }
 
-// Cluster has what seldom changes.
+// Cluster has the data that rarely changes.
 type Cluster struct {
 	// Node is the name of the node that serves the stream.
 	Node      string `json:"node"`
@@ -196,7 +196,7 @@ func partitionsOf(c *operator.ClusterStatus) (list []Partition, rates []float64)
 			ID: p.ID, Master: p.Master, Term: p.Term, State: p.State, Replicas: replicas, Bytes: rounded(p.Bytes),
 			Target: p.Target, MoveReason: p.MoveReason, MoveSince: p.MoveSince, Step: p.Step,
 		}
-		rates[i] = tidy(p.CallsPerSec)
+		rates[i] = threeDigits(p.CallsPerSec)
 	}
 	return list, rates
 }

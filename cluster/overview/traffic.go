@@ -116,8 +116,8 @@ func (t *traffic) load(now time.Time) *Load {
 			all = plus(all, c.seconds)
 		}
 	}
-	l.CallsPerSec, l.RejectedPerSec, l.FailedPerSec = tidy(l.CallsPerSec), tidy(l.RejectedPerSec), tidy(l.FailedPerSec)
-	l.P50Millis, l.P99Millis = tidy(1000*quantile(all, 0.5)), tidy(1000*quantile(all, 0.99))
+	l.CallsPerSec, l.RejectedPerSec, l.FailedPerSec = threeDigits(l.CallsPerSec), threeDigits(l.RejectedPerSec), threeDigits(l.FailedPerSec)
+	l.P50Millis, l.P99Millis = threeDigits(1000*quantile(all, 0.5)), threeDigits(1000*quantile(all, 0.99))
 	return l
 }
 
@@ -171,8 +171,8 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 			}
 		}
 		h := seconds[name]
-		m.MeanMillis, m.P50Millis, m.P99Millis = tidy(1000*h.Sum/float64(max(h.Count, 1))), tidy(1000*quantile(h, 0.5)), tidy(1000*quantile(h, 0.99))
-		m.HandlerMillis, m.CallsPerSec, m.FailedPerSec = tidy(handlers[name]), tidy(m.CallsPerSec), tidy(m.FailedPerSec)
+		m.MeanMillis, m.P50Millis, m.P99Millis = threeDigits(1000*h.Sum/float64(max(h.Count, 1))), threeDigits(1000*quantile(h, 0.5)), threeDigits(1000*quantile(h, 0.99))
+		m.HandlerMillis, m.CallsPerSec, m.FailedPerSec = threeDigits(handlers[name]), threeDigits(m.CallsPerSec), threeDigits(m.FailedPerSec)
 		t.listed = append(t.listed, *m)
 	}
 	slices.SortFunc(t.listed, func(a, b Method) int {

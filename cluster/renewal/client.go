@@ -41,7 +41,7 @@ const (
 )
 
 // Renew replaces the node's files if the cluster has other CAs, or if two thirds of the
-// certificate's lifetime are over.
+// certificate's lifetime have passed.
 func (c *Client) Renew(ctx context.Context) (changed bool, err error) {
 	view, err := c.find(ctx)
 	if err != nil {

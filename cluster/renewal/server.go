@@ -1,6 +1,6 @@
-// Package renewal replaces the certificates of running nodes over the network: a node that has
-// the CA's key issues them, and the others ask it. So nodes that joined with a token need no
-// files from an operator when certificates or the CA change.
+// Package renewal is part of the engine: it replaces the certificates of running nodes over the
+// network: a node that has the CA's key issues them, and the others ask it. So nodes that joined
+// with a token need no files from an operator when certificates or the CA change.
 package renewal
 
 import (

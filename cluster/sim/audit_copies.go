@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The prefixes of the rows that are compared; see the layout in actors/replica.
+// The prefixes of the rows that are compared; see the layout in actors/replica/rows.
 const (
 	prefixReplica = 0x02
 	prefixLog     = 0x03
@@ -22,7 +22,7 @@ const (
 	rowApplied    = 'a'
 	rowIncoming   = 'i'
 	rowTruncated  = 't'
-	// prefixSize is the prefix byte and the partition's number.
+	// prefixSize is the prefix byte and the number of a group or space.
 	prefixSize = 9
 	// partitionBits of the number in a row's prefix name the partition, the rest
 	// the generation of its rows.
@@ -42,7 +42,7 @@ type replicaRows struct {
 	digest   *xxhash.Digest
 }
 
-// readReplicas reads the replicas on a disk, by partition.
+// readReplicas reads the replicas on a disk, by group.
 func readReplicas(e Engine) (map[uint64]*replicaRows, error) {
 	found := map[uint64]*replicaRows{}
 	err := e.Scan([]byte{prefixReplica}, []byte{prefixReplica + 1}, func(key, value []byte) error {
@@ -90,17 +90,17 @@ func readReplicas(e Engine) (map[uint64]*replicaRows, error) {
 }
 
 // add adds one row.
-func (c *replicaRows) add(key, value []byte) {
-	c.rows[string(key)] = append([]byte(nil), value...)
+func (r *replicaRows) add(key, value []byte) {
+	r.rows[string(key)] = append([]byte(nil), value...)
 	var size [8]byte
 	binary.BigEndian.PutUint64(size[:], uint64(len(key)))
-	_, _ = c.digest.Write(size[:])
-	_, _ = c.digest.Write(key)
-	_, _ = c.digest.Write(value)
+	_, _ = r.digest.Write(size[:])
+	_, _ = r.digest.Write(key)
+	_, _ = r.digest.Write(value)
 }
 
-// compareReplicas checks that all replicas of a partition have applied the same entries at
-// the end of the run, have the same rows, and that these match the committed entries.
+// compareReplicas checks that all replicas of a group have applied the same entries at the end of
+// the run, have the same rows, and that these match the committed entries.
 func (w *World) compareReplicas() {
 	first := map[uint64]*replicaRows{}
 	where := map[uint64]int{}

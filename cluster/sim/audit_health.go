@@ -24,7 +24,7 @@ const (
 	guaranteeRemovable = "data that is reported as deletable is not needed"
 )
 
-// configuration is the newest known one of a partition's replicas.
+// configuration is the newest known membership of a group.
 type configuration struct {
 	index            uint64
 	voters, outgoing []uint64
@@ -133,7 +133,7 @@ func (w *World) compareVerdict(h *host, v *messages.ClusterHealth) {
 // onDisk reports whether a replica is on the disk of any other node.
 func (w *World) onDisk(partition, id uint64, but *host) bool {
 	return slices.ContainsFunc(w.hosts, func(h *host) bool {
-		return h != but && !h.gone && (!h.restored || h.resumed) && h.disk.engine != nil && w.ring.held[tombID{h.store, partition}] == id
+		return h != but && !h.gone && (!h.restored || h.resumed) && h.disk.engine != nil && w.ring.held[groupOnDisk{h.store, partition}] == id
 	})
 }
 
@@ -141,7 +141,7 @@ func (w *World) compareRemovable(h, other *host) {
 	w.probe(probeRemovable)
 	for _, a := range w.ring.table.GetAssignments() {
 		group := w.ring.groupOf(a)
-		id := w.ring.held[tombID{other.store, a.GetPartition()}]
+		id := w.ring.held[groupOnDisk{other.store, a.GetPartition()}]
 		if id != 0 && slices.Contains(slices.Concat(group.voters, group.outgoing), id) {
 			w.violate(guaranteeRemovable, "node %d reports it for node %d,  but its replica %d of partition %d has a vote", h.index, other.index, id, a.GetPartition())
 		}

@@ -39,15 +39,15 @@ func (w *World) checkHistories() {
 // take longer than the run.
 const searchOps = 250
 
-// secondOpinion limits the time of these searches in one run.
-const secondOpinion = 500 * time.Millisecond
+// searchTimeMax limits the time of these searches in one run.
+const searchTimeMax = 500 * time.Millisecond
 
 // patience is the time limit for searching an order of one history.
 func (w *World) patience(checker *consistency.Checker, proved bool) time.Duration {
 	if !proved {
 		return checker.Timeout
 	}
-	return min(checker.Timeout, max(secondOpinion-checker.Spent(), time.Millisecond))
+	return min(checker.Timeout, max(searchTimeMax-checker.Spent(), time.Millisecond))
 }
 
 // checkHistory checks the history of one actor against its log, if there is one, and by

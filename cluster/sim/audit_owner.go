@@ -19,13 +19,13 @@ type silence struct {
 	last, returned int64
 }
 
-// silenceDoubt is how long after its return a member may still be declared dead: the
-// decision may have been in progress.
-const silenceDoubt = int64(30 * time.Second)
+// returnGrace is how long after its return a member may still be declared dead: the decision may
+// have been in progress.
+const returnGrace = int64(30 * time.Second)
 
-// silenceLeast is the shortest silence before a member may be declared dead. It is a little
-// less than the ring owner's limit, whose ticks are coarse.
-func (r *ringAudit) silenceLeast() int64 { return int64(r.w.cfg.OwnerLimits.ReplaceAfter) * 3 / 4 }
+// silenceMin is the shortest silence before a member may be declared dead. It is a little less
+// than the ring owner's limit, whose ticks are coarse.
+func (r *ringAudit) silenceMin() int64 { return int64(r.w.cfg.OwnerLimits.ReplaceAfter) * 3 / 4 }
 
 // heard records that a member's report reached a node.
 func (r *ringAudit) heard(h *host, m *messages.NodeReport) {
@@ -35,7 +35,7 @@ func (r *ringAudit) heard(h *host, m *messages.NodeReport) {
 		s = &silence{}
 		r.reports[key] = s
 	}
-	if r.w.now-s.last >= r.silenceLeast() {
+	if r.w.now-s.last >= r.silenceMin() {
 		s.returned = r.w.now
 	}
 	s.last = r.w.now
@@ -58,13 +58,13 @@ func (r *ringAudit) ownerships(term uint64) []ownership {
 		}
 		if last := len(all) - 1; last >= 0 {
 			if all[last].term == m.Term {
-				continue // it got over a refused proposal, and begins its term again
+				continue // it recovered from a refused proposal, and restarts its term
 			}
 			all[last].to = int64(m.At)
 		}
 		all = append(all, ownership{node: r.w.claims[[2]uint64{0, m.Term}], term: m.Term, from: int64(m.At), to: r.w.now})
 	}
-	return slices.DeleteFunc(all, func(o ownership) bool { return r.w.now-o.to > silenceDoubt })
+	return slices.DeleteFunc(all, func(o ownership) bool { return r.w.now-o.to > returnGrace })
 }
 
 // silentFor returns how long an owner had not heard from a member. doubtful: the member was
@@ -74,7 +74,7 @@ func (r *ringAudit) silentFor(id string, o ownership) (silent int64, doubtful bo
 	if heard == nil {
 		return o.to - o.from, false
 	}
-	return o.to - max(o.from, heard.last), heard.returned > o.from && r.w.now-heard.returned <= silenceDoubt
+	return o.to - max(o.from, heard.last), heard.returned > o.from && r.w.now-heard.returned <= returnGrace
 }
 
 // declaredDead checks that a member was silent for long before it was declared dead.
@@ -83,14 +83,14 @@ func (r *ringAudit) declaredDead(before, after *messages.Table, t *committed.Tur
 	owners := r.ownerships(t.Term)
 	for _, s := range after.GetStandings() {
 		id := s.GetNodeId()
-		if s.GetState() != dead || standing(before, id) == dead || id == r.w.claims[[2]uint64{0, t.Term}] {
+		if s.GetState() != dead || memberState(before, id) == dead || id == r.w.claims[[2]uint64{0, t.Term}] {
 			continue
 		}
 		longest := int64(0)
 		if !slices.ContainsFunc(owners, func(o ownership) bool {
 			silent, doubtful := r.silentFor(id, o)
 			longest = max(longest, silent)
-			return o.node != id && (doubtful || silent >= r.silenceLeast())
+			return o.node != id && (doubtful || silent >= r.silenceMin())
 		}) {
 			r.w.violate("a briefly silent member is not declared dead", "%s, epoch %d: %s counts as dead after %v", t.Place(), after.GetEpoch(), id, time.Duration(longest))
 		}
@@ -104,7 +104,7 @@ func (r *ringAudit) settled(a *messages.Assignment, t *committed.Turn) {
 		if h == nil || h.gone || h.restored {
 			continue
 		}
-		if held := r.held[tombID{h.store, a.GetPartition()}]; held != c.GetReplicaId() {
+		if held := r.held[groupOnDisk{h.store, a.GetPartition()}]; held != c.GetReplicaId() {
 			r.w.violate("a move ends when all its replicas are in place", "%s: partition %d has replica %d on node %d, which has replica %d",
 				t.Place(), a.GetPartition(), c.GetReplicaId(), h.index, held)
 		}

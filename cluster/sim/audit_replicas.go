@@ -26,7 +26,7 @@ func (r *ringAudit) wrote(h *host, w *rows.Write) {
 		if len(op.Key) < prefixSize || op.Key[0] < prefixReplica || op.Key[0] > prefixRows {
 			continue
 		}
-		at := tombID{h.store, binary.BigEndian.Uint64(op.Key[1:prefixSize]) & (1<<partitionBits - 1)}
+		at := groupOnDisk{h.store, binary.BigEndian.Uint64(op.Key[1:prefixSize]) & (1<<partitionBits - 1)}
 		switch {
 		case op.Kind == rows.DeleteRange:
 			r.cleared(at, op)
@@ -35,13 +35,13 @@ func (r *ringAudit) wrote(h *host, w *rows.Write) {
 		case op.Key[0] == prefixReplica && len(op.Key) == prefixSize+1 && op.Key[prefixSize] == rowTombstone:
 			r.tombstone(h, at, op)
 		case op.Kind == rows.Put && r.held[at] == 0:
-			r.w.violate("a removed replica writes nothing", "node %d, partition %d: row %x of a replica that is not there", h.index, at.partition, op.Key)
+			r.w.violate("a removed replica writes nothing", "node %d, group %d: row %x of a replica that does not exist", h.index, at.partition, op.Key)
 		}
 	}
 }
 
 // cleared records that all rows of a replica are deleted.
-func (r *ringAudit) cleared(at tombID, op rows.Op) {
+func (r *ringAudit) cleared(at groupOnDisk, op rows.Op) {
 	from := append(binary.BigEndian.AppendUint64([]byte{prefixReplica}, at.partition), rowReplica)
 	if string(op.Key) <= string(from) && string(op.Value) > string(from) {
 		r.release(at)
@@ -49,7 +49,7 @@ func (r *ringAudit) cleared(at tombID, op rows.Op) {
 }
 
 // replicaRow records that a replica is created or deleted.
-func (r *ringAudit) replicaRow(h *host, at tombID, op rows.Op) {
+func (r *ringAudit) replicaRow(h *host, at groupOnDisk, op rows.Op) {
 	if op.Kind == rows.Delete {
 		r.release(at)
 		return
@@ -60,38 +60,38 @@ func (r *ringAudit) replicaRow(h *host, at tombID, op rows.Op) {
 		return
 	}
 	id := row.GetReplicaId()
-	if id <= r.tombs[at] {
-		r.w.violate("a removed replica never comes back", "node %d, partition %d: replica %d is made; there was one up to %d", h.index, at.partition, id, r.tombs[at])
+	if id <= r.tombstones[at] {
+		r.w.violate("a removed replica never comes back", "node %d, group %d: replica %d is created, but the tombstone is at %d", h.index, at.partition, id, r.tombstones[at])
 	}
 	if store, born := r.births[id]; born && store != at.store {
-		r.w.violate("a replica id is used once", "replica %d of partition %d is made on %s; it was on %s", id, at.partition, at.store, store)
+		r.w.violate("a replica id is used once", "replica %d of group %d is created on %s; it was on %s", id, at.partition, at.store, store)
 	}
 	if before := r.held[at]; before != 0 && before != id {
-		r.w.violate("a node has one replica of a partition", "node %d, partition %d: replica %d is made beside %d", h.index, at.partition, id, before)
+		r.w.violate("a node has one replica of a partition", "node %d, group %d: replica %d is created next to replica %d", h.index, at.partition, id, before)
 	}
 	r.births[id] = at.store
 	r.hold(h, row)
 }
 
 // tombstone records that a replica was removed.
-func (r *ringAudit) tombstone(h *host, at tombID, op rows.Op) {
+func (r *ringAudit) tombstone(h *host, at groupOnDisk, op rows.Op) {
 	row := &messages.TombstoneRow{}
 	if op.Kind != rows.Put {
-		r.w.violate("a removed replica never comes back", "node %d forgets what it removed of partition %d", h.index, at.partition)
+		r.w.violate("a removed replica never comes back", "node %d deletes the tombstone of group %d", h.index, at.partition)
 		return
 	}
 	if err := proto.Unmarshal(op.Value, row); err != nil {
 		r.w.violate("rows on disk are valid", "node %d, partition %d: %v", h.index, at.partition, err)
 		return
 	}
-	if row.GetReplicaId() < r.tombs[at] {
-		r.w.violate("a removed replica never comes back", "node %d, partition %d: the tombstone goes back from %d to %d", h.index, at.partition, r.tombs[at], row.GetReplicaId())
+	if row.GetReplicaId() < r.tombstones[at] {
+		r.w.violate("a removed replica never comes back", "node %d, group %d: the tombstone goes back from %d to %d", h.index, at.partition, r.tombstones[at], row.GetReplicaId())
 	}
-	r.tombs[at] = row.GetReplicaId()
+	r.tombstones[at] = row.GetReplicaId()
 	if home, known := r.homes[row.GetReplicaId()]; known && home.node == h.id {
 		r.removed[[2]uint64{at.partition, row.GetReplicaId()}] = true
 	}
-	r.w.logOf(at.partition, "node %d removed replica %d of partition %d", h.index, row.GetReplicaId(), at.partition)
+	r.w.logOf(at.partition, "node %d removed replica %d of group %d", h.index, row.GetReplicaId(), at.partition)
 	r.w.probe(probeRemoved)
 	r.stillNamed(h, at.partition, row.GetReplicaId())
 }
@@ -102,7 +102,7 @@ func (r *ringAudit) stillNamed(h *host, partition, id uint64) {
 		return
 	}
 	if replica.Wanted(r.table.GetAssignments()[partition], id) {
-		r.w.violate("replicas in the table are not removed", "node %d removed replica %d of partition %d; table %d names it", h.index, id, partition, r.table.GetEpoch())
+		r.w.violate("replicas in the table are not removed", "node %d removed replica %d of group %d; table %d names it", h.index, id, partition, r.table.GetEpoch())
 	}
 }
 
@@ -114,16 +114,16 @@ func (r *ringAudit) reread(h *host) {
 			delete(r.held, at)
 		}
 	}
-	for at := range r.tombs {
+	for at := range r.tombstones {
 		if at.store == h.store {
-			delete(r.tombs, at)
+			delete(r.tombstones, at)
 		}
 	}
 	err := h.disk.engine.Scan([]byte{prefixReplica}, []byte{prefixReplica + 1}, func(key, value []byte) error {
 		if len(key) != prefixSize+1 {
 			return nil
 		}
-		at := tombID{h.store, binary.BigEndian.Uint64(key[1:prefixSize])}
+		at := groupOnDisk{h.store, binary.BigEndian.Uint64(key[1:prefixSize])}
 		switch key[prefixSize] {
 		case rowReplica:
 			row := &messages.ReplicaRow{}
@@ -137,7 +137,7 @@ func (r *ringAudit) reread(h *host) {
 			if err := proto.Unmarshal(value, row); err != nil {
 				return err
 			}
-			r.tombs[at] = row.GetReplicaId()
+			r.tombstones[at] = row.GetReplicaId()
 		}
 		return nil
 	})

@@ -11,9 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ringAudit follows the ring's table as it is committed, and every replica that ever
-// existed: its node and disk, whether it was removed, and its votes. It checks each change
-// of the table and of a partition's replicas.
+// ringAudit follows the ring's table as it is committed, and every replica that ever existed: its
+// node and disk, whether it was removed, and its votes. It checks each change of the table and of
+// a group's replicas.
 type ringAudit struct {
 	w *World
 	splitAudit
@@ -26,11 +26,11 @@ type ringAudit struct {
 	births map[uint64]string
 	// removed are the replicas that left a tombstone, by group and ID.
 	removed map[[2]uint64]bool
-	// tombs is the newest tombstone of each partition on each disk.
-	tombs map[tombID]uint64
-	// held is the replica of each partition on each disk.
-	held map[tombID]uint64
-	// groups has the newest configuration that a replica of each partition applied.
+	// tombstones is the newest tombstone of each group on each disk.
+	tombstones map[groupOnDisk]uint64
+	// held is the replica of each group on each disk.
+	held map[groupOnDisk]uint64
+	// groups has the newest configuration that a replica of each group applied.
 	groups map[uint64]configuration
 	// votes and leaders are read from Raft's messages.
 	votes, leaders map[ballot]uint64
@@ -54,19 +54,19 @@ func (h replicaHome) has(partition uint64, node string) bool {
 	return h.partition <= partition && partition <= h.last && h.node == node
 }
 
-// tombID is one partition on one disk.
-type tombID struct {
+// groupOnDisk is one group on one disk.
+type groupOnDisk struct {
 	store     string
 	partition uint64
 }
 
-// ballot is one term of one partition; voter is a replica, or 0.
+// ballot is one term of one group; voter is a replica, or 0.
 type ballot struct{ partition, term, voter uint64 }
 
 func newRingAudit(w *World) *ringAudit {
 	return &ringAudit{
 		w: w, splitAudit: newSplitAudit(), state: &consistency.ActorState{}, homes: map[uint64]replicaHome{}, births: map[uint64]string{}, removed: map[[2]uint64]bool{},
-		tombs: map[tombID]uint64{}, held: map[tombID]uint64{}, votes: map[ballot]uint64{}, leaders: map[ballot]uint64{},
+		tombstones: map[groupOnDisk]uint64{}, held: map[groupOnDisk]uint64{}, votes: map[ballot]uint64{}, leaders: map[ballot]uint64{},
 		reports: map[[2]string]*silence{}, groups: map[uint64]configuration{},
 	}
 }
@@ -132,9 +132,9 @@ func (r *ringAudit) compare(before, after *messages.Table, t *committed.Turn) {
 	}
 	check(after.GetEpoch() == before.GetEpoch()+1, "the epoch does not go up by one")
 	check(after.GetClusterId() == before.GetClusterId() && after.GetPartitionCount() == before.GetPartitionCount() &&
-		len(after.GetAssignments()) == len(before.GetAssignments()), "the cluster became another one")
-	check(after.GetLevel() >= before.GetLevel(), "the level fell")
-	check(after.GetNextReplicaId() >= before.GetNextReplicaId(), "replica ids go back")
+		len(after.GetAssignments()) == len(before.GetAssignments()), "the cluster ID changed")
+	check(after.GetLevel() >= before.GetLevel(), "the level decreased")
+	check(after.GetNextReplicaId() >= before.GetNextReplicaId(), "the next replica ID decreased")
 	names := map[string]bool{}
 	for _, m := range after.GetMembers() {
 		check(!isFormer(after, m.GetNodeId()), "a former member is a member: "+m.GetNodeId())
@@ -165,7 +165,7 @@ func (r *ringAudit) assignment(before, after *messages.Assignment, t *committed.
 			r.w.violate(guarantee, "%s, epoch %d, partition %d: %s: %v, before %v", t.Place(), r.table.GetEpoch(), p, what, after, before)
 		}
 	}
-	check(p == before.GetPartition(), "the partition is another one")
+	check(p == before.GetPartition(), "the partition number changed")
 	first := ring.AssignmentOf(r.table, ring.GroupOf(r.table, p))
 	check(sameReplicas(first.GetReplicas(), after.GetReplicas()) && sameReplicas(first.GetTarget(), after.GetTarget()), "it differs from its group")
 	check(before.GetShared() || !after.GetShared(), "two groups merged")
@@ -176,14 +176,14 @@ func (r *ringAudit) assignment(before, after *messages.Assignment, t *committed.
 		for _, a := range list {
 			check(!nodes[a.GetNodeId()], "two replicas on one node")
 			nodes[a.GetNodeId()] = true
-			check(ring.MemberByID(r.table, a.GetNodeId()) != nil, "a replica on a node that is no member")
+			check(ring.MemberByID(r.table, a.GetNodeId()) != nil, "a replica on a node that is not a member")
 			check(a.GetReplicaId() < r.table.GetNextReplicaId(), "a replica with an id from the future")
 		}
 		r.bind(p, list)
 	}
 	same := sameReplicas(before.GetReplicas(), after.GetReplicas())
 	check(same || sameReplicas(before.GetTarget(), after.GetReplicas()) || t.Method == "Assign" || t.Method == "Recover",
-		"its replicas changed, and not to what was its target")
+		"its replicas changed to something other than its target")
 	if !same {
 		if t.Method == "Settle" {
 			r.settled(after, t)
@@ -224,8 +224,8 @@ func isFormer(table *messages.Table, node string) bool {
 	return slices.ContainsFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == node })
 }
 
-// standing returns the state that the ring owner gave a member.
-func standing(table *messages.Table, node string) messages.StandingState {
+// memberState returns the state that the ring owner gave a member.
+func memberState(table *messages.Table, node string) messages.StandingState {
 	for _, s := range table.GetStandings() {
 		if s.GetNodeId() == node {
 			return s.GetState()

@@ -13,7 +13,7 @@ import (
 // splitAudit checks the writes with which groups split.
 type splitAudit struct {
 	// groupOn is the group that has each partition on each disk.
-	groupOn map[tombID]uint64
+	groupOn map[groupOnDisk]uint64
 	// origins has the applied row with which the first replica of each new group started.
 	origins map[uint64]*messages.AppliedRow
 	// logged are the split entries in the replicas' logs.
@@ -23,15 +23,15 @@ type splitAudit struct {
 type loggedSplit struct{ replica, group, index, term uint64 }
 
 func newSplitAudit() splitAudit {
-	return splitAudit{groupOn: map[tombID]uint64{}, origins: map[uint64]*messages.AppliedRow{}, logged: map[loggedSplit]bool{}}
+	return splitAudit{groupOn: map[groupOnDisk]uint64{}, origins: map[uint64]*messages.AppliedRow{}, logged: map[loggedSplit]bool{}}
 }
 
 // hold records the partitions of a replica on a disk.
 func (r *ringAudit) hold(h *host, row *messages.ReplicaRow) {
 	group := row.GetPartition()
-	r.release(tombID{h.store, group})
+	r.release(groupOnDisk{h.store, group})
 	for p := group; p <= group+uint64(row.GetOthers()); p++ {
-		at := tombID{h.store, p}
+		at := groupOnDisk{h.store, p}
 		if r.held[at] != 0 {
 			r.w.violate("a node has one replica of a partition", "node %d has partition %d in the groups %d and %d", h.index, p, r.groupOn[at], group)
 		}
@@ -40,7 +40,7 @@ func (r *ringAudit) hold(h *host, row *messages.ReplicaRow) {
 }
 
 // release records that a disk no longer has the partitions of a group.
-func (r *ringAudit) release(group tombID) {
+func (r *ringAudit) release(group groupOnDisk) {
 	for at := group; r.held[at] != 0 && r.groupOn[at] == group.partition; at.partition++ {
 		delete(r.held, at)
 	}
@@ -52,7 +52,7 @@ func (r *ringAudit) wroteSplits(h *host, w *rows.Write) {
 		if op.Kind != rows.Put || len(op.Key) <= prefixSize {
 			continue
 		}
-		at := tombID{h.store, numberAt(op.Key)}
+		at := groupOnDisk{h.store, numberAt(op.Key)}
 		switch {
 		case op.Key[0] == prefixLog:
 			if term, kind, data, err := rows.DecodeLogEntry(op.Value); err == nil && kind == 0 && rows.HasSplit(data) {
@@ -83,9 +83,9 @@ func (r *ringAudit) compareOrigin(h *host, group uint64, applied *messages.Appli
 
 // checkSkipped checks that a replica creates the groups of each split that it has acknowledged.
 // Otherwise a majority of disks might lack their rows.
-func (r *ringAudit) checkSkipped(h *host, at tombID, applied *messages.AppliedRow, w *rows.Write) {
+func (r *ringAudit) checkSkipped(h *host, at groupOnDisk, applied *messages.AppliedRow, w *rows.Write) {
 	for _, s := range applied.GetSplits() {
-		moved, key := tombID{h.store, s.GetFirst()}, rows.MetaKey(s.GetFirst(), rows.MetaReplica)
+		moved, key := groupOnDisk{h.store, s.GetFirst()}, rows.MetaKey(s.GetFirst(), rows.MetaReplica)
 		if r.held[moved] != 0 && r.groupOn[moved] == at.partition && r.logged[loggedSplit{r.held[at], at.partition, s.GetIndex(), s.GetTerm()}] &&
 			!slices.ContainsFunc(w.Ops, func(op rows.Op) bool { return bytes.Equal(op.Key, key) }) {
 			r.w.violate("a replica keeps the partitions of a split that it has acknowledged", "node %d deletes the partitions %d-%d", h.index, s.GetFirst(), s.GetLast())

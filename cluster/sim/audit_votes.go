@@ -119,10 +119,10 @@ func (r *ringAudit) sentMessage(h *host, m raftMessage) {
 		return
 	}
 	if r.removed[[2]uint64{m.partition, m.from}] {
-		r.w.violate("a removed replica sends nothing", "node %d: replica %d of partition %d speaks to %d in term %d", h.index, m.from, m.partition, m.to, m.term)
+		r.w.violate("a removed replica sends nothing", "node %d: replica %d of group %d sends to %d in term %d", h.index, m.from, m.partition, m.to, m.term)
 	}
 	if home, known := r.homes[m.from]; known && !home.has(m.partition, h.id) {
-		r.w.violate("a replica sends only its own messages", "node %d (%s) speaks for replica %d of partition %d, which is of partition %d on %s",
+		r.w.violate("a replica sends only its own messages", "node %d (%s) sends as replica %d of group %d, which belongs to group %d on %s",
 			h.index, h.id, m.from, m.partition, home.partition, home.node)
 	}
 	switch {
@@ -143,7 +143,7 @@ func (r *ringAudit) voted(m raftMessage, candidate uint64) {
 func (r *ringAudit) checkOnce(what string, given map[ballot]uint64, b ballot, to uint64) {
 	before, known := given[b]
 	if known && before != to {
-		r.w.violate(what, "partition %d, term %d, replica %d: to replica %d, and before to %d", b.partition, b.term, b.voter, to, before)
+		r.w.violate(what, "group %d, term %d, replica %d: to replica %d, and before to %d", b.partition, b.term, b.voter, to, before)
 	}
 	given[b] = to
 }

@@ -23,8 +23,9 @@ const (
 	FaultMove = "move"
 )
 
-// nodesMost limits the number of machines, without the destroyed ones.
-const nodesMost = 7
+// nodesMax limits the number of machines, without the destroyed ones. Each one makes a run
+// slower.
+const nodesMax = 7
 
 // churn adds, removes and replaces nodes in the first phase of a run. Each seed draws which
 // changes occur and how often. A disk is lost only while every other replica is in place,
@@ -56,7 +57,7 @@ func churnActions() []churnAction {
 		{FaultWipe, (*churn).wipe},
 		{FaultOldCopy, (*churn).oldCopy},
 		{FaultRename, (*churn).rename},
-		{FaultStand, (*churn).stand},
+		{FaultStand, (*churn).toggleDrain},
 	}
 }
 
@@ -98,68 +99,68 @@ func (w *World) startChurn() {
 }
 
 // addCrashPoint adds a crash point for the move that may follow.
-func (s *churn) addCrashPoint() {
-	if s.rng.IntN(2) == 0 || len(s.w.crashPoints) > 1 {
+func (c *churn) addCrashPoint() {
+	if c.rng.IntN(2) == 0 || len(c.w.crashPoints) > 1 {
 		return
 	}
-	a := &CrashPoint{Role: Roles()[s.rng.IntN(len(Roles()))], Nth: s.rng.IntN(12), Silent: s.rng.IntN(3) == 0}
-	if steps := s.w.Steps(); len(steps) > 0 && s.rng.IntN(3) > 0 {
-		a.Step, a.Nth = steps[s.rng.IntN(len(steps))], s.rng.IntN(3)
+	a := &CrashPoint{Role: Roles()[c.rng.IntN(len(Roles()))], Nth: c.rng.IntN(12), Silent: c.rng.IntN(3) == 0}
+	if steps := c.w.Steps(); len(steps) > 0 && c.rng.IntN(3) > 0 {
+		a.Step, a.Nth = steps[c.rng.IntN(len(steps))], c.rng.IntN(3)
 	}
-	if s.rng.IntN(2) == 0 {
-		a.After = between(s.rng, 0, 300*time.Millisecond)
+	if c.rng.IntN(2) == 0 {
+		a.After = between(c.rng, 0, 300*time.Millisecond)
 	}
-	s.w.AddCrashPoint(a)
+	c.w.AddCrashPoint(a)
 }
 
 // members returns the machines whose nodes are members and take replicas.
-func (s *churn) members() []*host {
-	t := s.w.ring.table
-	return slices.DeleteFunc(slices.Clone(s.w.hosts), func(h *host) bool {
-		return h.gone || ring.MemberByID(t, h.id) == nil || !s.w.takes(t, h.id)
+func (c *churn) members() []*host {
+	t := c.w.ring.table
+	return slices.DeleteFunc(slices.Clone(c.w.hosts), func(h *host) bool {
+		return h.gone || ring.MemberByID(t, h.id) == nil || !c.w.takes(t, h.id)
 	})
 }
 
 // expendable returns a machine whose disk may be lost; nil if there is none.
-func (s *churn) expendable() *host {
-	list := s.members()
-	if !s.mayLose(list) {
+func (c *churn) expendable() *host {
+	list := c.members()
+	if !c.mayLose(list) {
 		return nil
 	}
-	return list[s.rng.IntN(len(list))]
+	return list[c.rng.IntN(len(list))]
 }
 
 // mayLose reports whether one more disk may be lost: every partition has all its replicas,
 // and none is on a disk that was replaced by an older copy, which will be discarded.
-func (s *churn) mayLose(members []*host) bool {
-	back := slices.ContainsFunc(s.w.hosts, func(h *host) bool { return h.restored && !h.gone })
-	return !back && s.w.cfg.Replicas >= 3 && len(members) >= 3 && s.w.Placed() == ""
+func (c *churn) mayLose(members []*host) bool {
+	back := slices.ContainsFunc(c.w.hosts, func(h *host) bool { return h.restored && !h.gone })
+	return !back && c.w.cfg.Replicas >= 3 && len(members) >= 3 && c.w.Placed() == ""
 }
 
-func (s *churn) add() string {
+func (c *churn) add() string {
 	there := 0
-	for _, h := range s.w.hosts {
+	for _, h := range c.w.hosts {
 		if !h.gone {
 			there++
 		}
 	}
-	if there >= nodesMost {
+	if there >= nodesMax {
 		return ""
 	}
-	n := s.w.AddNode()
-	if s.rng.IntN(2) == 0 && s.w.cfg.Expect > 1 { // a node that expects only itself would form another cluster
-		s.w.hosts[n].expect = s.w.cfg.Expect // like the others
+	n := c.w.AddNode()
+	if c.rng.IntN(2) == 0 && c.w.cfg.Expect > 1 { // a node that expects only itself would form another cluster
+		c.w.hosts[n].expect = c.w.cfg.Expect // like the others
 	}
 	return fmt.Sprintf("node %d", n)
 }
 
-func (s *churn) decommission() string {
-	list := s.members()
-	if len(list) <= max(3, s.w.cfg.Replicas) {
+func (c *churn) decommission() string {
+	list := c.members()
+	if len(list) <= max(3, c.w.cfg.Replicas) {
 		return ""
 	}
-	h := list[s.rng.IntN(len(list))]
-	err := s.c.Ring("Stand", &messages.StandRequest{
+	h := list[c.rng.IntN(len(list))]
+	err := c.c.Ring("Stand", &messages.StandRequest{
 		Node: h.id, State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "decommissioned by the test",
 	})
 	if err != nil {
@@ -168,78 +169,78 @@ func (s *churn) decommission() string {
 	return fmt.Sprintf("node %d", h.index)
 }
 
-func (s *churn) destroy() string {
-	h := s.expendable()
-	if h == nil || len(s.members()) <= max(3, s.w.cfg.Replicas) {
+func (c *churn) destroy() string {
+	h := c.expendable()
+	if h == nil || len(c.members()) <= max(3, c.w.cfg.Replicas) {
 		return ""
 	}
-	s.w.Destroy(h.index)
+	c.w.Destroy(h.index)
 	return fmt.Sprintf("node %d", h.index)
 }
 
-func (s *churn) wipe() string {
-	h := s.expendable()
-	for _, other := range s.w.hosts {
-		if !other.gone && isFormer(s.w.ring.table, other.id) {
+func (c *churn) wipe() string {
+	h := c.expendable()
+	for _, other := range c.w.hosts {
+		if !other.gone && isFormer(c.w.ring.table, other.id) {
 			h = other // a machine that was taken out of the cluster comes back to it
 		}
 	}
 	if h == nil {
 		return ""
 	}
-	s.w.Wipe(h.index)
-	s.w.faults.restartLater(h)
+	c.w.Wipe(h.index)
+	c.w.faults.restartLater(h)
 	return fmt.Sprintf("node %d", h.index)
 }
 
 // oldCopy copies a disk, or restores the previous copy.
-func (s *churn) oldCopy() string {
-	if s.old == nil || s.w.hosts[s.oldNode].gone || s.w.hosts[s.oldNode].id != s.oldID {
-		h := s.w.hosts[s.rng.IntN(len(s.w.hosts))]
+func (c *churn) oldCopy() string {
+	if c.old == nil || c.w.hosts[c.oldNode].gone || c.w.hosts[c.oldNode].id != c.oldID {
+		h := c.w.hosts[c.rng.IntN(len(c.w.hosts))]
 		if !h.gone {
-			s.old, s.oldNode, s.oldID = s.w.CopyDisk(h.index), h.index, h.id
+			c.old, c.oldNode, c.oldID = c.w.CopyDisk(h.index), h.index, h.id
 		}
 		return ""
 	}
-	h := s.w.hosts[s.oldNode]
-	if !s.mayLose(s.members()) {
+	h := c.w.hosts[c.oldNode]
+	if !c.mayLose(c.members()) {
 		return ""
 	}
-	at := s.old.at
-	s.w.RestoreDisk(h.index, s.old)
-	s.old = nil
-	s.w.faults.restartLater(h)
+	at := c.old.at
+	c.w.RestoreDisk(h.index, c.old)
+	c.old = nil
+	c.w.faults.restartLater(h)
 	return fmt.Sprintf("node %d has its disk of %v", h.index, at)
 }
 
 // rename restarts a node with another name or address.
-func (s *churn) rename() string {
-	h := s.w.hosts[s.rng.IntN(len(s.w.hosts))]
+func (c *churn) rename() string {
+	h := c.w.hosts[c.rng.IntN(len(c.w.hosts))]
 	if h.gone {
 		return ""
 	}
-	s.names++
-	name, address := h.name, fmt.Sprintf("%s-%d", h.name, s.names)
-	if s.rng.IntN(2) == 0 {
+	c.names++
+	name, address := h.name, fmt.Sprintf("%s-%d", h.name, c.names)
+	if c.rng.IntN(2) == 0 {
 		name = address
 	}
-	s.w.Rename(h.index, name, address)
+	c.w.Rename(h.index, name, address)
 	h.crash("renamed")
-	s.w.faults.restartLater(h)
+	c.w.faults.restartLater(h)
 	return fmt.Sprintf("node %d is %s at %s", h.index, name, address)
 }
 
-// stand drains a node, or ends its drain.
-func (s *churn) stand() string {
-	list := s.members()
+// toggleDrain drains a node, or ends its drain.
+func (c *churn) toggleDrain() string {
+	list := c.members()
 	if len(list) == 0 {
 		return ""
 	}
-	h, state := list[s.rng.IntN(len(list))], messages.StandingState_STANDING_STATE_DRAINED
-	if standing(s.w.ring.table, h.id) == state || s.rng.IntN(3) == 0 {
+	h, state := list[c.rng.IntN(len(list))], messages.StandingState_STANDING_STATE_DRAINED
+	if memberState(c.w.ring.table, h.id) == state || c.rng.IntN(3) == 0 {
 		state = messages.StandingState_STANDING_STATE_UNSPECIFIED
 	}
-	if s.c.Ring("Stand", &messages.StandRequest{Node: h.id, State: state, Reason: "requested by the test"}) != nil {
+	if c.c.Ring("Stand", &messages.StandRequest{Node: h.id, State: state, Reason: "requested by the test"}) != nil {
 		return ""
 	}
 	return fmt.Sprintf("node %d: %v", h.index, state)

@@ -184,10 +184,10 @@ func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error
 	var reply *messages.Reply
 	c.busySince = c.w.now
 	if inv.IdempotencyKey != "" && !m.Query {
-		op, call, reply = c.carryKeyed(m, inv)
+		op, call, reply = c.completeKeyed(m, inv)
 	} else {
 		op = c.w.history.Begin(c.index, inv.Actor, m, inv.Payload, c.w.now)
-		call, reply = c.carry(op)
+		call, reply = c.complete(op)
 	}
 	c.busySince = -1
 	if op.Outcome == consistency.Acked && !op.Failed {
@@ -201,8 +201,8 @@ func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error
 	return reply.GetPayload(), errorOf(op, call, reply)
 }
 
-// carry runs one operation to its outcome.
-func (c *Client) carry(op *consistency.Op) (*messages.Call, *messages.Reply) {
+// complete runs one operation to its outcome.
+func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) {
 	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.w.cfg.Partitions))
 	call := &messages.Call{Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes}
 	switch {
@@ -243,7 +243,7 @@ func (c *Client) carry(op *consistency.Op) (*messages.Call, *messages.Reply) {
 // try sends the call until an answer settles it or the time is up.
 func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) *messages.Reply {
 	if c.w.draining && c.p != c.w.director && op.Attempts == 0 {
-		c.p.sleep(time.Second) // it may not have looked whether it is to go on
+		c.p.sleep(time.Second) // the client may loop without checking Running
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the simulated clients have finished"}
 	}
 	deadline := c.w.now + int64(c.patience)
@@ -323,7 +323,7 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 			}
 		}
 		if len(c.inFlight) == 0 {
-			return nil // refused, all of them, or the connections broke
+			return nil // all attempts were refused, or the connections broke
 		}
 		left := time.Duration(until - c.w.now)
 		if left <= 0 || !c.p.await(left) {

@@ -14,10 +14,10 @@ type keyedRequest struct {
 	digest uint64
 }
 
-// carryKeyed is carry for a command with the user's idempotency key. All calls with a key are one
-// operation of the history. Unless the first one is answered, its outcome stays unknown, because
-// a later call may run it.
-func (c *Client) carryKeyed(m *actors.Method, inv actors.Invocation) (*consistency.Op, *messages.Call, *messages.Reply) {
+// completeKeyed is complete for a command with the user's idempotency key. All calls with a key
+// are one operation of the history. Unless the first one is answered, its outcome stays unknown,
+// because a later call may run it.
+func (c *Client) completeKeyed(m *actors.Method, inv actors.Invocation) (*consistency.Op, *messages.Call, *messages.Reply) {
 	w := c.w
 	op := &consistency.Op{Actor: inv.Actor, Method: m, Payload: inv.Payload, CallTime: w.now}
 	if request := (keyedRequest{inv.IdempotencyKey, op.Digest()}); !w.keyed[request] {
@@ -27,7 +27,7 @@ func (c *Client) carryKeyed(m *actors.Method, inv actors.Invocation) (*consisten
 	defer func(s style, asks bool) { c.style, c.asks, c.key = s, asks, nil }(c.style, c.asks)
 	// Asking for the outcome would fence the key.
 	c.style, c.asks, c.key = keyed, false, (&session{rng: stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
-	call, reply := c.carry(op)
+	call, reply := c.complete(op)
 	if op.Outcome != consistency.Acked || op.Failed {
 		op.Outcome, op.Return, op.Requests, op.Failed = consistency.Unknown, math.MaxInt64, nil, false
 	}

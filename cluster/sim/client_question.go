@@ -55,7 +55,7 @@ func (c *Client) Delete(id actors.ActorID) error {
 	op := c.w.history.Begin(c.index, id, &actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.w.now)
 	op.Deletes = true
 	c.busySince = c.w.now
-	call, reply := c.carry(op)
+	call, reply := c.complete(op)
 	c.busySince = -1
 	return errorOf(op, call, reply)
 }

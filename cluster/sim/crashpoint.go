@@ -9,8 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A partition move has many short steps on several nodes. A crash point crashes a node
-// exactly at one of them, so that short steps are tested as often as long ones.
+// A move has many short steps on several nodes. A crash point crashes a node exactly at one of
+// them, so that short steps are tested as often as long ones.
 
 // Role selects the node of a move that a crash point crashes.
 type Role string
@@ -20,7 +20,7 @@ const (
 	// RoleSource gives a replica away, RoleTarget receives one.
 	RoleSource Role = "source"
 	RoleTarget Role = "target"
-	// RoleOwner is the ring owner, RoleMaster the partition's master.
+	// RoleOwner is the ring owner, RoleMaster the group's master.
 	RoleOwner  Role = "owner"
 	RoleMaster Role = "master"
 	// RoleSelf is the node that executes the step.
@@ -30,7 +30,7 @@ const (
 // Roles returns all roles.
 func Roles() []Role { return []Role{RoleSource, RoleTarget, RoleOwner, RoleMaster, RoleSelf} }
 
-// CrashPoint crashes one node at a step of a partition move.
+// CrashPoint crashes one node at a step of a move.
 type CrashPoint struct {
 	// Step is one of World.Steps; empty: any step.
 	Step string
@@ -49,7 +49,7 @@ type CrashPoint struct {
 func (w *World) AddCrashPoint(a *CrashPoint) { w.crashPoints = append(w.crashPoints, a) }
 
 // Fired reports whether the crash happened.
-func (a *CrashPoint) Fired() bool { return a.fired }
+func (p *CrashPoint) Fired() bool { return p.fired }
 
 // Steps returns the steps of moves that have occurred so far, sorted.
 func (w *World) Steps() []string { return slices.Sorted(maps.Keys(w.steps)) }
@@ -145,8 +145,8 @@ func (w *World) masterOf(partition uint64) *host {
 	return nil
 }
 
-// everyday are the replica events that are not steps of a move.
-var everyday = map[string]bool{
+// routineEvents are the replica events that are not steps of a move.
+var routineEvents = map[string]bool{
 	"request": true, "turn": true, "propose": true, "append": true, "durable": true, "commit": true, "reply": true,
 	"became master": true, "became slave": true, "handler panicked": true, "handler overstayed": true, "rows written": true,
 	"send delivered": true, "request fenced": true,

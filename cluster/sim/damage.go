@@ -20,8 +20,8 @@ var errDamaged = errors.New("simulated disk: checksum mismatch")
 type damage struct{ first, last []byte }
 
 // touches reports whether a read of the rows from <= key < to needs the block.
-func (b *damage) touches(from, to []byte) bool {
-	return b != nil && bytes.Compare(from, b.last) <= 0 && bytes.Compare(to, b.first) > 0
+func (d *damage) touches(from, to []byte) bool {
+	return d != nil && bytes.Compare(from, d.last) <= 0 && bytes.Compare(to, d.first) > 0
 }
 
 // after returns the next possible key.
@@ -61,14 +61,14 @@ func (w *World) CorruptReplica(node int, partition uint64) {
 	if err := h.disk.engine.Commit([]*rows.Write{write}, true); err != nil {
 		w.violate("rows on disk are valid", "node %d: %v", node, err)
 	}
-	h.corrupted[partition], w.moving = w.ring.held[tombID{h.store, partition}], true
+	h.corrupted[partition], w.moving = w.ring.held[groupOnDisk{h.store, partition}], true
 	w.log("the replica of partition %d on node %d is corrupted", partition, node)
 }
 
 // isCorrupted reports whether an actor of a node is a replica that cannot start.
 func (h *host) isCorrupted(actor string) bool {
 	for p, id := range h.corrupted {
-		if replica.Name(p) == actor && h.w.ring.held[tombID{h.store, p}] == id {
+		if replica.Name(p) == actor && h.w.ring.held[groupOnDisk{h.store, p}] == id {
 			return true
 		}
 	}
@@ -134,13 +134,13 @@ type frozen struct {
 	store *store
 }
 
-func (v *frozen) Get(key []byte) ([]byte, bool, error) {
-	if v.store.disk.damage.touches(key, after(key)) {
-		return nil, false, v.store.damaged()
+func (f *frozen) Get(key []byte) ([]byte, bool, error) {
+	if f.store.disk.damage.touches(key, after(key)) {
+		return nil, false, f.store.damaged()
 	}
-	return v.Snapshot.Get(key)
+	return f.Snapshot.Get(key)
 }
 
-func (v *frozen) Scan(from, to []byte, visit func(key, value []byte) error) error {
-	return v.store.scan(v.Snapshot, from, to, visit)
+func (f *frozen) Scan(from, to []byte, visit func(key, value []byte) error) error {
+	return f.store.scan(f.Snapshot, from, to, visit)
 }

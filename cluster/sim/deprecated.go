@@ -80,7 +80,7 @@ func (w *World) Lay(c *CrashPoint) { w.AddCrashPoint(c) }
 // Sprung is the old name of Fired.
 //
 // Deprecated: use Fired.
-func (a *CrashPoint) Sprung() bool { return a.Fired() }
+func (p *CrashPoint) Sprung() bool { return p.Fired() }
 
 // Spoil is the old name of CorruptReplica.
 //

@@ -14,7 +14,7 @@
 //
 // # Two phases
 //
-// In the first phase clients work while faults are injected. Then all faults end, and the
+// In the first phase, clients work while faults are injected. Then all faults end, and the
 // cluster must recover: it must make progress, answer for every actor and end with equal
 // replicas. See [World.Invariant] and [World.Finally] for guarantees of your own.
 //
@@ -31,11 +31,15 @@
 //
 // # Determinism
 //
-// A simulation is a queue of events. Each event is delivered to a node, whose actors then
-// run until none has work, in an order drawn from the seed. No goroutine is scheduled, and
-// no clock of the machine is read. Package testing/synctest would not do: its timers of one
-// instant fire in random order.
+// Equal seeds give equal runs only if the handlers and the test's body are deterministic, and if
+// the body blocks only in virtual time. Only one simulation runs at a time in a process. A
+// simulation is a queue of events. Each event is delivered to a node, whose actors then run until
+// none has work, in an order drawn from the seed. No goroutine is scheduled, and no clock of the
+// machine is read. Package testing/synctest would not do: its timers of one instant fire in
+// random order.
 //
-// Gossip is a model, because memberlist draws from global random numbers, and so are
-// sockets. Tests with real processes cover both; see package chaos.
+// The delays of the simulated network, disks and processors are drawn from wide ranges, with rare
+// outliers, so that seeds reach many different orders of events. Changing a range changes the run
+// of every seed. Gossip is a model, because memberlist draws from global random numbers, and so
+// are sockets. Tests with real processes cover both; see package chaos.
 package sim

@@ -1,10 +1,10 @@
 package sim
 
-// eventKind says what an event does; it is part of the trace.
+// eventKind is the type of an event; it is part of the trace.
 type eventKind uint8
 
 const (
-	evWorld   eventKind = iota // a change of the world: a fault, an end of one
+	evWorld   eventKind = iota // a fault begins or ends
 	evRun                      // a node's actors get the processor
 	evTick                     // a node's clock ticks
 	evMessage                  // a message of another node arrives
@@ -12,10 +12,10 @@ const (
 	evMember                   // gossip reports a change
 	evTimer                    // a timer of a node ends
 	evDisk                     // a disk finishes a batch
-	evDone                     // a node hears of it
+	evDone                     // the node is notified of a finished batch
 	evCall                     // a client's call arrives at a node
 	evReply                    // a reply arrives at a client
-	evWake                     // a client goes on
+	evWake                     // a client continues
 )
 
 // event happens at one instant of virtual time.
@@ -52,14 +52,14 @@ type eventQueue struct {
 	order uint64
 }
 
-func (a *eventQueue) len() int { return len(a.heap) }
+func (q *eventQueue) len() int { return len(q.heap) }
 
 // push adds an event.
-func (a *eventQueue) push(e event) {
-	a.order++
-	e.order = a.order
-	a.heap = append(a.heap, e)
-	h := a.heap
+func (q *eventQueue) push(e event) {
+	q.order++
+	e.order = q.order
+	q.heap = append(q.heap, e)
+	h := q.heap
 	for i := len(h) - 1; i > 0; {
 		parent := (i - 1) / 4
 		if !h[i].before(&h[parent]) {
@@ -71,20 +71,20 @@ func (a *eventQueue) push(e event) {
 }
 
 // pop removes and returns the next event; the queue must not be empty.
-func (a *eventQueue) pop() event {
-	h := a.heap
+func (q *eventQueue) pop() event {
+	h := q.heap
 	next := h[0]
 	last := len(h) - 1
 	h[0] = h[last]
 	h[last] = event{}
-	a.heap = h[:last]
-	a.sink(0)
+	q.heap = h[:last]
+	q.sink(0)
 	return next
 }
 
 // sink moves the event at i down to its place. Each heap node has four children.
-func (a *eventQueue) sink(i int) {
-	h := a.heap
+func (q *eventQueue) sink(i int) {
+	h := q.heap
 	for {
 		first := 4*i + 1
 		if first >= len(h) {

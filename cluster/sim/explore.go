@@ -51,7 +51,7 @@ func (w *World) startExplorer() {
 	if w.explorer == nil {
 		w.explorer = explore.New(explore.Config{
 			Behaviors: w.cfg.Behaviors, Rand: w.rng.requests, Actors: w.cfg.Actors, RequestsMax: w.cfg.OpsMax,
-			Keys: w.there, Hints: w.cfg.hints, Coverage: w.committed.Coverage,
+			Keys: w.restoredKeys, Hints: w.cfg.hints, Coverage: w.committed.Coverage,
 		})
 	}
 }

@@ -83,7 +83,7 @@ func (h *host) stallFor(d time.Duration) {
 	if h.paused {
 		return
 	}
-	h.stalledUntil, h.inHand = h.w.now+int64(d), 0
+	h.stalledUntil, h.stalledOutput = h.w.now+int64(d), 0
 	h.pause()
 	boot := h.boot
 	h.w.after(d, func() {
@@ -100,12 +100,12 @@ func (h *host) late(f func()) bool {
 		return false
 	}
 	boot := h.boot
-	h.w.after(time.Duration(h.stalledUntil-h.w.now+h.inHand), func() {
+	h.w.after(time.Duration(h.stalledUntil-h.w.now+h.stalledOutput), func() {
 		if h.boot == boot {
 			f()
 		}
 	})
-	h.inHand++ // it leaves in order
+	h.stalledOutput++ // it leaves in order
 	return true
 }
 
@@ -149,9 +149,10 @@ const (
 	probeWorkersFull = "a turn was rejected because too many handlers were waiting"
 	// probeCopyAccepted: the copy lacked nothing that other nodes knew of.
 	probeCopyAccepted = "a node continued with a copy of its disk"
-	// probeCanLose and probeRemovable: a node said so, and it was compared with the disks.
+	// probeCanLose and probeRemovable: a node reported it, and the report was compared with the
+	// disks.
 	probeCanLose   = "any 1 node could be lost"
 	probeRemovable = "the data of a former member could be deleted"
-	// probeDamage: the store said so, and the node ended.
+	// probeDamage: the store reported the damage, and the node stopped.
 	probeDamage = "a node met a damaged block on its disk"
 )

@@ -101,76 +101,76 @@ func newInjector(w *World, faults Faults) *injection {
 }
 
 // begin schedules the first fault of each class.
-func (f *injection) begin() {
-	for _, i := range f.every {
-		f.next(i, 1)
+func (in *injection) begin() {
+	for _, i := range in.every {
+		in.next(i, 1)
 	}
 }
 
 // next schedules the nth fault of a class.
-func (f *injection) next(i interval, n int) {
-	one := f.one(i.class.name, n)
-	f.w.after(time.Duration(one.rng.ExpFloat64()*float64(i.mean)), func() {
-		if f.over {
+func (in *injection) next(i interval, n int) {
+	one := in.one(i.class.name, n)
+	in.w.after(time.Duration(one.rng.ExpFloat64()*float64(i.mean)), func() {
+		if in.over {
 			return
 		}
 		if one.wanted() {
 			one.inject(i.class)
 		}
-		f.next(i, n+1)
+		in.next(i, n+1)
 	})
 }
 
 // one returns the nth fault of a class, with its name and random numbers.
-func (f *injection) one(class string, n int) *injection {
+func (in *injection) one(class string, n int) *injection {
 	name := fmt.Sprintf("%s.%d", class, n)
-	return &injection{injector: f.injector, rng: stream(f.w.cfg.Seed, "fault "+name), name: name}
+	return &injection{injector: in.injector, rng: stream(in.w.cfg.Seed, "fault "+name), name: name}
 }
 
 // wanted reports whether Faults.Only allows the fault.
-func (f *injection) wanted() bool { return f.only == nil || slices.Contains(f.only, f.name) }
+func (in *injection) wanted() bool { return in.only == nil || slices.Contains(in.only, in.name) }
 
 // inject injects one fault of a class.
-func (f *injection) inject(c class) {
-	report, end := c.inject(f)
+func (in *injection) inject(c class) {
+	report, end := c.inject(in)
 	if report == "" {
 		return
 	}
-	f.record(c.name, report)
+	in.record(c.name, report)
 	if end == nil {
 		return
 	}
-	f.w.after(between(f.rng, c.lasts, c.lastsMax), func() {
-		if !f.over {
-			f.w.log("end of %s", f.name)
+	in.w.after(between(in.rng, c.lasts, c.lastsMax), func() {
+		if !in.over {
+			in.w.log("end of %s", in.name)
 			end()
 		}
 	})
 }
 
-func (f *injection) record(class, what string) {
-	if f.name == "" {
-		f.w.log("fault %s: %s", class, what)
+func (in *injection) record(class, what string) {
+	if in.name == "" {
+		in.w.log("fault %s: %s", class, what)
 	} else {
-		f.w.log("fault %s: %s", f.name, what)
+		in.w.log("fault %s: %s", in.name, what)
 	}
-	f.counts[class]++
-	f.records = append(f.records, FaultRecord{At: time.Duration(f.w.now), Name: f.name, Class: class, What: what})
+	in.counts[class]++
+	in.records = append(in.records, FaultRecord{At: time.Duration(in.w.now), Name: in.name, Class: class, What: what})
 }
 
 // count records a crash at a fault point.
-func (f *injection) count(what string, h *host) {
-	f.record("crash-point", fmt.Sprintf("node %d: %s", h.index, what))
+func (in *injection) count(what string, h *host) {
+	in.record("crash-point", fmt.Sprintf("node %d: %s", h.index, what))
 }
 
 // restartLater restarts a crashed node after a random delay.
-func (f *injection) restartLater(h *host) {
-	wait := between(f.rng, 20*time.Millisecond, 2*time.Second)
-	if f.rng.IntN(5) == 0 {
-		wait = between(f.rng, 2*time.Second, 15*time.Second)
+func (in *injection) restartLater(h *host) {
+	wait := between(in.rng, 20*time.Millisecond, 2*time.Second)
+	if in.rng.IntN(5) == 0 {
+		wait = between(in.rng, 2*time.Second, 15*time.Second)
 	}
 	lives := h.lives
-	f.w.after(wait, func() {
+	in.w.after(wait, func() {
 		if h.lives == lives {
 			h.start()
 		}
@@ -178,9 +178,9 @@ func (f *injection) restartLater(h *host) {
 }
 
 // stop ends the first phase: it ends all faults and starts all nodes.
-func (f *injection) stop() {
-	f.over = true
-	w := f.w
+func (in *injection) stop() {
+	in.over = true
+	w := in.w
 	w.log("first phase ends: faults are removed, nodes are started")
 	w.net.heal()
 	clear(w.turnTimes)
@@ -198,9 +198,9 @@ func (f *injection) stop() {
 }
 
 // anyone returns a random running node; nil if there is none.
-func (f *injection) anyone() *host {
+func (in *injection) anyone() *host {
 	var running []*host
-	for _, h := range f.w.hosts {
+	for _, h := range in.w.hosts {
 		if h.running() && !h.paused {
 			running = append(running, h)
 		}
@@ -208,16 +208,16 @@ func (f *injection) anyone() *host {
 	if len(running) == 0 {
 		return nil
 	}
-	return running[f.rng.IntN(len(running))]
+	return running[in.rng.IntN(len(running))]
 }
 
 // shuffled returns all node numbers in random order.
-func (f *injection) shuffled() []int {
-	order := make([]int, len(f.w.hosts))
+func (in *injection) shuffled() []int {
+	order := make([]int, len(in.w.hosts))
 	for i := range order {
 		order[i] = i
 	}
-	f.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	in.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	return order
 }
 
@@ -308,13 +308,13 @@ func injectStall(f *injection) (string, func()) {
 
 // setPointFault prepares a crash or a stall at a fault point. At points that are passed
 // often, it takes effect after a random number of passes.
-func (f *injection) setPointFault(stall time.Duration) (string, func()) {
-	h, known := f.anyone(), f.w.knownPoints()
+func (in *injection) setPointFault(stall time.Duration) (string, func()) {
+	h, known := in.anyone(), in.w.knownPoints()
 	if h == nil || len(known) == 0 {
 		return "", nil
 	}
-	t := &pointFault{point: known[f.rng.IntN(len(known))], countdown: 1, stall: stall}
-	if n := f.rng.IntN(30); f.w.points[t.point] > 1000 {
+	t := &pointFault{point: known[in.rng.IntN(len(known))], countdown: 1, stall: stall}
+	if n := in.rng.IntN(30); in.w.points[t.point] > 1000 {
 		t.countdown += n
 	}
 	h.pointFault = t
@@ -394,11 +394,11 @@ func injectStrobe(f *injection) (string, func()) {
 }
 
 // again repeats an action until on is false or the first phase ends.
-func (f *injection) again(every time.Duration, on *bool, do func(n int)) {
+func (in *injection) again(every time.Duration, on *bool, do func(n int)) {
 	var next func(n int)
 	next = func(n int) {
-		f.w.after(every, func() {
-			if *on && !f.over {
+		in.w.after(every, func() {
+			if *on && !in.over {
 				do(n)
 				next(n + 1)
 			}

@@ -21,7 +21,7 @@ func injectSplit(f *injection) (string, func()) {
 	if n >= 3 && f.rng.IntN(5) == 0 {
 		f.w.probe("two halves met at one node only")
 		bridge, left := order[0], order[1:1+(n-1)/2]
-		return fmt.Sprintf("nodes %v from the rest, but for node %d", left, bridge), f.cutAll(linksBetween(left, order[1+len(left):]))
+		return fmt.Sprintf("nodes %v from the rest, except node %d", left, bridge), f.cutAll(linksBetween(left, order[1+len(left):]))
 	}
 	side := order[:1+f.rng.IntN(n-1)]
 	if f.rng.IntN(2) == 0 {
@@ -174,13 +174,13 @@ func injectBadNetwork(f *injection) (string, func()) {
 }
 
 // cutAll cuts links and returns the function that restores them.
-func (f *injection) cutAll(links [][2]int) func() {
+func (in *injection) cutAll(links [][2]int) func() {
 	for _, l := range links {
-		f.w.net.setCut(l[0], l[1], 1)
+		in.w.net.setCut(l[0], l[1], 1)
 	}
 	return func() {
 		for _, l := range links {
-			f.w.net.setCut(l[0], l[1], -1)
+			in.w.net.setCut(l[0], l[1], -1)
 		}
 	}
 }

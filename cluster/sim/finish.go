@@ -37,7 +37,7 @@ func (w *World) conclude() {
 	w.operate(progressTime)
 	for i, c := range w.clients[:len(before)] {
 		if c.busySince >= 0 && c.acked == before[i] {
-			w.violate("progress after healing", "client %d got nothing done for %v; it waits since %v: %v; last it heard %v", i, progressTime, time.Duration(c.busySince), c.request, c.heard)
+			w.violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v", i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
 	}
 	w.awaitPlacement()
@@ -131,7 +131,7 @@ func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method)
 			w.violate(guaranteeAnswers, "%s of %s: %v", m.Name, actor, err)
 			return
 		}
-		w.Sleep(5 * time.Second) // an actor that panicked often rests for a while
+		w.Sleep(5 * time.Second) // an actor that panicked often backs off for a while
 	}
 }
 

@@ -57,8 +57,8 @@ func (v sharedValue) Set(text string) error {
 	return v.second.Set(text)
 }
 
-// String gives the value of the first, which both share. The flag package asks the zero
-// value, too.
+// String returns the value of the first, which both share. The flag package asks the zero value,
+// too.
 func (v sharedValue) String() string {
 	if v.Value == nil {
 		return ""
@@ -112,7 +112,7 @@ func setGiven[T comparable](field *T, value T) {
 	}
 }
 
-// List gives the seeds to run: n of them from first on, unless flags say otherwise.
+// List returns the seeds to run: n of them from first on, unless flags say otherwise.
 func (f *Flags) List(first uint64, n int) []uint64 {
 	if f.Seed != 0 {
 		return []uint64{f.Seed}

@@ -53,15 +53,15 @@ const gapsKept = 200
 func (r *Result) causeOf(g Gap) *FaultRecord {
 	for i := len(r.Schedule) - 1; i >= 0; i-- {
 		f := &r.Schedule[i]
-		if f.At <= g.To && f.At >= g.From-SettleTime && deadly[f.Class] {
+		if f.At <= g.To && f.At >= g.From-SettleTime && abruptFaults[f.Class] {
 			return f
 		}
 	}
 	return nil
 }
 
-// deadly are the faults that stop a node without warning, or disconnect it.
-var deadly = map[string]bool{
+// abruptFaults are the faults that stop a node without warning, or disconnect it.
+var abruptFaults = map[string]bool{
 	FaultCrash: true, "machine-loss": true, FaultPowerLoss: true, FaultCrashPoint: true, FaultSplit: true, "one-way": true, "pair-cut": true,
 	FaultPause: true, "broken-disk": true, FaultMoveCrash: true, FaultDestroy: true, FaultWipe: true, FaultOldCopy: true, FaultRename: true,
 }

@@ -84,7 +84,7 @@ func (g *gossip) look(h, about *host) {
 	}
 	if reached && about.self != nil && (!s.known || s.gone || s.boot != about.boot || s.clusterID != about.clusterID) {
 		if s.known && !s.gone && s.self.GetNodeId() != about.self.GetNodeId() {
-			g.notify(h, about, true) // who was there under this name is someone else now
+			g.notify(h, about, true) // another node has this name now
 		}
 		s.known, s.gone, s.boot, s.clusterID, s.self = true, false, about.boot, about.clusterID, about.self
 		g.notify(h, about, false)

@@ -98,7 +98,7 @@ func stageMissedSplit(logged bool) func(seed uint64) (Config, func(w *World)) {
 				w.Cut(slave.index, other) // or its master would tell it of the commit when it returns
 			}
 			has := func(s loggedSplit) bool {
-				return !slave.masters[s.group] && s.replica == w.ring.held[tombID{slave.store, s.group}]
+				return !slave.masters[s.group] && s.replica == w.ring.held[groupOnDisk{slave.store, s.group}]
 			}
 			for logged && !slices.ContainsFunc(slices.Collect(maps.Keys(w.ring.logged)), has) {
 				w.Sleep(10 * time.Microsecond)

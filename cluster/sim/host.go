@@ -94,9 +94,9 @@ type host struct {
 	// nil: none.
 	pointFault *pointFault
 	failing    *failing
-	// stalledUntil is when the output of a stalled node leaves it, inHand counts that
+	// stalledUntil is when the output of a stalled node leaves it, stalledOutput counts that
 	// output; see stallFor.
-	stalledUntil, inHand int64
+	stalledUntil, stalledOutput int64
 }
 
 func newHost(w *World, index int, launch launcher) *host {

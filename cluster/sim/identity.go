@@ -33,7 +33,7 @@ func (h *host) identities(l *life) (*identities, error) {
 		err = proto.Unmarshal(value, id)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read who the node is: %w", err)
+		return nil, fmt.Errorf("read the node's identity: %w", err)
 	}
 	if !found {
 		id.NodeId = h.id
@@ -44,7 +44,7 @@ func (h *host) identities(l *life) (*identities, error) {
 	h.id, h.store = id.GetNodeId(), id.GetStoreId()
 	value, err = proto.MarshalOptions{Deterministic: true}.Marshal(id)
 	if err != nil {
-		return nil, fmt.Errorf("encode who the node is: %w", err)
+		return nil, fmt.Errorf("encode the node's identity: %w", err)
 	}
 	write := &rows.Write{Ops: []rows.Op{{Kind: rows.Put, Key: identityKey(), Value: value}}, Sync: true}
 	if err := h.disk.engine.Commit([]*rows.Write{write}, true); err != nil {

@@ -118,7 +118,7 @@ func (p *pipe) SendUserMessage(pid *actor.PID, message any) {
 	}
 	to := p.net.w.hosts[p.to]
 	if to.id != pid.Address {
-		return // who was there is someone else by now
+		return // another node has this address by now
 	}
 	p.net.send(p.from, to, b, once(message))
 }

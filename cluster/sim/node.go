@@ -41,8 +41,8 @@ func launchNode(h *host, l *life) (program, error) {
 		KindsOf: h.w.kindsOf, VersionOf: h.w.versionOf,
 		Clock: h.clock, Steady: h.steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.index, l.boot)),
 		After: func(d time.Duration, f func()) { l.after(h, d, f) },
-		Work:  func(f func()) { l.work(h, f) }, Workers: &workers{h: h, l: l},
-		Background: func(f func()) { l.after(h, between(h.w.rng.works, 10*time.Microsecond, 2*time.Millisecond), f) },
+		Work:  func(f func()) { l.runTask(h, f) }, Workers: &workers{h: h, l: l},
+		Background: func(f func()) { l.after(h, between(h.w.rng.tasks, 10*time.Microsecond, 2*time.Millisecond), f) },
 		Synced:     func() uint64 { return h.disk.number }, SyncedAtStart: h.disk.found,
 		TickInterval: cfg.Tick, Expect: uint32(h.expect), Partitions: uint32(cfg.Partitions), Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits, Manual: cfg.Manual, Faults: l.points, Logger: h.logger(), Observer: h.observer(l),
@@ -83,10 +83,10 @@ func (l *life) after(h *host, d time.Duration, f func()) {
 	h.w.schedule(event{at: h.w.now + int64(d), kind: evTimer, node: h.index, boot: l.boot, run: f})
 }
 
-// work runs a task of a behavior after a delay, which is usually short, unless the node
-// stops first.
-func (l *life) work(h *host, f func()) {
-	r := h.w.rng.works
+// runTask runs a task of a behavior after a delay, which is usually short, unless the node stops
+// first.
+func (l *life) runTask(h *host, f func()) {
+	r := h.w.rng.tasks
 	wait := between(r, time.Millisecond, 300*time.Millisecond)
 	if r.IntN(10) == 0 {
 		wait = between(r, time.Second, 8*time.Second)
@@ -138,7 +138,7 @@ func (h *host) observer(l *life) node.Observer {
 			if alive() {
 				h.w.probes["replica: "+e.Name]++
 				h.replicaEvent(e)
-				if !everyday[e.Name] {
+				if !routineEvents[e.Name] {
 					h.w.logOf(e.Partition, "node %d: %s, partition %d: %s", h.index, e.Name, e.Partition, e.Detail)
 					h.w.step("replica: "+e.Name, h, e.Partition, true)
 				}

@@ -31,13 +31,13 @@ func (w *World) Placed() string {
 // membersOpen looks for nodes that are joining or leaving.
 func (w *World) membersOpen(t *messages.Table) string {
 	for _, m := range t.GetMembers() {
-		if standing(t, m.GetNodeId()) == messages.StandingState_STANDING_STATE_LEAVING {
-			return fmt.Sprintf("%s (%s) still leaves", m.GetName(), m.GetNodeId())
+		if memberState(t, m.GetNodeId()) == messages.StandingState_STANDING_STATE_LEAVING {
+			return fmt.Sprintf("%s (%s) is still leaving", m.GetName(), m.GetNodeId())
 		}
 	}
 	for _, h := range w.hosts {
 		if !h.gone && ring.MemberByID(t, h.id) == nil && !isFormer(t, h.id) {
-			return fmt.Sprintf("node %d (%s) is no member yet", h.index, h.id)
+			return fmt.Sprintf("node %d (%s) is not a member yet", h.index, h.id)
 		}
 	}
 	return ""
@@ -49,7 +49,7 @@ func (w *World) takes(t *messages.Table, node string) bool {
 	if h == nil || h.gone {
 		return false
 	}
-	s := standing(t, node)
+	s := memberState(t, node)
 	return s != messages.StandingState_STANDING_STATE_LEAVING && s != messages.StandingState_STANDING_STATE_DEAD
 }
 
@@ -57,7 +57,7 @@ func (w *World) takes(t *messages.Table, node string) bool {
 func (w *World) movesOpen(t *messages.Table) string {
 	eligible := 0
 	for _, m := range t.GetMembers() {
-		if w.takes(t, m.GetNodeId()) && standing(t, m.GetNodeId()) != messages.StandingState_STANDING_STATE_QUARANTINED {
+		if w.takes(t, m.GetNodeId()) && memberState(t, m.GetNodeId()) != messages.StandingState_STANDING_STATE_QUARANTINED {
 			eligible++
 		}
 	}
@@ -68,17 +68,17 @@ func (w *World) movesOpen(t *messages.Table) string {
 			return fmt.Sprintf("the group of partition %d is splitting", p)
 		}
 		if len(a.GetTarget()) > 0 {
-			return fmt.Sprintf("partition %d is on its way from %v to %v", p, a.GetReplicas(), a.GetTarget())
+			return fmt.Sprintf("partition %d is moving from %v to %v", p, a.GetReplicas(), a.GetTarget())
 		}
 		if len(a.GetReplicas()) != want {
 			return fmt.Sprintf("partition %d has %d replicas; with %d nodes that take replicas it should have %d", p, len(a.GetReplicas()), eligible, want)
 		}
 		for _, r := range a.GetReplicas() {
 			if !w.takes(t, r.GetNodeId()) {
-				return fmt.Sprintf("partition %d counts on replica %d on %s, which is lost or leaves", p, r.GetReplicaId(), r.GetNodeId())
+				return fmt.Sprintf("partition %d counts on replica %d on %s, which is lost or leaving", p, r.GetReplicaId(), r.GetNodeId())
 			}
-			if h := w.byID(r.GetNodeId()); w.ring.held[tombID{h.store, p}] != r.GetReplicaId() {
-				return fmt.Sprintf("partition %d counts on replica %d on node %d, which has replica %d", p, r.GetReplicaId(), h.index, w.ring.held[tombID{h.store, p}])
+			if h := w.byID(r.GetNodeId()); w.ring.held[groupOnDisk{h.store, p}] != r.GetReplicaId() {
+				return fmt.Sprintf("partition %d counts on replica %d on node %d, which has replica %d", p, r.GetReplicaId(), h.index, w.ring.held[groupOnDisk{h.store, p}])
 			}
 		}
 	}
@@ -92,9 +92,9 @@ func (w *World) leftovers(t *messages.Table) string {
 			continue
 		}
 		for p := range uint64(len(t.GetAssignments())) {
-			id := w.ring.held[tombID{h.store, p}]
+			id := w.ring.held[groupOnDisk{h.store, p}]
 			if id != 0 && !slices.Contains(replicaIDs(t.GetAssignments()[p].GetReplicas()), id) {
-				return fmt.Sprintf("node %d still has replica %d of partition %d", h.index, id, p)
+				return fmt.Sprintf("node %d still has replica %d of group %d", h.index, id, p)
 			}
 		}
 	}

@@ -15,14 +15,14 @@ import (
 // draw in one of them does not change the others.
 type streams struct {
 	schedule *mathrand.Rand // which runnable actor is next, how ties are broken
-	network  *mathrand.Rand // fates and delays of messages
+	network  *mathrand.Rand // losses and delays of messages
 	disk     *mathrand.Rand // how long a sync takes
 	crash    *mathrand.Rand // what survives a power loss, which fault points fire
 	faults   *mathrand.Rand // which faults happen, when and to whom
 	workload *mathrand.Rand // what clients do
 	requests *mathrand.Rand // what Explore generates
 	clocks   *mathrand.Rand // how the nodes' clocks are wrong
-	works    *mathrand.Rand // how long works take
+	tasks    *mathrand.Rand // how long tasks take
 	moves    *mathrand.Rand // which nodes come and go
 	workers  *mathrand.Rand // which turns run outside the loop, and how long they take
 	entropy  *mathrand.Rand // stands in for the machine's source of randomness
@@ -42,7 +42,7 @@ func newStreams(seed, shuffle uint64) streams {
 		workload: stream(shuffled, "workload"),
 		requests: stream(shuffled, "requests"),
 		clocks:   stream(shuffled, "clocks"),
-		works:    stream(shuffled, "works"),
+		tasks:    stream(shuffled, "works"),
 		moves:    stream(seed, "moves"),
 		workers:  stream(shuffled, "workers"),
 		entropy:  stream(shuffled, "entropy"),
@@ -71,8 +71,8 @@ func chance(r *mathrand.Rand, p float64) bool {
 // timeouts, is global.
 var entropyLock sync.Mutex
 
-// seizeEntropy replaces the process's source of randomness by r until release is called.
-func seizeEntropy(r *mathrand.Rand) (release func()) {
+// replaceEntropy replaces the process's source of randomness by r until release is called.
+func replaceEntropy(r *mathrand.Rand) (release func()) {
 	entropyLock.Lock()
 	before := rand.Reader
 	rand.Reader = &entropy{from: r}

@@ -242,7 +242,7 @@ func stageTableChanges(seed uint64) (Config, func(w *World)) {
 		added := w.AddNode()
 		c, states := w.Client(), []messages.StandingState{messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_UNSPECIFIED}
 		for n := 0; !w.met("ring owner: refused"); n++ {
-			if n%500 == 499 && w.Placed() == "" && added < nodesMost {
+			if n%500 == 499 && w.Placed() == "" && added < nodesMax {
 				added = w.AddNode() // the moves have ended
 			}
 			// Whether it is taken does not matter.

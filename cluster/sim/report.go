@@ -104,7 +104,7 @@ func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 
 func pictureName(actor actors.ActorID) string { return strings.Map(fileRune, actor.String()) }
 
-// fileRune replaces characters that do not belong into a file name.
+// fileRune replaces characters that are not safe in a file name.
 func fileRune(r rune) rune {
 	if r == '/' || r == os.PathSeparator || r < ' ' {
 		return '-'

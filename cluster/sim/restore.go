@@ -35,7 +35,7 @@ func (w *World) restore() {
 	}
 	c := w.newClient(w.director)
 	id := b.Manifest().GetId()
-	w.there = w.committed.Expect(b)
+	w.restoredKeys = w.committed.Expect(b)
 	err := w.mark(c, &messages.RestoreRequest{Backup: id})
 	epoch := w.ring.table.GetEpoch()
 	for p := uint64(1); err == nil && p <= uint64(w.cfg.Partitions); p++ {

@@ -75,7 +75,8 @@ func (w *World) requireIdle(limit time.Duration) bool {
 }
 
 const (
-	// jumpMax limits one jump of the clocks, advanceMax all jumps of a run.
+	// jumpMax limits one jump of the clocks; it is more than a year, so that yearly timers fire.
+	// advanceMax limits all jumps of a run, to stay far from the end of the clocks' range.
 	jumpMax    = 400 * 24 * time.Hour
 	advanceMax = 50 * jumpMax
 	// timerRounds limits how many timers in a row the end of a run waits for.

@@ -36,14 +36,14 @@ func shrink(cfg Config, body func(w *World), tries int, launch launcher, patienc
 	}
 	s.cfg.failFast = false
 	r := run(s.cfg, body, launch)
-	for tries := 0; r.OK() && !s.best.OK() && tries < ordersMost; tries++ {
+	for tries := 0; r.OK() && !s.best.OK() && tries < ordersMax; tries++ {
 		r = run(s.cfg, body, launch) // handlers that are not deterministic fail only sometimes
 	}
 	return s.cfg, r
 }
 
-// ordersMost is the number of orders in which a smaller run is tried.
-const ordersMost = 3
+// ordersMax is the number of orders in which a smaller run is tried.
+const ordersMax = 3
 
 // shrinker searches for a smaller run that fails.
 type shrinker struct {
@@ -76,7 +76,7 @@ func (s *shrinker) run() {
 // fails reports whether a smaller run violates the same guarantee; then it is the best so
 // far.
 func (s *shrinker) fails(smaller Config) bool {
-	for order := range ordersMost {
+	for order := range ordersMax {
 		if order > 0 {
 			s.shuffles++
 			smaller.Shuffle = s.shuffles

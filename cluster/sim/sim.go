@@ -110,7 +110,7 @@ func run(cfg Config, body func(w *World), launch launcher) *Result {
 		w.violate("the configuration is valid", "%v", invalid)
 		return w.result()
 	}
-	release := seizeEntropy(w.rng.entropy)
+	release := replaceEntropy(w.rng.entropy)
 	defer release()
 	apart := 200 * time.Millisecond
 	if cfg.Expect < cfg.Nodes {

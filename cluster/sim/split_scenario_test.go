@@ -196,7 +196,7 @@ func TestOneNodeIsCutOffFromRingOwner(t *testing.T) {
 			if !w.hosts[owner].masters[0] {
 				t.Errorf("seed %d: the ring has another owner; the test proves nothing", seed)
 			}
-			if s := standing(w.ring.table, w.NodeID(other)); s != messages.StandingState_STANDING_STATE_UNSPECIFIED {
+			if s := memberState(w.ring.table, w.NodeID(other)); s != messages.StandingState_STANDING_STATE_UNSPECIFIED {
 				t.Errorf("seed %d: a node that only the ring owner cannot hear is %v", seed, s)
 			}
 		})

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// shrinkRuns and shrinkTime limit the search for a smaller failing run.
+// shrinkRuns and shrinkTime limit the search for a smaller failing run, so that a failure is
+// reported promptly.
 const (
 	shrinkRuns = 200
 	shrinkTime = 30 * time.Second

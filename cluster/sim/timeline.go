@@ -18,9 +18,9 @@ import (
 // line is one line of the log.
 type line struct {
 	at time.Duration
-	// whom is the partition that the line is about, or everybody, or details.
-	whom uint64
-	text string
+	// partition is the partition that the line is about, or everybody, or details.
+	partition uint64
+	text      string
 }
 
 const (
@@ -64,7 +64,7 @@ func (r *Result) events() []*sequence.Event {
 		}
 	}
 	for _, l := range r.lines {
-		if l.at <= until && (l.whom == everybody || l.whom == partition) && !strings.HasPrefix(l.text, violation) {
+		if l.at <= until && (l.partition == everybody || l.partition == partition) && !strings.HasPrefix(l.text, violation) {
 			events = append(events, &sequence.Event{At: l.at, Text: l.text})
 		}
 	}

@@ -67,10 +67,10 @@ func (wa *Watcher) check(list *messages.EventList) {
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):
-			wa.w.violate("watchers miss no event", "partition %d, %s %s: event %v of %s is not among the %d behind %v and up to %v",
+			wa.w.violate("watchers miss no event", "partition %d, %s %s: event %v of %s is not among the %d after %v and up to %v",
 				wa.partition, wa.kind, wa.key, want[i].Position, want[i].By.Place(), len(got), after, list.GetNext())
 		case i >= len(want) || comparePositions(want[i].Position, got[i].GetPosition()) != 0 || !want[i].Equal(got[i]):
-			wa.w.violate("watchers see committed events, in order", "partition %d, %s %s: got %v, number %d behind %v and up to %v; it is not committed so, or not the next",
+			wa.w.violate("watchers see committed events, in order", "partition %d, %s %s: got %v, number %d after %v and up to %v; it differs from the committed event, or is not the next one",
 				wa.partition, wa.kind, wa.key, got[i], i, after, list.GetNext())
 		default:
 			continue

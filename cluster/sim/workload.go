@@ -69,7 +69,7 @@ func (c *Client) Pick(kind string, n int) actors.ActorID {
 		k.generation[i]++
 	}
 	k.uses[i]++
-	if there := c.w.there[kind]; k.generation[i] == 0 && i < len(there) {
+	if there := c.w.restoredKeys[kind]; k.generation[i] == 0 && i < len(there) {
 		return actors.ActorID{Kind: kind, Key: there[i]}
 	} else if k.generation[i] == 0 {
 		return actors.ActorID{Kind: kind, Key: fmt.Sprintf("a%d", i)}

@@ -87,8 +87,8 @@ type World struct {
 	// ahead is the largest lead of a partition's time over the true time, frozen is when
 	// the clocks were stopped.
 	ahead, frozen int64
-	// there are the keys of the backup's actors, by kind.
-	there map[string][]string
+	// restoredKeys are the keys of the backup's actors, by kind.
+	restoredKeys map[string][]string
 	// epoch is when virtual time begins, in nanoseconds since 1970.
 	epoch int64
 	// advanced is the sum of the jumps of all clocks, which epoch includes.
@@ -123,7 +123,7 @@ func newWorld(cfg Config, launch launcher) *World {
 	w := &World{
 		cfg: cfg, rng: newStreams(cfg.Seed, cfg.Shuffle), trace: xxhash.New(), keyed: map[keyedRequest]bool{}, turnTimes: map[string]time.Duration{},
 		points: map[string]int{}, fallible: map[string]int{}, failed: map[string]int{}, probes: map[string]int{}, claims: map[[2]uint64]string{}, keys: map[string]*actorPool{},
-		newestMaster: map[uint64]int64{}, launch: launch, steps: map[string]int{}, movePoints: map[string]bool{}, epoch: startOfTime, there: map[string][]string{},
+		newestMaster: map[uint64]int64{}, launch: launch, steps: map[string]int{}, movePoints: map[string]bool{}, epoch: startOfTime, restoredKeys: map[string][]string{},
 	}
 	if cfg.Backup != nil {
 		w.epoch = cfg.Backup.Manifest().GetTime()
@@ -262,8 +262,8 @@ func (w *World) note(e *event) {
 func (w *World) log(format string, args ...any) { w.logOf(everybody, format, args...) }
 
 // logOf adds a line about one partition, or a detail.
-func (w *World) logOf(whom uint64, format string, args ...any) {
-	l := line{at: time.Duration(w.now), whom: whom, text: fmt.Sprintf(format, args...)}
+func (w *World) logOf(partition uint64, format string, args ...any) {
+	l := line{at: time.Duration(w.now), partition: partition, text: fmt.Sprintf(format, args...)}
 	if len(w.lines) < linesMax {
 		w.lines = append(w.lines, l)
 	} else {

@@ -7,8 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// lookEvery is how often the limit is checked while a compaction waits.
-const lookEvery = 100 * time.Millisecond
+// checkInterval is how often the limit is checked while a compaction waits.
+const checkInterval = 100 * time.Millisecond
 
 // spacePause is how long no compaction starts after one did not fit on the disk.
 const spacePause = 10 * time.Second
@@ -59,7 +59,7 @@ func (c *compactions) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 	granted, handle := c.ConcurrencyLimitScheduler.TrySchedule()
 	if !granted {
 		c.db.waits.Store(true)
-		c.look.Reset(lookEvery)
+		c.look.Reset(checkInterval)
 	}
 	return granted, handle
 }
@@ -83,7 +83,7 @@ func (c *compactions) grant() {
 		place.Done()
 	}
 	if !free || c.db.waits.Load() {
-		c.look.Reset(lookEvery)
+		c.look.Reset(checkInterval)
 	}
 }
 

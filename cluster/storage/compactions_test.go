@@ -49,7 +49,7 @@ func TestCompactionLimit(t *testing.T) {
 
 		// Two more are allowed, without a notification.
 		db.allowed.Store(2)
-		time.Sleep(lookEvery)
+		time.Sleep(checkInterval)
 		synctest.Wait()
 		if got := db.begun.Load(); got != 1 {
 			t.Errorf("%d compactions started after the limit rose by one, want 1", got)

@@ -1,5 +1,5 @@
-// Package storage stores all durable data of a node, in one Pebble store for all its
-// partitions.
+// Package storage is part of the engine: it stores all durable data of a node, in one Pebble
+// store for all its partitions.
 //
 // It guarantees:
 //

@@ -34,19 +34,19 @@ func NewFaultyDisk() *FaultyDisk {
 }
 
 // Set changes the disk's faults; the zero value removes them.
-func (a *FaultyDisk) Set(to DiskFaults) { a.faults.Store(&to) }
+func (d *FaultyDisk) Set(to DiskFaults) { d.faults.Store(&to) }
 
 // writable returns the error of a write.
-func (a *FaultyDisk) writable(name string) error {
-	if a.faults.Load().Full {
+func (d *FaultyDisk) writable(name string) error {
+	if d.faults.Load().Full {
 		return &os.PathError{Op: "write", Path: name, Err: syscall.ENOSPC}
 	}
 	return nil
 }
 
 // syncable delays a sync and returns its error.
-func (a *FaultyDisk) syncable(name string) error {
-	now := a.faults.Load()
+func (d *FaultyDisk) syncable(name string) error {
+	now := d.faults.Load()
 	if now.Slow > 0 {
 		time.Sleep(now.Slow)
 	}
@@ -57,36 +57,36 @@ func (a *FaultyDisk) syncable(name string) error {
 }
 
 // opened wraps a file that was opened for writing.
-func (a *FaultyDisk) opened(name string, f vfs.File, err error) (vfs.File, error) {
+func (d *FaultyDisk) opened(name string, f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &faultyFile{File: f, disk: a, name: name}, nil
+	return &faultyFile{File: f, disk: d, name: name}, nil
 }
 
 // Create implements vfs.FS.
-func (a *FaultyDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	if err := a.writable(name); err != nil {
+func (d *FaultyDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if err := d.writable(name); err != nil {
 		return nil, err
 	}
-	f, err := a.FS.Create(name, category)
-	return a.opened(name, f, err)
+	f, err := d.FS.Create(name, category)
+	return d.opened(name, f, err)
 }
 
 // ReuseForWrite implements vfs.FS.
-func (a *FaultyDisk) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	f, err := a.FS.ReuseForWrite(oldname, newname, category)
-	return a.opened(newname, f, err)
+func (d *FaultyDisk) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := d.FS.ReuseForWrite(oldname, newname, category)
+	return d.opened(newname, f, err)
 }
 
 // OpenReadWrite implements vfs.FS.
-func (a *FaultyDisk) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
-	f, err := a.FS.OpenReadWrite(name, category, opts...)
-	return a.opened(name, f, err)
+func (d *FaultyDisk) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
+	f, err := d.FS.OpenReadWrite(name, category, opts...)
+	return d.opened(name, f, err)
 }
 
 // Unwrap implements vfs.FS.
-func (a *FaultyDisk) Unwrap() vfs.FS { return a.FS }
+func (d *FaultyDisk) Unwrap() vfs.FS { return d.FS }
 
 // faultyFile is a file that was opened for writing.
 type faultyFile struct {

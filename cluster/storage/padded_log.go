@@ -5,7 +5,7 @@ import "github.com/cockroachdb/pebble/v2/vfs"
 const (
 	// paddingBytes is how many zeros a log gets at a time.
 	paddingBytes = 256 << 10
-	// smallSync is the most that a sync may add for padding to pay off: padded bytes are written twice.
+	// smallSync is the largest sync for which padding pays off: padded bytes are written twice.
 	smallSync = 16 << 10
 	// unpaddedSyncs small syncs come before any padding, so a padded log always has a durable record.
 	unpaddedSyncs = 16

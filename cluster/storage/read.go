@@ -156,26 +156,26 @@ type views struct {
 
 func newViews() views { return views{open: map[*view]struct{}{}} }
 
-func (s *views) add(v *view) {
-	s.mu.Lock()
-	s.open[v] = struct{}{}
-	s.mu.Unlock()
+func (vs *views) add(v *view) {
+	vs.mu.Lock()
+	vs.open[v] = struct{}{}
+	vs.mu.Unlock()
 }
 
-func (s *views) remove(v *view) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, found := s.open[v]
-	delete(s.open, v)
+func (vs *views) remove(v *view) bool {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	_, found := vs.open[v]
+	delete(vs.open, v)
 	return found
 }
 
 // closeAll is called when the store is no longer in use.
-func (s *views) closeAll() {
-	for v := range maps.Keys(s.open) {
+func (vs *views) closeAll() {
+	for v := range maps.Keys(vs.open) {
 		_ = v.snapshot.Close() // it only fails if it is closed twice, which remove prevents
 	}
-	clear(s.open)
+	clear(vs.open)
 }
 
 // EstimateBytes returns the approximate disk usage of the rows with from <= key < to,

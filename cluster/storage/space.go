@@ -39,7 +39,7 @@ func (u usage) ballast() uint64 { return min(u.memTable, u.total/8) }
 // compactionFloor is the free space that compactions leave to the log and its flush.
 func (u usage) compactionFloor() uint64 { return u.unflushed + u.slack()/4 }
 
-// space judges a measurement. Deleted rows return their space only through a flush and
+// space evaluates a measurement. Deleted rows return their space only through a flush and
 // compactions, so the reserve has room for both.
 func (u usage) space(wasFull, hasBallast bool) Space {
 	s := Space{Free: u.free, Total: u.total, Reserve: u.slack() + u.unflushed + min(u.tables+u.unflushed, compactionRoom)}

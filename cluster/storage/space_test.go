@@ -72,7 +72,7 @@ func TestDeletionsMakeRoomOnFullDisk(t *testing.T) {
 			if err := write(t, s, true, put(key(written), strings.Repeat("v", 50_000))); err != nil {
 				t.Fatalf("the disk filled up before the store was full: %v", err)
 			}
-			pass(t, measureMost)
+			pass(t, measureMax)
 		}
 		if !warned || written < 100 {
 			t.Errorf("full after %d writes, warned before: %v; want a warning, and a third of the disk used", written, warned)

@@ -22,9 +22,9 @@ const ballastFile = "RESERVE"
 // The space is measured before writes at fillRate bytes a second could reach the reserve,
 // within these limits.
 const (
-	fillRate     = 1 << 30
-	measureLeast = 50 * time.Millisecond
-	measureMost  = time.Second
+	fillRate   = 1 << 30
+	measureMin = 50 * time.Millisecond
+	measureMax = time.Second
 )
 
 // reclaimPause is the least time between two attempts to return the space of deleted rows.
@@ -72,7 +72,7 @@ func (w *spaceWatch) stop() {
 func (w *spaceWatch) interval() time.Duration {
 	s := w.latest.Load()
 	distance := max(s.Free, s.Reserve) - min(s.Free, s.Reserve)
-	return max(measureLeast, time.Duration(min(float64(distance)/fillRate*float64(time.Second), float64(measureMost))))
+	return max(measureMin, time.Duration(min(float64(distance)/fillRate*float64(time.Second), float64(measureMax))))
 }
 
 func (w *spaceWatch) measure() (err error) {

@@ -13,8 +13,8 @@ const compactionOutput vfs.DiskWriteCategory = "pebble-compaction"
 // preallocateAbove is the free space from which logs may allocate their full size at once.
 const preallocateAbove = 4 << 30
 
-// sparingFS keeps work that can wait from taking the last free space, which would end the
-// store at its next write.
+// sparingFS stops work that can wait from using the last free space, which would end the store at
+// its next write.
 type sparingFS struct {
 	vfs.FS
 	dir         string

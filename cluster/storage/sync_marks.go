@@ -25,11 +25,11 @@ const (
 	logMarks   = (marksBytes-4)/markBytes - 1
 )
 
-// mark says that the file with a number is durable up to a length.
+// mark records that the file with a number is durable up to a length.
 type mark struct{ number, length uint64 }
 
-// syncMarks records how much of the manifest and the write-ahead logs was synced. Pebble
-// takes damage in these files for their end; the marks let verify tell the two apart.
+// syncMarks records how much of the manifest and the write-ahead logs was synced. Pebble takes
+// damage in these files for their end; the marks let verify distinguish the two.
 //
 // A log's mark is written after each sync and before the writes are acknowledged, but gets
 // no sync of its own. So it is exact after a stop or a crash of the process, and may be

@@ -1,5 +1,6 @@
-// Package timeline provides the part of a cluster's history that the ring's table lacks: stops,
-// failures, returns and restarts of nodes, changes of masters, and administrative actions.
+// Package timeline is part of the engine: it provides the part of a cluster's history that the
+// ring's table lacks: stops, failures, returns and restarts of nodes, changes of masters, and
+// administrative actions.
 //
 // These events matter most when the cluster has no majority and can commit nothing. Each node
 // therefore records what it sees by itself, and a reader merges the records of all that answer.

@@ -1,6 +1,6 @@
-// Package tracing exports the traces of requests to an OpenTelemetry collector. It implements
-// the tracers of the engine and of the API, which do not know OpenTelemetry. Package
-// clienttrace is its counterpart for programs with a Go client.
+// Package tracing is part of the engine: it exports the traces of requests to an OpenTelemetry
+// collector. It implements the tracers of the engine and of the API, which do not know
+// OpenTelemetry. Package clienttrace is its counterpart for programs with a Go client.
 //
 // A slow or unreachable collector delays nothing: spans wait in a queue of limited size, and
 // those that do not fit are dropped.

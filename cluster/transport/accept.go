@@ -35,7 +35,8 @@ func (t *Transport) accept() {
 			return
 		}
 		if err != nil {
-			// Probably out of file descriptors; other connections may release some.
+			// Probably out of file descriptors; other connections may release some. The delays
+			// are those of net/http.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			t.config.Logger.Error("cannot accept a link", "cause", err, "retry_in", delay)
 			pause(t.ctx, delay, nil)
@@ -57,15 +58,15 @@ func (t *Transport) admit(conn net.Conn) {
 	}
 	t.accepted++
 	t.running.Go(func() {
-		t.host(conn)
+		t.serveInbound(conn)
 		t.mu.Lock()
 		t.accepted--
 		t.mu.Unlock()
 	})
 }
 
-// host serves one accepted connection to its end.
-func (t *Transport) host(raw net.Conn) {
+// serveInbound serves one accepted connection until it ends.
+func (t *Transport) serveInbound(raw net.Conn) {
 	defer raw.Close()
 	in, err := t.handshake(raw)
 	if err != nil {

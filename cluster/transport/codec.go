@@ -39,7 +39,8 @@ const (
 
 	// nameMax limits an actor's name in bytes.
 	nameMax = 255
-	// namesMax limits the numbered names of a connection; further names are sent in full.
+	// namesMax limits the numbered names of a connection, and so the memory that a peer can
+	// claim; further names are sent in full.
 	namesMax = 4096
 )
 

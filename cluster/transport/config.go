@@ -122,8 +122,8 @@ type Config struct {
 	// Heartbeat is how often a lane proves that it is alive. Default: 250 ms, a quarter
 	// of Silence, so that one late heartbeat has no effect.
 	Heartbeat time.Duration
-	// Silence is how long a peer may acknowledge nothing before it is down. Default: 1 s,
-	// about an election; a faster detection has no benefit.
+	// Silence is how long a peer may acknowledge nothing before it is down. Default: 1 s, about
+	// an election; faster detection has no benefit.
 	Silence time.Duration
 	// DialTimeout limits one attempt to connect. Default: 1 s.
 	DialTimeout time.Duration

@@ -17,7 +17,7 @@ func (t *Transport) Disconnect(rejected func(*x509.Certificate) bool) {
 	}
 }
 
-// connections returns those of all links, accepted and dialed.
+// connections returns the connections of all links, accepted and dialed.
 func (t *Transport) connections() []net.Conn {
 	var all []net.Conn
 	t.mu.Lock()

@@ -17,12 +17,15 @@ import (
 //	"RMLK" | length (4 bytes, big endian) | messages.LinkHello
 const (
 	helloMagic = "RMLK"
-	// helloMax limits a hello in bytes.
+	// helloMax limits a hello in bytes. Most of a hello is the names of message types and
+	// behaviors.
 	helloMax = 64 << 10
 	// protocolNow and protocolMin are the supported protocol versions.
 	protocolNow = 1
 	protocolMin = 1
 
+	// instanceSize is the length of the random ID of a process. helloTextMax limits the texts in
+	// a hello, which appear in logs.
 	instanceSize = 16
 	helloTextMax = 256
 )
@@ -124,7 +127,7 @@ func checkHello(h *messages.LinkHello) error {
 type refusal struct {
 	code   messages.LinkRefusalCode
 	reason string
-	// answer is what the other side learns; default: reason.
+	// answer is the reason that the other side gets; default: reason.
 	answer string
 }
 

@@ -7,7 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// chunkSize is the size of a queue's chunks. Larger envelopes get their own chunk.
+// chunkSize is the size of a queue's chunks: large enough that a write usually needs only one.
+// Larger envelopes get their own chunk.
 const chunkSize = 256 << 10
 
 // chunkPool reuses chunks among the queues of a transport.

@@ -11,9 +11,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// patience is how many times Config.Silence an accepted connection may be silent. Our own
-// link determines the peer's state; this only releases the resources of a lost peer.
-const patience = 5
+// inboundSilenceFactor is how many times Config.Silence an accepted connection may be silent. Our
+// own link determines the peer's state; this only releases the resources of a lost peer.
+const inboundSilenceFactor = 5
 
 // receive delivers the messages of an accepted connection until it breaks.
 func (t *Transport) receive(in *inbound) error {
@@ -108,8 +108,9 @@ func (r *receiver) sender(name string) *actor.PID {
 	return pid
 }
 
-// acknowledger reads a connection, and reports to the other side that bytes arrive: by
-// answering pings, and without a ping if pings are delayed behind other bytes.
+// acknowledger reads a connection, and reports to the other side that bytes arrive: by answering
+// pings, and without a ping if pings are delayed behind other bytes. That takes one and a half
+// heartbeats, so a punctual ping always comes first.
 type acknowledger struct {
 	t    *Transport
 	conn net.Conn
@@ -124,7 +125,7 @@ func (a *acknowledger) Read(b []byte) (int, error) {
 	if a.now.IsZero() {
 		a.now = time.Now()
 	}
-	a.conn.SetReadDeadline(a.now.Add(patience * a.t.config.Silence))
+	a.conn.SetReadDeadline(a.now.Add(inboundSilenceFactor * a.t.config.Silence))
 	n, err := a.conn.Read(b)
 	a.now = time.Now()
 	if err == nil && a.now.Sub(a.last) >= a.t.config.Heartbeat*3/2 {

@@ -94,7 +94,8 @@ func (r *recordReader) readLarge(length int) ([]byte, error) {
 	return b, nil
 }
 
-// largeKept is the largest buffer that a connection keeps for reuse.
+// largeKept is the largest buffer that a connection keeps for reuse. It matches the largest raft
+// batch; larger records are too rare to hold memory for.
 const largeKept = 4 << 20
 
 // appendRecord appends a record whose body is one varint.

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// serve writes the lane's queue to a connection until it breaks. This goroutine writes
-// envelopes and pings, another one reads acknowledgements. The peer acknowledges several
-// times per Config.Silence that bytes arrive, however busy it is. So a slow peer differs
-// from a dead one.
+// serve writes the lane's queue to a connection until it breaks. This goroutine writes envelopes
+// and pings, another one reads acknowledgements. The peer acknowledges several times per
+// Config.Silence that bytes arrive, however busy it is. That distinguishes a slow peer from a
+// dead one.
 func (l *lane) serve(k *link) error {
 	l.setLink(k)
 	defer k.conn.Close()
@@ -64,6 +64,8 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 		buffers := make(net.Buffers, 0, len(b.chunks)+1)
 		next := beat
 		if len(b.chunks) > 0 {
+			// Longer than a heartbeat, but the ping's answer can still arrive before the silence
+			// counts as a failure.
 			next = l.t.config.Silence * 3 / 5
 		}
 		if now := time.Now(); alone || now.Sub(pinged) >= beat {
@@ -105,6 +107,7 @@ func (l *lane) writeBatch(conn net.Conn, b batch, buffers net.Buffers) error {
 // the connection.
 func (l *lane) readAcks(conn net.Conn, ping *pinger) error {
 	defer conn.Close()
+	// An acknowledgement has at most 12 bytes.
 	r := newRecordReader(conn, 64, 64)
 	for {
 		conn.SetReadDeadline(time.Now().Add(l.t.config.Silence))

@@ -48,8 +48,8 @@ type Transport struct {
 	done  atomic.Bool
 }
 
-// Start starts to listen, and to serve the remote PIDs of the actor system. An actor
-// system can have only one transport in its life.
+// Start starts to listen, and to serve the remote PIDs of the actor system. An actor system can
+// only ever have one transport.
 func Start(config Config) (*Transport, error) {
 	config, err := config.withDefaults()
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package english forms the plurals in messages for people.
+// Package english forms the plurals in human-readable messages.
 package english
 
 import (

@@ -1,4 +1,4 @@
-// Package files reads text files as people save them, and replaces files atomically.
+// Package files reads text files in UTF-8 or UTF-16, and replaces files atomically.
 package files
 
 import (
@@ -21,7 +21,8 @@ func ReadText(name string) ([]byte, error) {
 	return io.ReadAll(Text(f))
 }
 
-// Text converts UTF-8 and UTF-16 text to UTF-8 without a byte order mark. The text must begin with an ASCII character, which identifies UTF-16 even without the mark.
+// Text converts UTF-8 and UTF-16 text to UTF-8 without a byte order mark. The text must begin
+// with an ASCII character, which identifies UTF-16 even without the mark.
 func Text(from io.Reader) io.Reader {
 	text := bufio.NewReader(from)
 	head, _ := text.Peek(3) // the first read returns the error

@@ -1,6 +1,6 @@
-// Package directory looks into partitions for the Go client and for a node's API: it
-// reads single actors and request outcomes, lists the actors of a kind, and merges the
-// events of all partitions into one stream.
+// Package directory is part of the engine: it queries partitions for the Go client and for a
+// node's API. It reads single actors and request outcomes, lists the actors of a kind, and merges
+// the events of all partitions into one stream.
 package directory
 
 import (
@@ -29,8 +29,8 @@ type Reader struct {
 	Budget *WatchBudget
 }
 
-// Freshness says how old the state behind an answer may be. With the zero value, the
-// answer reflects every command acknowledged before.
+// Freshness limits how old the state of an answer may be. With the zero value, the answer
+// reflects every command acknowledged before.
 type Freshness struct {
 	MaxLagMillis uint32
 	// MinIndex is a log entry that the state must include. It needs MaxLagMillis.

@@ -54,8 +54,8 @@ type fetcher struct {
 	*feed
 	// answers has room for an answer of each partition.
 	answers chan answer
-	// behind are the reads that wait for room, oldest first.
-	behind []step
+	// waiting are the reads that wait for room, oldest first.
+	waiting []step
 	// reads, held and reserved count the reads that were sent but are not emitted, their sizes,
 	// and their part of the budget.
 	reads, held, reserved int
@@ -79,15 +79,15 @@ func (f *feed) fetch(ctx context.Context) *fetcher {
 }
 
 // close returns the budget, and drops the answers: polls in flight still refer to their channel.
-func (x *fetcher) close() {
-	x.reader.Budget.Release(x.reserved)
-	for len(x.answers) > 0 {
-		<-x.answers
+func (f *fetcher) close() {
+	f.reader.Budget.Release(f.reserved)
+	for len(f.answers) > 0 {
+		<-f.answers
 	}
 }
 
 // send starts a request, and calls done at its end. Any goroutine may call it.
-func (x *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents, done func()) {
+func (f *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents, done func()) {
 	if ctx.Err() != nil {
 		done()
 		return
@@ -95,66 +95,66 @@ func (x *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents,
 	watch.After = s.from.message()
 	timeout := pollGrace
 	if s.size == 0 {
-		timeout += x.request.Wait
+		timeout += f.request.Wait
 	}
-	x.reader.submit(ctx, x.call(s.slot, watch, timeout), func(r *messages.Reply) {
+	f.reader.submit(ctx, f.call(s.slot, watch, timeout), func(r *messages.Reply) {
 		if ctx.Err() == nil {
-			x.answers <- answer{s, r}
+			f.answers <- answer{s, r}
 		}
 		done()
 	})
 }
 
-func (x *fetcher) poll(ctx context.Context, s step) {
-	share := min(pollBytes/len(x.offsets), SmallReadBytes)
-	x.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(share), Strict: true, WaitMs: uint32(x.request.Wait.Milliseconds())}, func() {})
+func (f *fetcher) poll(ctx context.Context, s step) {
+	share := min(pollBytes/len(f.offsets), SmallReadBytes)
+	f.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(share), Strict: true, WaitMs: uint32(f.request.Wait.Milliseconds())}, func() {})
 }
 
 // advance plans the request that follows a successful one.
-func (x *fetcher) advance(ctx context.Context, last step, list *messages.EventList) {
+func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventList) {
 	s := step{slot: last.slot, from: offsetOf(list.GetNext()), next: int(list.GetNextBytes())}
 	// An answer that ends within an entry was cut short, perhaps among events of other actors.
 	if s.next == 0 && (s.from == last.from || s.from.number == math.MaxUint32) {
-		x.poll(ctx, s)
+		f.poll(ctx, s)
 		return
 	}
 	if s.size = SmallReadBytes; last.size > 0 {
 		s.size = largeRead
 	}
-	x.behind = append(x.behind, s)
-	x.startReads(ctx)
+	f.waiting = append(f.waiting, s)
+	f.startReads(ctx)
 }
 
 // retry polls a partition after a request has failed.
-func (x *fetcher) retry(ctx context.Context, last step) {
+func (f *fetcher) retry(ctx context.Context, last step) {
 	s := step{slot: last.slot, from: last.from, pause: min(max(2*last.pause, pauseMin), pauseMax)}
-	time.AfterFunc(jitter(s.pause), func() { x.poll(ctx, s) })
+	time.AfterFunc(jitter(s.pause), func() { f.poll(ctx, s) })
 }
 
 // startReads sends the reads that there is room for. There is always room for one.
-func (x *fetcher) startReads(ctx context.Context) {
-	for len(x.behind) > 0 && x.reads < readsMax {
-		s := x.behind[0]
-		if s.size = max(s.size, s.next); x.reads > 0 && x.held+s.size > readAhead {
+func (f *fetcher) startReads(ctx context.Context) {
+	for len(f.waiting) > 0 && f.reads < readsMax {
+		s := f.waiting[0]
+		if s.size = max(s.size, s.next); f.reads > 0 && f.held+s.size > readAhead {
 			return
 		}
-		if x.reader.Budget.Reserve(s.size) {
+		if f.reader.Budget.Reserve(s.size) {
 			s.reserved = s.size
-		} else if s.size = max(SmallReadBytes, s.next); x.reads > 0 && x.held+s.size > 2*SmallReadBytes {
+		} else if s.size = max(SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*SmallReadBytes {
 			return
 		}
-		x.behind = x.behind[1:]
-		x.reads, x.held, x.reserved = x.reads+1, x.held+s.size, x.reserved+s.reserved
-		x.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(s.size)}, func() {})
+		f.waiting = f.waiting[1:]
+		f.reads, f.held, f.reserved = f.reads+1, f.held+s.size, f.reserved+s.reserved
+		f.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(s.size)}, func() {})
 	}
 }
 
 // finish frees the room of a step whose answer was emitted.
-func (x *fetcher) finish(ctx context.Context, s step) {
+func (f *fetcher) finish(ctx context.Context, s step) {
 	if s.size == 0 {
 		return
 	}
-	x.reader.Budget.Release(s.reserved)
-	x.reads, x.held, x.reserved = x.reads-1, x.held-s.size, x.reserved-s.reserved
-	x.startReads(ctx)
+	f.reader.Budget.Release(s.reserved)
+	f.reads, f.held, f.reserved = f.reads-1, f.held-s.size, f.reserved-s.reserved
+	f.startReads(ctx)
 }

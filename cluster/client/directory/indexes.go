@@ -33,7 +33,7 @@ type Index struct {
 	// Name is the names of the fields, separated by commas.
 	Name  string `json:"name"`
 	State string `json:"state"`
-	// Detail explains a state other than ready, for humans.
+	// Detail is a human-readable explanation of a state other than ready.
 	Detail          string `json:"detail,omitempty"`
 	ReadyPartitions int    `json:"ready_partitions"`
 	Partitions      int    `json:"partitions"`

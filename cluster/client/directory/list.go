@@ -77,8 +77,8 @@ func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Fresh
 	return list, nil
 }
 
-// eachPartition calls ask for many partitions in parallel and returns the first error.
-// On an error it calls cancel, which is to end the other calls.
+// eachPartition calls ask for many partitions in parallel and returns the first error. On an
+// error it calls cancel, which should end the other calls.
 func eachPartition(count uint64, ask func(i uint64) error, cancel func()) error {
 	var (
 		running sync.WaitGroup

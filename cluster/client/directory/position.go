@@ -58,7 +58,7 @@ func encodePosition(partition uint64, offsets []offset) actors.Position {
 
 // decodePosition reads the text that encodePosition returned.
 func decodePosition(text actors.Position) (partition uint64, offsets []offset, err error) {
-	malformed := errors.New("this version of ringmaster gave out no such position")
+	malformed := errors.New("this version of ringmaster never returns such a position")
 	if len(text) > positionBytesMax {
 		return 0, nil, fmt.Errorf("it has %d bytes, the limit is %d", len(text), positionBytesMax)
 	}

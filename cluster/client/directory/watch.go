@@ -32,7 +32,7 @@ type WatchItem struct {
 	Event *messages.EventRow
 	// Gap reports that events before the following ones were deleted.
 	Gap bool
-	// Note says, for humans, why a partition sends no events for now.
+	// Note is a human-readable reason why a partition sends no events for now.
 	Note string
 	// Partition is where the event, gap or note comes from; 0 for a keepalive.
 	Partition uint64

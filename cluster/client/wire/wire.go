@@ -1,5 +1,5 @@
-// Package wire is the format of the link between the Go client and a node. A client
-// opens a link by upgrading an HTTP/1.1 connection: GET [LinkPath] with
+// Package wire is part of the engine: it defines the format of the link between the Go client and
+// a node. A client opens a link by upgrading an HTTP/1.1 connection: GET [LinkPath] with
 // "Upgrade: [LinkProtocol]". From then on both sides send frames:
 //
 //	+-----------------+--------------------------------+
@@ -32,8 +32,8 @@ const (
 // SessionBytes is the length of the session ID in a client's request IDs.
 const SessionBytes = 16
 
-// KeyRequestID returns the request ID that an idempotency key stands for. The key
-// counts within one actor: another actor's request under the same key has another ID.
+// KeyRequestID returns the request ID that an idempotency key stands for. The key is scoped to
+// one actor: another actor's request under the same key has another ID.
 func KeyRequestID(kind, key, idempotencyKey string) *messages.RequestID {
 	h := sha256.New()
 	for _, part := range []string{kind, key, idempotencyKey} {

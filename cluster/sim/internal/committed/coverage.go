@@ -24,10 +24,10 @@ func (l *Log) cover(r *Turn) {
 	switch {
 	case r.timer != nil && m != nil:
 		c.Effects[coverage.Timer(kind, r.Method)]++
-	case r.work != nil:
-		c.Effects[coverage.Task(kind, r.work.GetName())]++
+	case r.task != nil:
+		c.Effects[coverage.Task(kind, r.task.GetName())]++
 		if m == nil {
-			c.Warnings[coverage.Task(kind, r.work.GetName())+" failed, and no command handled that"]++
+			c.Warnings[coverage.Task(kind, r.task.GetName())+" failed, and no command handled that"]++
 		}
 	case r.request != nil && r.Origin.Method != "":
 		send := coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)

@@ -57,8 +57,8 @@ func (l *Log) headline(r *Turn) string {
 		return fmt.Sprintf("restored: %s", r.Actor)
 	case r.request != nil:
 		cause = r.Origin.Actor.String()
-	case r.work != nil:
-		cause = "task " + r.work.GetName()
+	case r.task != nil:
+		cause = "task " + r.task.GetName()
 	}
 	what := "a turn of " + r.Actor.String() + " without a handler"
 	if m := l.method(r.Actor.Kind, r.Method); m != nil && !t.GetFenced() {

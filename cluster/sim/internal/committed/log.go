@@ -170,7 +170,7 @@ type Turn struct {
 	// request is the send that the turn handles; nil: it handles none.
 	request *messages.Send
 	timer   *messages.TimerChange
-	work    *messages.Work
+	task    *messages.Work
 	// claimed: a client's command was matched with this turn.
 	claimed bool
 	// restored: the record is a row of a backup, not a turn.

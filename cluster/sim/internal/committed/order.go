@@ -76,48 +76,48 @@ func classify(ops []*consistency.Op) (queries, numbered, plain []*consistency.Op
 }
 
 // place finds the turn of a command and compares the client's answer.
-func (x *orderProof) place(op *consistency.Op) error {
-	i := x.find(op)
+func (p *orderProof) place(op *consistency.Op) error {
+	i := p.find(op)
 	switch {
 	case i < 0 && op.Outcome == consistency.Acked:
 		return fmt.Errorf("%s was acknowledged but is not in the log", op)
 	case i < 0:
 		return nil // it never ran, and no client got an answer
 	case op.Outcome == consistency.Refused:
-		return fmt.Errorf("%s was refused but took effect: %s", op, x.path[i].Place())
+		return fmt.Errorf("%s was refused but took effect: %s", op, p.path[i].Place())
 	}
-	x.path[i].claimed = true
-	x.calls[i] = op.Call
+	p.path[i].claimed = true
+	p.calls[i] = op.Call
 	if op.Outcome == consistency.Unknown {
 		return nil
 	}
-	x.returns[i] = op.Return
-	if !x.answerMatches(op, i) {
-		return fmt.Errorf("%s got another answer than the log has: %s", op, x.path[i].Place())
+	p.returns[i] = op.Return
+	if !p.answerMatches(op, i) {
+		return fmt.Errorf("%s got an answer that differs from the log: %s", op, p.path[i].Place())
 	}
 	return nil
 }
 
 // answerMatches reports whether the client got the logged answer.
-func (x *orderProof) answerMatches(op *consistency.Op, i int) bool {
-	t := x.path[i].Message
+func (p *orderProof) answerMatches(op *consistency.Op, i int) bool {
+	t := p.path[i].Message
 	return op.Matches(consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()})
 }
 
 // find returns the position of a command's turn; -1: it has none.
-func (x *orderProof) find(op *consistency.Op) int {
-	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(x.log.Partitions))
+func (p *orderProof) find(op *consistency.Op) int {
+	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(p.log.Partitions))
 	for _, id := range op.Requests {
-		if r := x.log.asked[requestKey{partition, string(id.GetClient()), id.GetSequence()}]; r != nil && !r.Message.GetFenced() {
-			return slices.IndexFunc(x.path, func(m TurnState) bool { return m.Turn == r })
+		if r := p.log.asked[requestKey{partition, string(id.GetClient()), id.GetSequence()}]; r != nil && !r.Message.GetFenced() {
+			return slices.IndexFunc(p.path, func(m TurnState) bool { return m.Turn == r })
 		}
 	}
 	if len(op.Requests) > 0 || op.Outcome != consistency.Acked {
 		return -1
 	}
 	// The node that accepted the command numbered it; the receipt names the entry.
-	for i, m := range x.path {
-		if m.Index == op.Index && m.Message.GetDigest() == op.Digest() && m.Message.GetCause() == nil && !m.claimed && x.answerMatches(op, i) {
+	for i, m := range p.path {
+		if m.Index == op.Index && m.Message.GetDigest() == op.Digest() && m.Message.GetCause() == nil && !m.claimed && p.answerMatches(op, i) {
 			return i
 		}
 	}
@@ -125,26 +125,26 @@ func (x *orderProof) find(op *consistency.Op) int {
 }
 
 // order checks that no command comes before one that was answered when it was called.
-func (x *orderProof) order() error {
-	n := len(x.path)
-	x.latest, x.earliest = make([]int64, n), make([]int64, n+1)
+func (p *orderProof) order() error {
+	n := len(p.path)
+	p.latest, p.earliest = make([]int64, n), make([]int64, n+1)
 	newest := int64(0)
 	for i := range n {
-		if x.returns[i] < newest {
-			return fmt.Errorf("the command at %s was answered before an earlier one was called", x.path[i].Place())
+		if p.returns[i] < newest {
+			return fmt.Errorf("the command at %s was answered before an earlier one was called", p.path[i].Place())
 		}
-		newest = max(newest, x.calls[i])
-		x.latest[i] = newest
+		newest = max(newest, p.calls[i])
+		p.latest[i] = newest
 	}
-	x.earliest[n] = math.MaxInt64
+	p.earliest[n] = math.MaxInt64
 	for i := n - 1; i >= 0; i-- {
-		x.earliest[i] = min(x.earliest[i+1], x.returns[i])
+		p.earliest[i] = min(p.earliest[i+1], p.returns[i])
 	}
 	return nil
 }
 
 // queries places each query after the earliest possible command.
-func (x *orderProof) queries(queries []*consistency.Op) error {
+func (p *orderProof) queries(queries []*consistency.Op) error {
 	slices.SortFunc(queries, func(a, b *consistency.Op) int { return cmp.Compare(a.Call, b.Call) })
 	type placed struct {
 		returned int64
@@ -158,7 +158,7 @@ func (x *orderProof) queries(queries []*consistency.Op) error {
 			floor = max(floor, done[next].at)
 			next++
 		}
-		at, err := x.placeQuery(q, floor)
+		at, err := p.placeQuery(q, floor)
 		if err != nil {
 			return err
 		}
@@ -173,9 +173,9 @@ func (x *orderProof) queries(queries []*consistency.Op) error {
 }
 
 // placeQuery returns the first valid position of a query: the number of commands before it.
-func (x *orderProof) placeQuery(q *consistency.Op, floor int) (int, error) {
+func (p *orderProof) placeQuery(q *consistency.Op, floor int) (int, error) {
 	// Commands that were answered before the query was called come before it.
-	low, _ := slices.BinarySearchFunc(x.earliest[:len(x.path)], q.Call, func(r, call int64) int {
+	low, _ := slices.BinarySearchFunc(p.earliest[:len(p.path)], q.Call, func(r, call int64) int {
 		if r < call {
 			return -1
 		}
@@ -183,12 +183,12 @@ func (x *orderProof) placeQuery(q *consistency.Op, floor int) (int, error) {
 	})
 	low = max(low, floor)
 	at := low
-	for ; at <= len(x.path) && (at == 0 || x.latest[at-1] <= q.Return); at++ {
+	for ; at <= len(p.path) && (at == 0 || p.latest[at-1] <= q.Return); at++ {
 		state := &consistency.ActorState{}
 		if at > 0 {
-			state = x.path[at-1].State
+			state = p.path[at-1].State
 		}
-		if x.log.Explains(state, q) {
+		if p.log.Explains(state, q) {
 			return at, nil
 		}
 	}

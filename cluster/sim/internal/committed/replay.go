@@ -84,7 +84,7 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 			break
 		}
 	}
-	if ran == nil && r.work != nil && r.known { // the task gave another result when it ran again
+	if ran == nil && r.task != nil && r.known { // the task gave another result when it ran again
 		r.known = false
 		return l.rerun(b, before, r, payloads)
 	}
@@ -222,36 +222,36 @@ func (r *Turn) effectsText(b *actors.Behavior, encoded []byte) string {
 	if !ok || proto.Unmarshal(encoded, t) != nil {
 		return fmt.Sprintf("it does %x", encoded)
 	}
-	said := "it replies {" + consistency.MessageText(m.Reply, t.GetReply()) + "}"
+	text := "it replies {" + consistency.MessageText(m.Reply, t.GetReply()) + "}"
 	if t.GetRejection() != nil {
-		said = "it rejects with " + t.GetRejection().GetCode()
+		text = "it rejects with " + t.GetRejection().GetCode()
 	}
 	if t.GetState() != nil {
-		said += " and leaves {" + consistency.MessageText(b.State(), t.GetState().GetWhole()) + "}"
+		text += " and leaves {" + consistency.MessageText(b.State(), t.GetState().GetWhole()) + "}"
 	}
 	t.Reply, t.Rejection, t.State = nil, nil, nil
 	if proto.Size(t) > 0 {
-		said += " and does {" + t.String() + "}"
+		text += " and does {" + t.String() + "}"
 	}
-	return said
+	return text
 }
 
 // result determines the result of a task that always returns the same, by running it twice.
-func (l *Log) result(r *Turn, work *messages.Work) {
-	if f := work.GetIfFailed(); f != nil && r.Method == f.GetMethod() && r.Method != work.GetDone() {
+func (l *Log) result(r *Turn, task *messages.Work) {
+	if f := task.GetIfFailed(); f != nil && r.Method == f.GetMethod() && r.Method != task.GetDone() {
 		r.payload, r.known = f.GetPayload(), true
 		return
 	}
 	b := l.behavior(r.Actor.Kind)
-	if b == nil || r.Method != work.GetDone() {
+	if b == nil || r.Method != task.GetDone() {
 		return
 	}
-	method, ok := b.Work(work.GetName())
+	method, ok := b.Work(task.GetName())
 	if !ok {
 		return
 	}
-	first, err := method.Run(context.Background(), work.GetPayload())
-	second, again := method.Run(context.Background(), work.GetPayload())
+	first, err := method.Run(context.Background(), task.GetPayload())
+	second, again := method.Run(context.Background(), task.GetPayload())
 	if err == nil && again == nil && bytes.Equal(first, second) {
 		r.payload, r.known = first, true
 	}

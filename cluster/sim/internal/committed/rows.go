@@ -16,7 +16,7 @@ import (
 )
 
 // The kinds of rows that follow from the committed entries alone; see the layout in
-// actors/replica. Rows of sessions and events also depend on time and are checked through
+// actors/replica/rows. Rows of sessions and events also depend on time and are checked through
 // what clients see of them.
 const (
 	rowActor  = 's'
@@ -24,7 +24,7 @@ const (
 	rowTimer  = 'm'
 	rowDue    = 'u'
 	rowSend   = 'o'
-	rowWork   = 'k'
+	rowTask   = 'k'
 )
 
 // expectedRows derives the rows of a partition from its entries.
@@ -52,11 +52,11 @@ func (l *Log) expectedRows(partition uint64) map[string][]byte {
 		key := binary.BigEndian.AppendUint64([]byte{rowSend}, to)
 		put(binary.BigEndian.AppendUint64(key, s.GetSequence()), s)
 	})
-	for id, work := range l.tasks {
-		if id.partition == partition && work.done == nil {
-			row := proto.CloneOf(work.work)
-			row.Kind, row.Key = work.by.Actor.Kind, work.by.Actor.Key
-			put(binary.BigEndian.AppendUint64([]byte{rowWork}, id.id), row)
+	for id, record := range l.tasks {
+		if id.partition == partition && record.done == nil {
+			row := proto.CloneOf(record.task)
+			row.Kind, row.Key = record.by.Actor.Kind, record.by.Actor.Key
+			put(binary.BigEndian.AppendUint64([]byte{rowTask}, id.id), row)
 		}
 	}
 	return rows
@@ -71,7 +71,7 @@ func (l *Log) CompareRows(partition, applied uint64, rows map[string][]byte) str
 	}
 	rows = maps.Clone(rows)
 	maps.DeleteFunc(rows, func(key string, _ []byte) bool {
-		return !bytes.ContainsRune([]byte{rowActor, rowBucket, rowTimer, rowDue, rowSend, rowWork}, rune(key[0]))
+		return !bytes.ContainsRune([]byte{rowActor, rowBucket, rowTimer, rowDue, rowSend, rowTask}, rune(key[0]))
 	})
 	return Difference(l.expectedRows(partition), rows)
 }
@@ -140,7 +140,7 @@ func sameRow(key string, a, b []byte) bool {
 		x, y = &messages.TimerChange{}, &messages.TimerChange{}
 	case rowSend:
 		x, y = &messages.Send{}, &messages.Send{}
-	case rowWork:
+	case rowTask:
 		x, y = &messages.Work{}, &messages.Work{}
 	default:
 		return false

@@ -148,8 +148,8 @@ func (r *Turn) cause() *messages.Cause {
 	return c
 }
 
-// handled is the turn as its handler left it: the engine moves a reply that the sender
-// requested into a send behind those of the handler.
+// handled is the turn as its handler left it: the engine moves a reply that the sender requested
+// into a send after those of the handler.
 func (r *Turn) handled() *messages.Turn {
 	n := len(r.Message.GetSends())
 	if r.request.GetReplyTo() == "" || r.Message.GetRejection() != nil || n == 0 {

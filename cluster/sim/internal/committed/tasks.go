@@ -16,7 +16,7 @@ type taskID struct{ partition, id uint64 }
 // taskRecord is one task that a committed turn started.
 type taskRecord struct {
 	by   *Turn
-	work *messages.Work
+	task *messages.Work
 	done *Turn
 }
 
@@ -28,31 +28,31 @@ type Event struct {
 }
 
 // taskStarted records a task. Task IDs grow and are never reused.
-func (l *Log) taskStarted(b *partitionLog, r *Turn, w *messages.Work) {
-	if w.GetId() <= b.tasks {
-		l.World.Violate("task IDs are unique", "%s: the id %d is not above %d", r.Place(), w.GetId(), b.tasks)
+func (l *Log) taskStarted(b *partitionLog, r *Turn, task *messages.Work) {
+	if task.GetId() <= b.tasks {
+		l.World.Violate("task IDs are unique", "%s: the id %d is not above %d", r.Place(), task.GetId(), b.tasks)
 		return
 	}
-	b.tasks = w.GetId()
-	l.tasks[taskID{r.Partition, w.GetId()}] = &taskRecord{by: r, work: w}
+	b.tasks = task.GetId()
+	l.tasks[taskID{r.Partition, task.GetId()}] = &taskRecord{by: r, task: task}
 }
 
 // taskDone checks that a task's result is handled once, by the actor that started the task.
 func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
-	w := l.tasks[taskID{r.Partition, d.GetId()}]
+	record := l.tasks[taskID{r.Partition, d.GetId()}]
 	switch {
-	case w == nil:
-		l.World.Violate("only started tasks have results", "%s takes the result of work %d", r.Place(), d.GetId())
-	case w.done != nil:
-		l.World.Violate("a task's result is handled once", "work %d of partition %d: %s, and before %s", d.GetId(), r.Partition, r.Place(), w.done.Place())
-	case w.by.Actor != r.Actor:
-		l.World.Violate("a task's result goes to its actor", "%s takes the result of a work of %s", r.Place(), w.by.Actor)
+	case record == nil:
+		l.World.Violate("only started tasks have results", "%s handles the result of task %d", r.Place(), d.GetId())
+	case record.done != nil:
+		l.World.Violate("a task's result is handled once", "task %d of partition %d: %s, and before %s", d.GetId(), r.Partition, r.Place(), record.done.Place())
+	case record.by.Actor != r.Actor:
+		l.World.Violate("a task's result goes to its actor", "%s handles the result of a task of %s", r.Place(), record.by.Actor)
 	default:
-		w.done, r.work, r.Origin = r, w.work, w.by
-		if l.World.MasterSince(r.Partition, w.by.At) {
+		record.done, r.task, r.Origin = r, record.task, record.by
+		if l.World.MasterSince(r.Partition, record.by.At) {
 			l.World.Reached(ProbeWorkLater)
 		}
-		l.result(r, w.work)
+		l.result(r, record.task)
 		l.internal(r)
 	}
 }
@@ -63,8 +63,8 @@ func (l *Log) openTasks() string {
 		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id, b.id))
 	})
 	for _, id := range ids {
-		if w := l.tasks[id]; w.done == nil {
-			return fmt.Sprintf("work %d of partition %d, %s for %s, did not end", id.id, id.partition, w.work.GetName(), w.by.Actor)
+		if record := l.tasks[id]; record.done == nil {
+			return fmt.Sprintf("task %d of partition %d, %s for %s, did not end", id.id, id.partition, record.task.GetName(), record.by.Actor)
 		}
 	}
 	return ""

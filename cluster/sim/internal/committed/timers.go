@@ -27,7 +27,7 @@ func (l *Log) fired(r *Turn, f *messages.Fired) {
 		return
 	}
 	if r.time < f.GetDue() && l.World.LatestClock() < f.GetDue() {
-		l.World.Violate("no timer fires early", "%s: the timer %q is due at %d, and no clock has come there", r.Place(), f.GetName(), f.GetDue())
+		l.World.Violate("no timer fires early", "%s: the timer %q is due at %d, and no clock has reached that time", r.Place(), f.GetName(), f.GetDue())
 	}
 	i := slices.IndexFunc(r.Message.GetTimers(), func(t *messages.TimerChange) bool { return t.GetName() == f.GetName() })
 	if i < 0 {
