@@ -3,8 +3,8 @@ package node
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"math/rand/v2"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -13,18 +13,21 @@ import (
 
 // ports implements bootstrap.Ports.
 type ports struct {
-	root *root
-	self *actor.PID
+	nodeID     string
+	identities Identities
+	rng        *rand.Rand
+	// notify tells the root that the node belongs to a cluster. Any goroutine may call it.
+	notify func(*formed)
 }
 
-func (p ports) Identity() *messages.Identity { return p.root.cfg.Identities.Identity() }
+func (p ports) Identity() *messages.Identity { return p.identities.Identity() }
 
 func (p ports) Accept(plan *messages.BootstrapPlan, done func(error)) {
-	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = proto.CloneOf(plan) }, done)
+	p.identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = proto.CloneOf(plan) }, done)
 }
 
 func (p ports) Release(done func(error)) {
-	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = nil }, done)
+	p.identities.SubmitIdentity(func(id *messages.Identity) { id.Plan = nil }, done)
 }
 
 func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
@@ -33,12 +36,12 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 		done(nil)
 		return
 	}
-	ops, err := FormWrite(plan, p.root.self())
+	ops, err := FormWrite(plan, p.nodeID)
 	if err != nil {
 		done(err)
 		return
 	}
-	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) {
+	p.identities.SubmitIdentity(func(id *messages.Identity) {
 		id.ClusterId, id.Plan = plan.GetClusterId(), proto.CloneOf(plan)
 		if ring.SharesLogs(plan.GetTable()) {
 			id.Level = max(id.GetLevel(), ring.Level2) // older programs would misread the rows
@@ -47,7 +50,7 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 }
 
 func (p ports) Join(clusterID string, done func(error)) {
-	p.root.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.ClusterId = clusterID }, p.then(clusterID, done))
+	p.identities.SubmitIdentity(func(id *messages.Identity) { id.ClusterId = clusterID }, p.then(clusterID, done))
 }
 
 // then returns a callback that tells the root that the node belongs to a cluster, before it calls
@@ -55,7 +58,7 @@ func (p ports) Join(clusterID string, done func(error)) {
 func (p ports) then(clusterID string, done func(error)) func(error) {
 	return func(err error) {
 		if err == nil {
-			p.root.n.root.Send(p.self, &formed{clusterID})
+			p.notify(&formed{clusterID})
 		}
 		done(err)
 	}
@@ -63,7 +66,7 @@ func (p ports) then(clusterID string, done func(error)) func(error) {
 
 func (p ports) NewClusterID() string {
 	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], p.root.rng.Uint64())
-	binary.BigEndian.PutUint64(b[8:], p.root.rng.Uint64())
+	binary.BigEndian.PutUint64(b[:8], p.rng.Uint64())
+	binary.BigEndian.PutUint64(b[8:], p.rng.Uint64())
 	return hex.EncodeToString(b[:])
 }

@@ -10,7 +10,13 @@ import (
 )
 
 // calls serves requests that the coordinators of other nodes forward.
-type calls struct{ root *root }
+type calls struct {
+	node     *Node
+	view     *view
+	local    *localReplicas
+	children *children
+	faults   fault.Points
+}
 
 // Receive implements actor.Actor.
 func (c *calls) Receive(ctx actor.Context) {
@@ -19,34 +25,28 @@ func (c *calls) Receive(ctx actor.Context) {
 	if !ok || from == nil {
 		return
 	}
-	c.root.n.noteCall()
-	c.root.n.setIdle(false)
-	root := c.root.n.root
+	c.node.noteCall()
+	c.node.setIdle(false)
+	root := c.node.root
 	req := &call.Request{Call: m, Done: func(reply *messages.Reply) { root.Send(from, reply) }}
-	p, problem := partitionFor(m, c.root.table.GetPartitionCount())
-	if problem != nil && c.root.table != nil {
+	p, problem := partitionFor(m, c.view.table.GetPartitionCount())
+	if problem != nil && c.view.table != nil {
 		req.Answer(problem)
 		return
 	}
-	if m.GetRelay() && c.root.reaches(p) {
-		fault.Reached(c.root.cfg.Faults, "a call was relayed to a master that its node cannot reach")
-		c.root.n.Submit(m, req.Done)
+	if m.GetRelay() && c.view.reaches(p) {
+		fault.Reached(c.faults, "a call was relayed to a master that its node cannot reach")
+		c.node.Submit(m, req.Done)
 		return
 	}
-	if pid, ok := c.root.PID(replica.Name(c.root.groupOf(p))); ok && c.root.table != nil {
+	if pid, ok := c.children.PID(replica.Name(c.local.groupOf(p))); ok && c.view.table != nil {
 		req.Partition = p
 		ctx.Send(pid, req)
 		return
 	}
-	hint := c.root.masterOf(p).node
-	if hint == c.root.self() {
+	hint := c.view.masterOf(p).node
+	if hint == c.view.nodeID {
 		hint = ""
 	}
 	req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: p, MasterNode: hint})
-}
-
-// reaches reports whether this node has a link to a partition's master on another node.
-func (r *root) reaches(p uint64) bool {
-	master := r.masterOf(p).node
-	return master != r.self() && r.up[master]
 }

@@ -2,7 +2,9 @@ package node
 
 import (
 	"encoding/binary"
+	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -12,91 +14,143 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-func (r *root) toCoordinators(ctx actor.Context, m any) {
-	for _, pid := range *r.n.coordinators.Load() {
+// coordinators are this node's coordinators, one for each partition that got a request.
+type coordinators struct {
+	// pids has them by partition; nil: not spawned yet. Node.Submit reads it from any goroutine, so
+	// the slice is replaced, never changed.
+	pids *atomic.Pointer[[]*actor.PID]
+	// idle marks those that need no ticks, by partition.
+	idle []bool
+	// template has the part of their configuration that is the same for all.
+	template coordinator.Config
+
+	view     *view
+	children *children
+	rng      *rand.Rand
+}
+
+func (c *coordinators) all() []*actor.PID { return *c.pids.Load() }
+
+// grow makes room for the coordinators of so many partitions.
+func (c *coordinators) grow(partitions int) {
+	if pids := c.all(); len(pids) < partitions {
+		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)
+		c.pids.Store(&pids)
+		c.idle = make([]bool, partitions)
+	}
+}
+
+// count returns the number of coordinators that were spawned.
+func (c *coordinators) count() (n int) {
+	for _, pid := range c.all() {
+		if pid != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// send sends a message to the coordinator of a partition, if it has one.
+func (c *coordinators) send(ctx actor.Context, p uint64, m any) {
+	if pids := c.all(); p < uint64(len(pids)) && pids[p] != nil {
+		ctx.Send(pids[p], m)
+	}
+}
+
+func (c *coordinators) sendAll(ctx actor.Context, m any) {
+	for _, pid := range c.all() {
 		if pid != nil {
 			ctx.Send(pid, m)
 		}
 	}
 }
 
-// tickCoordinators sends a tick to the coordinators that have requests.
-func (r *root) tickCoordinators(ctx actor.Context, m *call.Tick) {
-	for p, pid := range *r.n.coordinators.Load() {
-		if pid != nil && !r.idleCoordinators[p] {
+// tick sends a tick to the coordinators that have requests.
+func (c *coordinators) tick(ctx actor.Context, m *call.Tick) {
+	for p, pid := range c.all() {
+		if pid != nil && !c.idle[p] {
 			ctx.Send(pid, m)
 		}
 	}
 }
 
-// onRoutedCall spawns the coordinator of a partition at its first request.
-func (r *root) onRoutedCall(ctx actor.Context, m *routedCall) {
-	pids := *r.n.coordinators.Load()
+// route spawns the coordinator of a partition at its first request.
+func (c *coordinators) route(ctx actor.Context, m *routedCall) {
+	pids := c.all()
 	if m.partition >= uint64(len(pids)) {
 		m.req.Finish(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the ring has changed; retry"})
 		return
 	}
 	if pids[m.partition] == nil {
 		pids = slices.Clone(pids)
-		pids[m.partition] = r.newCoordinator(ctx, m.partition)
-		r.n.coordinators.Store(&pids)
+		pids[m.partition] = c.spawn(ctx, m.partition)
+		c.pids.Store(&pids)
 	}
 	if pids[m.partition] != nil {
 		ctx.Send(pids[m.partition], m.req)
 	}
 }
 
-func (r *root) newCoordinator(ctx actor.Context, p uint64) *actor.PID {
-	var client [16]byte
-	binary.BigEndian.PutUint64(client[:8], r.rng.Uint64())
-	binary.BigEndian.PutUint64(client[8:], r.rng.Uint64())
-	pid := r.spawn(ctx, coordinator.Name(p), r.props(coordinator.Producer(coordinator.Config{
-		Partition: p, Self: r.self(), ClientID: client, Limits: r.cfg.CoordinatorLimits,
-		Names: r.nameOf, Missing: r.missing, GroupOf: r.groupOf,
-		Idle: &r.idleCoordinators[p], Tick: func() *call.Tick { return &call.Tick{Now: r.now, Number: r.number} },
-		Faults: r.cfg.Faults, Observe: r.cfg.Observer.Coordinator, Tracer: r.cfg.Tracer,
-	})))
+func (c *coordinators) spawn(ctx actor.Context, p uint64) *actor.PID {
+	cfg := c.template
+	cfg.Partition, cfg.Idle = p, &c.idle[p]
+	binary.BigEndian.PutUint64(cfg.ClientID[:8], c.rng.Uint64())
+	binary.BigEndian.PutUint64(cfg.ClientID[8:], c.rng.Uint64())
+	pid := c.children.spawn(ctx, coordinator.Name(p), c.children.props(coordinator.Producer(cfg)))
 	if pid != nil {
-		ctx.Send(pid, &call.Tick{Now: r.now, Number: r.number})
-		ctx.Send(pid, &call.TableChanged{Table: r.table})
-		r.sendUnreachable(ctx, pid, p)
-		ctx.Send(pid, &call.MasterChanged{Partition: p, Node: r.masters[p].node, Term: r.masters[p].term})
+		ctx.Send(pid, cfg.Tick())
+		c.update(ctx, pid, p)
 	}
 	return pid
 }
 
-// sendUnreachable informs a new actor which of a partition's nodes are unreachable.
-func (r *root) sendUnreachable(ctx actor.Context, pid *actor.PID, p uint64) {
-	for _, node := range nodesOf(ring.AssignmentOf(r.table, p)) {
-		if node != r.self() && !r.up[node] {
+// update sends a new or restarted coordinator the table, the unreachable nodes of its partition,
+// and the master.
+func (c *coordinators) update(ctx actor.Context, pid *actor.PID, p uint64) {
+	v := c.view
+	ctx.Send(pid, &call.TableChanged{Table: v.table})
+	for _, node := range nodesOf(ring.AssignmentOf(v.table, p)) {
+		if node != v.nodeID && !v.up[node] {
 			ctx.Send(pid, &call.PeerChanged{Node: node})
 		}
 	}
-}
-
-// missing returns the names of a partition's unreachable nodes.
-func (r *root) missing(p uint64) []string {
-	var names []string
-	for _, listed := range ring.ReplicasOf(r.table, p) {
-		if node := listed.GetNodeId(); node != r.self() && !r.up[node] {
-			names = append(names, r.nameOf(node))
-		}
-	}
-	return names
+	ctx.Send(pid, &call.MasterChanged{Partition: p, Node: v.masters[p].node, Term: v.masters[p].term})
 }
 
 // sendNewlyUnreachable informs coordinators of unreachable nodes that the table has added to a
 // partition. A coordinator that started after such a node's link broke does not know about it.
-func (r *root) sendNewlyUnreachable(ctx actor.Context, before *messages.Table) {
-	for p, pid := range *r.n.coordinators.Load() {
+func (c *coordinators) sendNewlyUnreachable(ctx actor.Context, before *messages.Table) {
+	for p, pid := range c.all() {
 		if pid == nil {
 			continue
 		}
 		old := nodesOf(ring.AssignmentOf(before, uint64(p)))
-		for _, node := range nodesOf(ring.AssignmentOf(r.table, uint64(p))) {
-			if node != r.self() && !r.up[node] && !slices.Contains(old, node) {
+		for _, node := range nodesOf(ring.AssignmentOf(c.view.table, uint64(p))) {
+			if node != c.view.nodeID && !c.view.up[node] && !slices.Contains(old, node) {
 				ctx.Send(pid, &call.PeerChanged{Node: node})
 			}
 		}
 	}
+}
+
+// stop stops each coordinator after the requests in its mailbox.
+func (c *coordinators) stop(ctx actor.Context) {
+	for _, pid := range c.all() {
+		if pid != nil {
+			ctx.Poison(pid)
+		}
+	}
+}
+
+// running reports whether any coordinator still runs.
+func (c *coordinators) running() bool {
+	for p, pid := range c.all() {
+		if pid == nil {
+			continue
+		}
+		if _, alive := c.children.PID(coordinator.Name(uint64(p))); alive {
+			return true
+		}
+	}
+	return false
 }

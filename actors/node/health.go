@@ -3,17 +3,16 @@ package node
 import (
 	"slices"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"github.com/ringmaster/ringmaster/actors/health"
-	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // clusterHealth has the cluster's health as this node knows it. The ring owner computes it; the
 // node asks on demand.
 type clusterHealth struct {
+	view  *view
+	clock *clock
+
 	newest *messages.ClusterHealth
 	// at is the tick of the newest reply, and asked the tick of the pending request; 0: none.
 	at, asked uint64
@@ -24,8 +23,6 @@ type clusterHealth struct {
 	why      string
 	// missingSince is when a complete node began to lack replicas; 0: it does not.
 	missingSince uint64
-	// legacy is the reply of an owner of feature level 1, which does not compute the health.
-	legacy *messages.OwnerView
 }
 
 const (
@@ -39,86 +36,77 @@ const (
 	missingGraceSeconds = 10
 )
 
-// withHealth calls then, on the loop, when the newest health is available. If the owner
-// does not answer in time, the last result is used.
-func (r *root) withHealth(ctx actor.Context, then func()) {
-	v := &r.health
-	owner := r.masterOf(ring.SystemPartition).node
-	if v.at != 0 && r.number-v.at < healthFreshTicks || owner == "" || r.table == nil || r.stopped != nil {
-		then()
-		return
+// fresh reports whether the last result can be used without asking the owner.
+func (h *clusterHealth) fresh() bool { return h.at != 0 && h.clock.number-h.at < healthFreshTicks }
+
+// await keeps then until the owner answers or times out. It reports whether the caller has to ask
+// the owner, because no request is pending.
+func (h *clusterHealth) await(then func()) (ask bool) {
+	h.waiting = append(h.waiting, then)
+	if h.asked != 0 {
+		return false
 	}
-	v.waiting = append(v.waiting, then)
-	if v.asked != 0 {
-		return
-	}
-	v.asked = max(r.number, 1)
-	if !v.complete {
-		r.startReport(ctx) // the owner needs the newest report
-	}
-	ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Health: true})
+	h.asked = max(h.clock.number, 1)
+	return true
 }
 
-// onHealth handles the owner's reply. Its ID is 0: it answers all pending questions.
-func (r *root) onHealth(m *messages.OwnerView) {
-	v := &r.health
+// onReply handles the owner's reply. Its ID is 0: it answers all pending questions.
+func (h *clusterHealth) onReply(m *messages.OwnerView) {
 	if m.GetOwner() {
 		switch {
 		case m.GetHealth() != nil:
-			v.newest, v.legacy = m.GetHealth(), nil
-			v.missing, v.why = health.Lacks(v.newest, r.self(), v.complete)
+			h.newest = m.GetHealth()
+			h.missing, h.why = health.Lacks(h.newest, h.view.nodeID, h.complete)
 		case len(m.GetMembers()) > 0:
-			v.newest, v.legacy = nil, m
-			v.missing, v.why = r.lacksByMoves(m)
+			h.newest = nil // an owner of feature level 1 does not compute the health
+			h.missing, h.why = h.lacksByMoves(m)
 		default:
-			r.answerHealth() // a new owner has not received all reports yet
+			h.answer() // a new owner has not received all reports yet
 			return
 		}
-		v.at = max(r.number, 1)
-		r.updateComplete()
+		h.at = max(h.clock.number, 1)
+		h.updateComplete()
 	}
-	r.answerHealth()
+	h.answer()
 }
 
-// newestHealth returns the cluster's health unless it is too old; nil: there is none.
-func (r *root) newestHealth() *messages.ClusterHealth {
-	if v := &r.health; v.at != 0 && r.number-v.at <= healthStaleSeconds*r.ticksPerSecond() {
-		return v.newest
+// current returns the cluster's health unless it is too old; nil: there is none.
+func (h *clusterHealth) current() *messages.ClusterHealth {
+	if h.at != 0 && h.clock.number-h.at <= healthStaleSeconds*h.clock.perSecond {
+		return h.newest
 	}
 	return nil
 }
 
 // updateComplete records that the node has all its replicas, or since when it has lacked some.
-func (r *root) updateComplete() {
-	v := &r.health
+func (h *clusterHealth) updateComplete() {
 	switch {
-	case v.why == "":
-		v.complete, v.missingSince = true, 0
-	case !v.complete:
-	case v.missingSince == 0:
-		v.missingSince = max(r.number, 1)
+	case h.why == "":
+		h.complete, h.missingSince = true, 0
+	case !h.complete:
+	case h.missingSince == 0:
+		h.missingSince = max(h.clock.number, 1)
 	}
 }
 
 // lacks returns how many replicas this node lacks, and why it is not ready.
-func (r *root) lacks() (missing int, why string) {
-	v := &r.health
+func (h *clusterHealth) lacks() (missing int, why string) {
 	switch {
-	case v.complete && (v.why == "" || r.number-v.missingSince < missingGraceSeconds*r.ticksPerSecond()):
+	case h.complete && (h.why == "" || h.clock.number-h.missingSince < missingGraceSeconds*h.clock.perSecond):
 		return 0, ""
-	case v.complete || v.at != 0:
-		return v.missing, v.why
+	case h.complete || h.at != 0:
+		return h.missing, h.why
 	}
 	return 0, "the ring owner has not reported yet whether replicas are missing here"
 }
 
 // lacksByMoves evaluates the reply of an owner of feature level 1: replicas that are
 // moving here, or will, are missing.
-func (r *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
+func (h *clusterHealth) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 	on := func(list []*messages.ReplicaAddress) bool {
-		return slices.ContainsFunc(list, func(listed *messages.ReplicaAddress) bool { return listed.GetNodeId() == r.self() })
+		return slices.ContainsFunc(list, func(listed *messages.ReplicaAddress) bool { return listed.GetNodeId() == h.view.nodeID })
 	}
-	at := slices.IndexFunc(m.GetMembers(), func(o *messages.OwnerMember) bool { return o.GetNodeId() == r.self() })
+	at := slices.IndexFunc(m.GetMembers(), func(o *messages.OwnerMember) bool { return o.GetNodeId() == h.view.nodeID })
 	if at < 0 {
 		return 0, "not a member of the ring yet"
 	}
@@ -128,7 +116,7 @@ func (r *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 		}
 	}
 	switch {
-	case r.health.complete:
+	case h.complete:
 		return 0, ""
 	case missing > 0:
 		return missing, health.Missing(missing)
@@ -138,17 +126,16 @@ func (r *root) lacksByMoves(m *messages.OwnerView) (missing int, why string) {
 	return 0, ""
 }
 
-// expireHealth continues without a reply of the owner.
-func (r *root) expireHealth() {
-	if v := &r.health; v.asked != 0 && r.number-v.asked >= healthTimeoutTicks {
-		r.answerHealth()
+// expire continues without a reply of the owner.
+func (h *clusterHealth) expire() {
+	if h.asked != 0 && h.clock.number-h.asked >= healthTimeoutTicks {
+		h.answer()
 	}
 }
 
-func (r *root) answerHealth() {
-	v := &r.health
-	waiting := v.waiting
-	v.waiting, v.asked = nil, 0
+func (h *clusterHealth) answer() {
+	waiting := h.waiting
+	h.waiting, h.asked = nil, 0
 	for _, then := range waiting {
 		then()
 	}

@@ -35,14 +35,14 @@ func (r *root) createEmpty(m *recoverRequest) {
 		m.reply(fmt.Errorf("partition %d does not start a lost group in this node's table; create a new plan", group))
 	case id < r.table.GetNextReplicaId() || m.ask.GetEpoch() <= r.table.GetEpoch():
 		m.reply(fmt.Errorf("replica ID %d or epoch %d is not new; create a new plan", id, m.ask.GetEpoch()))
-	case r.overlaps(group) || r.checking():
+	case r.local.overlaps(r.table, group) || r.checking():
 		m.reply(fmt.Errorf("this node has a replica of group %d, or is starting; create a new plan", group))
 	default:
 		r.cfg.Logger.Warn("creating an empty replica of a group whose data is lost", "group", group, "replica", id)
 		row := &messages.ReplicaRow{
-			Partition: group, ReplicaId: id, Others: othersOf(r.table, group), Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: r.self()}},
+			Partition: group, ReplicaId: id, Others: othersOf(r.table, group), Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: r.nodeID}},
 		}
-		r.creating[group] = row
+		r.local.creating[group] = row
 		w := replica.CreateEmpty(row, m.ask.GetEmpty(), m.ask.GetEpoch())
 		w.Done = func(error) { // a failed write ends the node
 			r.cfg.System.Root.Send(r.n.pid, &replicaCreated{row})

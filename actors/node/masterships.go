@@ -9,20 +9,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// routing has the last known master of each partition.
-type routing struct {
-	masters []mastership
-	// changed is set if masters or table differ from the published route.
-	changed bool
-}
-
 // onMaster handles news from a replica of this node about its master. It announces this
 // node's own masterships to other nodes.
 func (r *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
 	a := &messages.MasterAnnounce{}
 	for p := m.Partition; p <= m.Partition+uint64(m.Others); p++ {
 		before := r.masterOf(p)
-		if r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == r.self() && before.node != r.self() {
+		if r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == r.nodeID && before.node != r.nodeID {
 			a.Masters = append(a.Masters, &messages.Mastership{Partition: p, Term: m.Term})
 		}
 	}
@@ -31,13 +24,6 @@ func (r *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
 			ctx.Request(actor.NewPID(node, ringowner.NodeName), a)
 		}
 	}
-}
-
-func (r *root) masterOf(p uint64) mastership {
-	if p < uint64(len(r.masters)) {
-		return r.masters[p]
-	}
-	return mastership{}
 }
 
 // learnMaster stores news about a master and passes it on.
@@ -50,10 +36,8 @@ func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 		return false
 	}
 	*now = mastership{m.Node, m.Term}
-	r.changed = true
-	if pids := *r.n.coordinators.Load(); m.Partition < uint64(len(pids)) && pids[m.Partition] != nil {
-		ctx.Send(pids[m.Partition], m)
-	}
+	r.routeChanged = true
+	r.coordinators.send(ctx, m.Partition, m)
 	if m.Partition == ring.SystemPartition {
 		if pid, ok := r.PID(ringowner.Name); ok {
 			ctx.Send(pid, m)
@@ -65,7 +49,7 @@ func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 // onAnnounce handles another node's announcement of its own masterships.
 func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 	from := ctx.Sender()
-	if from == nil || from.GetAddress() == r.self() {
+	if from == nil || from.GetAddress() == r.nodeID {
 		return
 	}
 	if node := from.GetAddress(); m.GetEnding() && r.up[node] && !r.ending[node] {
@@ -91,7 +75,7 @@ func (r *root) announceAll(ctx actor.Context) {
 func (r *root) announceTo(ctx actor.Context, node string) {
 	a := &messages.MasterAnnounce{Ending: r.draining}
 	for p, m := range r.masters {
-		if m.node == r.self() {
+		if m.node == r.nodeID {
 			a.Masters = append(a.Masters, &messages.Mastership{Partition: uint64(p), Term: m.term})
 		}
 	}
@@ -102,22 +86,16 @@ func (r *root) announceTo(ctx actor.Context, node string) {
 
 // publish updates the route if it has changed.
 func (r *root) publish() {
-	if !r.changed {
+	if !r.routeChanged {
 		return
 	}
-	r.changed = false
+	r.routeChanged = false
 	route := &messages.Route{
 		ClusterId: r.clusterID, Epoch: r.table.GetEpoch(), PartitionCount: r.table.GetPartitionCount(),
-		Members: r.table.GetMembers(), NodeId: r.self(),
+		Members: r.table.GetMembers(), NodeId: r.nodeID,
 	}
 	for _, m := range r.masters {
 		route.Masters = append(route.Masters, m.node)
 	}
 	r.n.route.Store(route)
-}
-
-// mastership is the last known master of a partition.
-type mastership struct {
-	node string
-	term uint64
 }

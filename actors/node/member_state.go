@@ -19,7 +19,7 @@ type memberStatus struct {
 // avoidsMasterships reports whether this node must not have masterships, because it is shutting
 // down or because of its member state.
 func (r *root) avoidsMasterships() bool {
-	switch ring.MemberState(r.table, r.self()).GetState() {
+	switch ring.MemberState(r.table, r.nodeID).GetState() {
 	case messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_LEAVING:
 		return true
 	}
@@ -32,7 +32,7 @@ func (r *root) applyMemberState(ctx actor.Context) {
 		r.handingOver = avoids
 		r.toReplicas(ctx, &replica.Handover{Off: !avoids})
 	}
-	if why := formerReason(r.table, r.self()); why != r.former {
+	if why := formerReason(r.table, r.nodeID); why != r.former {
 		r.former = why
 		r.cfg.Logger.Warn("this node was removed from the cluster; stop it", "reason", why)
 	}

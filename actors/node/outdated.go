@@ -65,8 +65,8 @@ func (r *root) secondBoot() string {
 
 // checkEntry compares this node with its entry in a newer table.
 func (r *root) checkEntry(table *messages.Table) {
-	entry := ring.MemberByID(table, r.self())
-	if r.isClone(entry.GetBoot(), entry.GetLife()) && !r.identityRejected && !r.unchecked() {
+	entry := ring.MemberByID(table, r.nodeID)
+	if r.isClone(entry.GetBoot(), entry.GetLife()) && !r.identityRejected && !checkDisabled(r.cfg.Faults) {
 		r.rejectIdentity(&OldCopyError{Witness: r.cfg.Self.GetName(), KnownBoot: entry.GetBoot(), Reason: r.secondBoot()})
 	}
 }
@@ -74,7 +74,7 @@ func (r *root) checkEntry(table *messages.Table) {
 // onLostEntries handles a replica whose log lacks entries that it had confirmed to its master.
 // It returns true if the node stops.
 func (r *root) onLostEntries(group uint64, master string, last, known uint64) bool {
-	if r.unchecked() {
+	if checkDisabled(r.cfg.Faults) {
 		return false
 	}
 	if !r.identityRejected {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -35,8 +34,11 @@ type ownerAsk struct {
 
 // ownerQuestions are the pending questions to the ring owner.
 type ownerQuestions struct {
-	ownerAsks  map[uint64]ownerAsk
-	ownerAsked uint64
+	view  *view
+	clock *clock
+
+	pending map[uint64]ownerAsk
+	lastID  uint64
 }
 
 // Owner asks the ring owner for its view of the cluster, on whichever node it is. With plan it
@@ -46,37 +48,26 @@ func (n *Node) Owner(plan bool, reply func(*messages.OwnerView, error)) {
 	n.root.Send(n.pid, &ownerRequest{plan, reply})
 }
 
-// onRingChanged informs the owner that there is a newer table.
-func (r *root) onRingChanged(ctx actor.Context, m *ringChanged) {
-	if owner := r.masterOf(ring.SystemPartition).node; owner != "" && m.epoch > r.table.GetEpoch() {
-		ctx.Send(actor.NewPID(owner, ringowner.Name), &messages.TableRequest{Epoch: m.epoch})
-	}
-}
-
-func (r *root) onOwnerRequest(ctx actor.Context, m *ownerRequest) {
-	owner := r.masterOf(ring.SystemPartition).node
+func (q *ownerQuestions) ask(ctx actor.Context, m *ownerRequest) {
+	owner := q.view.owner()
 	switch {
 	case owner == "":
 		m.reply(nil, errors.New("there is no ring owner: the system partition has no master; see 'ringmaster status'"))
-	case len(r.ownerAsks) >= ownerAsksMax:
-		m.reply(nil, fmt.Errorf("too many pending requests to the ring owner (%d); retry in a second", len(r.ownerAsks)))
+	case len(q.pending) >= ownerAsksMax:
+		m.reply(nil, fmt.Errorf("too many pending requests to the ring owner (%d); retry in a second", len(q.pending)))
 	default:
-		r.ownerAsked++
-		r.ownerAsks[r.ownerAsked] = ownerAsk{m, r.number + ownerTimeoutSeconds*r.ticksPerSecond()}
-		ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Id: r.ownerAsked, Plan: m.plan})
+		q.lastID++
+		q.pending[q.lastID] = ownerAsk{m, q.clock.number + ownerTimeoutSeconds*q.clock.perSecond}
+		ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Id: q.lastID, Plan: m.plan})
 	}
 }
 
-func (r *root) onOwnerView(m *messages.OwnerView) {
-	if m.GetId() == 0 {
-		r.onHealth(m)
-		return
-	}
-	ask, ok := r.ownerAsks[m.GetId()]
+func (q *ownerQuestions) onReply(m *messages.OwnerView) {
+	ask, ok := q.pending[m.GetId()]
 	if !ok {
 		return
 	}
-	delete(r.ownerAsks, m.GetId())
+	delete(q.pending, m.GetId())
 	if !m.GetOwner() {
 		ask.reply(nil, errors.New("the ring owner is changing; retry in a few seconds"))
 		return
@@ -84,12 +75,12 @@ func (r *root) onOwnerView(m *messages.OwnerView) {
 	ask.reply(m, nil)
 }
 
-// expireOwnerAsks ends questions that are not answered in time.
-func (r *root) expireOwnerAsks() {
-	for _, id := range slices.Sorted(maps.Keys(r.ownerAsks)) {
-		if ask := r.ownerAsks[id]; r.number >= ask.expires {
-			delete(r.ownerAsks, id)
-			ask.reply(nil, fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", r.nameOf(r.masterOf(ring.SystemPartition).node), ownerTimeoutSeconds))
+// expire ends questions that are not answered in time.
+func (q *ownerQuestions) expire() {
+	for _, id := range slices.Sorted(maps.Keys(q.pending)) {
+		if ask := q.pending[id]; q.clock.number >= ask.expires {
+			delete(q.pending, id)
+			ask.reply(nil, fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", q.view.nameOf(q.view.owner()), ownerTimeoutSeconds))
 		}
 	}
 }

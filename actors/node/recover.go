@@ -53,16 +53,16 @@ func (n *Node) Recover(m *messages.RecoverCopy, reply func(error)) {
 
 // onRecoveryReports asks the running replicas, and reads the state of the others from the store.
 func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
-	reports := make([]*messages.CopyReport, 0, len(r.groups))
+	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
 	waiting := 1
 	answer := func() {
 		if waiting--; waiting == 0 {
 			m.reply(reports, nil)
 		}
 	}
-	for _, group := range r.groups {
-		if why, failed := r.failures[group]; failed {
-			c, err := replica.CopyInStore(r.cfg.Store, r.rows[group], r.self(), why)
+	for _, group := range r.local.groups {
+		if why, failed := r.local.failures[group]; failed {
+			c, err := replica.CopyInStore(r.cfg.Store, r.local.rows[group], r.nodeID, why)
 			if err != nil {
 				m.reply(nil, err)
 				return
@@ -92,14 +92,14 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 		return
 	}
 	group := m.ask.GetPartition()
-	row := r.rows[group]
+	row := r.local.rows[group]
 	var problem error
 	switch {
 	case m.ask.GetClusterId() != r.clusterID:
 		problem = fmt.Errorf("this node belongs to cluster %s, not to %s", r.clusterID, m.ask.GetClusterId())
 	case row == nil || row.GetReplicaId() != m.ask.GetReplicaId():
 		problem = fmt.Errorf("this node has no replica %d of group %d", m.ask.GetReplicaId(), group)
-	case r.recoveries[group] != nil || r.removing[group] != 0:
+	case r.local.recoveries[group] != nil || r.local.removing[group] != 0:
 		problem = fmt.Errorf("group %d is being recovered or removed here", group)
 	}
 	if problem != nil {
@@ -107,9 +107,9 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 		return
 	}
 	rec := &recovery{ask: m.ask, reply: m.reply}
-	r.recoveries[group] = rec
+	r.local.recoveries[group] = rec
 	pid, running := r.PID(replica.Name(group))
-	switch _, failed := r.failures[group]; {
+	switch _, failed := r.local.failures[group]; {
 	case failed:
 		if r.hasChild(replica.Name(group)) { // stopped after failures, and still supervised
 			if err := r.Children.Stop(ctx, replica.Name(group)); err != nil {
@@ -129,7 +129,7 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 // onRecoverable ends the replica's actor, unless its group has a master.
 func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
 	group := m.recovery.ask.GetPartition()
-	if r.recoveries[group] != m.recovery || m.recovery.ended {
+	if r.local.recoveries[group] != m.recovery || m.recovery.ended {
 		return
 	}
 	c, ask := m.report, m.recovery.ask
@@ -152,11 +152,11 @@ func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
 
 // rewrite replaces the configuration of the replica's group after its actor has ended.
 func (r *root) rewrite(group uint64) {
-	rec := r.recoveries[group]
+	rec := r.local.recoveries[group]
 	rec.ended = true
 	r.cfg.Logger.Warn("recovering the group from this replica only; writes that only other replicas had are lost",
 		"group", group, "replica", rec.ask.GetReplicaId(), "entry", rec.ask.GetLastIndex(), "term", rec.ask.GetTerm())
-	r.host.Recover(r.rows[group], rec.ask, func(row *messages.ReplicaRow, err error) {
+	r.host.Recover(r.local.rows[group], rec.ask, func(row *messages.ReplicaRow, err error) {
 		r.cfg.System.Root.Send(r.n.pid, &recovered{group, row, err})
 	})
 }
@@ -164,24 +164,24 @@ func (r *root) rewrite(group uint64) {
 // onRecovered runs the replica again, whatever the result.
 func (r *root) onRecovered(ctx actor.Context, m *recovered) {
 	if m.row != nil {
-		r.addReplica(m.row)
+		r.local.add(m.row)
 	}
-	delete(r.failures, m.group)
+	delete(r.local.failures, m.group)
 	r.runReplica(ctx, m.group)
 	r.endRecovery(m.group, m.err)
 }
 
 func (r *root) endRecovery(group uint64, err error) {
-	if rec := r.recoveries[group]; rec != nil {
-		delete(r.recoveries, group)
+	if rec := r.local.recoveries[group]; rec != nil {
+		delete(r.local.recoveries, group)
 		rec.reply(err)
 	}
 }
 
 // continueRecovery continues the recoveries of replicas whose actor has ended.
 func (r *root) continueRecovery(name string) {
-	for _, group := range r.groups {
-		if rec := r.recoveries[group]; rec != nil && rec.ended && replica.Name(group) == name && !r.hasChild(name) {
+	for _, group := range r.local.groups {
+		if rec := r.local.recoveries[group]; rec != nil && rec.ended && replica.Name(group) == name && !r.hasChild(name) {
 			r.rewrite(group)
 		}
 	}

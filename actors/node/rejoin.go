@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
@@ -24,21 +25,10 @@ import (
 // of a second process with the same boot number, and frames with lower numbers than
 // earlier ones. A replica whose log lacks confirmed entries ends its node.
 //
-// These records are also a row on disk, for restarts; see savePeerRecords. The row may be a
+// These records are also a row on disk, for restarts; see peerRecords.save. The row may be a
 // second old, or older after a power failure. This cannot cause a false alarm, since a
 // lower number proves nothing. The ring's table lasts longer: it has the newest boot of
 // each member, and the process that had it.
-
-// rejoin is a node's knowledge of outdated disks: its own and those of others.
-type rejoin struct {
-	// processID identifies this process of the node; see messages.RaftBatch.life.
-	processID      uint64
-	peerRecords    map[string]*peerRecord
-	recordsChanged bool // peer records are newer than their row on disk
-	check          check
-	// identityRejected is set when the node must not continue under its identity.
-	identityRejected bool
-}
 
 // check is a node's check whether its own store is outdated.
 type check struct {
@@ -54,14 +44,14 @@ type check struct {
 
 func (r *root) checking() bool { return r.check.waiting }
 
-// unchecked reports whether the check was disabled to inject a defect.
-func (r *root) unchecked() bool {
-	return fault.Planted(r.cfg.Faults, "rejoin-unchecked") || fault.Planted(r.cfg.Faults, "vote-after-wipe")
+// checkDisabled reports whether the check was disabled to inject a defect.
+func checkDisabled(faults fault.Points) bool {
+	return fault.Planted(faults, "rejoin-unchecked") || fault.Planted(faults, "vote-after-wipe")
 }
 
 // beginCheck delays the replicas if there are other members to ask.
 func (r *root) beginCheck() {
-	if r.cfg.Self.GetBoot() < 2 || r.unchecked() {
+	if r.cfg.Self.GetBoot() < 2 || checkDisabled(r.cfg.Faults) {
 		return
 	}
 	if why := r.cfg.Identities.Identity().GetCondemned(); why != "" {
@@ -73,18 +63,8 @@ func (r *root) beginCheck() {
 	r.check = check{on: true, answered: map[string]bool{}}
 	if r.cfg.RejoinWait > 0 && len(r.otherMembers()) > 0 {
 		r.check.waiting = true
-		r.check.until = r.number + max(1, uint64(r.cfg.RejoinWait/r.cfg.TickInterval))
+		r.check.until = r.clock.number + max(1, uint64(r.cfg.RejoinWait/r.cfg.TickInterval))
 	}
-}
-
-func (r *root) otherMembers() []string {
-	var list []string
-	for _, m := range r.table.GetMembers() {
-		if m.GetNodeId() != r.self() {
-			list = append(list, m.GetNodeId())
-		}
-	}
-	return list
 }
 
 // askEveryTicks is how often an unanswered request for a record is repeated: 200 ms by default,
@@ -93,15 +73,15 @@ const askEveryTicks = 4
 
 // continueCheck repeats unanswered requests, and starts the replicas when RejoinWait has passed.
 func (r *root) continueCheck(ctx actor.Context) {
-	if !r.check.on || r.identityRejected || r.number%askEveryTicks != 0 && !r.check.waiting {
+	if !r.check.on || r.identityRejected || r.clock.number%askEveryTicks != 0 && !r.check.waiting {
 		return
 	}
-	if r.number%askEveryTicks == 0 {
+	if r.clock.number%askEveryTicks == 0 {
 		for _, node := range r.otherMembers() {
 			r.requestRecord(ctx, node)
 		}
 	}
-	if r.check.waiting && r.number >= r.check.until {
+	if r.check.waiting && r.clock.number >= r.check.until {
 		fault.Reached(r.cfg.Faults, "a node started before enough others confirmed its data")
 		r.cfg.Logger.Warn("too few members confirmed this node's data; continuing, and asking again when they are reachable",
 			"answered", len(r.check.answered), "others", len(r.otherMembers()))
@@ -126,7 +106,7 @@ func (r *root) endCheck(ctx actor.Context) {
 	r.check.waiting = false
 	fault.Here(r.cfg.Faults, "node.checked")
 	r.cfg.Checked()
-	for _, group := range r.groups {
+	for _, group := range r.local.groups {
 		r.runReplica(ctx, group)
 	}
 	r.createMissingReplicas()
@@ -148,7 +128,7 @@ func formerReason(table *messages.Table, node string) string {
 // onRecordReply compares another node's record with this node's disk.
 func (r *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
 	from := ctx.Sender()
-	if from == nil || r.unchecked() || r.identityRejected {
+	if from == nil || checkDisabled(r.cfg.Faults) || r.identityRejected {
 		return
 	}
 	if id := m.GetStoreId(); id != "" && id != r.cfg.Self.GetStoreId() {
@@ -180,4 +160,25 @@ func (r *root) enoughAnswers() bool {
 		dead := ring.MemberState(r.table, node).GetState() == messages.StandingState_STANDING_STATE_DEAD
 		return !r.check.answered[node] && (r.up[node] || !dead)
 	})
+}
+
+// onRecordRequest sends a node this node's record of it.
+func (r *root) onRecordRequest(ctx actor.Context, m *messages.MemoryAsk) {
+	from := ctx.Sender()
+	if from == nil {
+		return
+	}
+	node := from.GetAddress()
+	if r.ending[node] {
+		// It has restarted so fast that its link never counted as broken.
+		r.onPeer(ctx, &call.PeerChanged{Node: node, Up: true})
+	}
+	ctx.Request(from, r.records.answer(node, m))
+}
+
+// saveRecords saves the records of the other members, unless this node's disk is being abandoned.
+func (r *root) saveRecords() {
+	if !r.identityRejected {
+		r.records.save()
+	}
 }

@@ -327,14 +327,14 @@ func TestFramesOfOutdatedDiskAreDropped(t *testing.T) {
 		{"the next frame", 3, 31, 111, false},
 	} {
 		m := &messages.RaftBatch{Boot: frame.boot, Life: frame.processID, Synced: frame.synced}
-		if got := r.onFrame("N1", m); got != frame.drop {
+		if got := r.records.onFrame("N1", m); got != frame.drop {
 			t.Errorf("frame %d, %s: dropped %t", i, frame.about, got)
 		}
 	}
-	if r.onFrame("N9", &messages.RaftBatch{Boot: 1, Life: 1, Synced: 1}) || len(r.peerRecords) != 1 {
-		t.Errorf("there is a record of a node that is not a member: %v", r.peerRecords)
+	if r.records.onFrame("N9", &messages.RaftBatch{Boot: 1, Life: 1, Synced: 1}) || len(r.records.byNode) != 1 {
+		t.Errorf("there is a record of a node that is not a member: %v", r.records.byNode)
 	}
-	if r.onFrame("N1", &messages.RaftBatch{}) {
+	if r.records.onFrame("N1", &messages.RaftBatch{}) {
 		t.Error("the frame of a program that does not number its writes was dropped")
 	}
 }

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
@@ -17,10 +15,10 @@ func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
 	if r.isListed(group, id) {
 		fault.Reached(r.cfg.Faults, "a replica was listed again just before its removal")
 	}
-	if r.rows[group].GetReplicaId() != id || id == 0 || r.removing[group] != 0 || r.isListed(group, id) {
+	if r.local.rows[group].GetReplicaId() != id || id == 0 || r.local.removing[group] != 0 || r.isListed(group, id) {
 		return
 	}
-	r.removing[group] = id
+	r.local.removing[group] = id
 	r.cfg.Logger.Info("removing replica; its group continues without it", "group", group, "replica", id)
 	if err := r.Children.Stop(ctx, replica.Name(group)); err != nil || !r.hasChild(replica.Name(group)) {
 		r.removeRows(group)
@@ -29,8 +27,8 @@ func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
 
 // continueRemoval continues the removal of a replica whose actor has ended.
 func (r *root) continueRemoval(name string) {
-	for _, group := range r.groups {
-		if r.removing[group] != 0 && replica.Name(group) == name && !r.hasChild(name) {
+	for _, group := range r.local.groups {
+		if r.local.removing[group] != 0 && replica.Name(group) == name && !r.hasChild(name) {
 			r.removeRows(group)
 		}
 	}
@@ -38,7 +36,7 @@ func (r *root) continueRemoval(name string) {
 
 // removeRows removes the rows of a replica whose actor has ended.
 func (r *root) removeRows(group uint64) {
-	row := r.rows[group]
+	row := r.local.rows[group]
 	fault.Here(r.cfg.Faults, "node.buryCopy")
 	if err := r.host.Remove(row, func() { r.cfg.System.Root.Send(r.n.pid, &replicaRemoved{row}) }); err != nil {
 		r.cfg.Fatal(err)
@@ -46,15 +44,8 @@ func (r *root) removeRows(group uint64) {
 }
 
 func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
-	group := m.row.GetPartition()
-	r.removedIDs[group] = max(r.removedIDs[group], m.row.GetReplicaId())
-	r.forgetMasters(ctx, r.rows[group])
-	delete(r.removing, group)
-	delete(r.rows, group)
-	delete(r.failures, group)
-	if at, found := slices.BinarySearch(r.groups, group); found {
-		r.groups = slices.Delete(r.groups, at, at+1)
-	}
+	r.forgetMasters(ctx, r.local.rows[m.row.GetPartition()])
+	r.local.remove(m.row)
 	r.createMissingReplicas()
 }
 
@@ -62,17 +53,17 @@ func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
 // because they cannot ask themselves. It asks every node: the group may be on nodes that
 // the table does not list.
 func (r *root) requestRemovalOfFailed() {
-	for _, group := range r.groups {
-		row := r.rows[group]
-		if _, failed := r.failures[group]; !failed || r.removing[group] != 0 || r.isListed(group, row.GetReplicaId()) {
+	for _, group := range r.local.groups {
+		row := r.local.rows[group]
+		if _, failed := r.local.failures[group]; !failed || r.local.removing[group] != 0 || r.isListed(group, row.GetReplicaId()) {
 			continue
 		}
-		m, err := replica.CheckOf(r.cfg.Store, row, r.self(), r.table.GetEpoch())
+		m, err := replica.CheckOf(r.cfg.Store, row, r.nodeID, r.table.GetEpoch())
 		if err != nil {
 			r.cfg.Fatal(err)
 			return
 		}
-		inbox := actor.NewPID(r.self(), replica.InboxName)
+		inbox := actor.NewPID(r.nodeID, replica.InboxName)
 		for _, node := range r.others() {
 			r.cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, replica.InboxName), m, inbox)
 		}

@@ -7,13 +7,17 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// reporting collects the reports of this node's replicas.
-type reporting struct {
+// reportCollector collects the reports of this node's replicas.
+type reportCollector struct {
+	view     *view
+	clock    *clock
+	local    *localReplicas
+	children *children
+
 	// round numbers the rounds; began is the tick at which the newest one started.
 	round, began uint64
 	// totals: the round omits the figures of single partitions.
@@ -23,56 +27,53 @@ type reporting struct {
 	asked   []func([]*messages.ReplicaReport)
 }
 
-// rotation selects nodes in turn: those asked for the table, and to relay a report.
-type rotation struct{ asked, relays int }
-
 // gather asks every replica for a report, and calls then, on the loop, with the reports in the
 // order of the groups. With totals, the caller needs no figures of single partitions.
-func (r *root) gather(ctx actor.Context, totals bool, then func([]*messages.ReplicaReport)) {
-	g := &r.report
-	g.asked = append(g.asked, then)
-	totals = totals && (g.totals || g.waiting == 0) // an earlier caller may need them
-	if g.waiting > 0 && g.totals == totals && g.began+r.ticksPerSecond() > r.number {
+func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*messages.ReplicaReport)) {
+	c.asked = append(c.asked, then)
+	totals = totals && (c.totals || c.waiting == 0) // an earlier caller may need them
+	if c.waiting > 0 && c.totals == totals && c.began+c.clock.perSecond > c.clock.number {
 		return // a round is in progress
 	}
-	*g = reporting{round: g.round + 1, began: r.number, totals: totals, asked: g.asked}
-	g.reports = r.missingReplicaReports()
-	for _, group := range r.groups {
-		id, others := r.rows[group].GetReplicaId(), r.rows[group].GetOthers()
-		if why, failed := r.failures[group]; failed {
-			g.reports = append(g.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
+	c.round, c.began, c.totals, c.waiting = c.round+1, c.clock.number, totals, 0
+	c.reports = c.local.missingReports(c.view)
+	for _, group := range c.local.groups {
+		id, others := c.local.rows[group].GetReplicaId(), c.local.rows[group].GetOthers()
+		if why, failed := c.local.failures[group]; failed {
+			c.reports = append(c.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
 			continue
 		}
-		pid, ok := r.PID(replica.Name(group))
+		pid, ok := c.children.PID(replica.Name(group))
 		if !ok {
-			g.reports = append(g.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleRestarting})
+			c.reports = append(c.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleRestarting})
 			continue
 		}
-		g.waiting++
-		round := g.round
-		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { r.gathered(round, rep) }})
+		c.waiting++
+		round := c.round
+		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { c.add(round, rep) }})
 	}
-	r.gatherDone()
+	c.finish()
 }
 
-func (r *root) gathered(round uint64, rep *messages.ReplicaReport) {
-	if g := &r.report; g.round == round && g.waiting > 0 {
-		g.reports = append(g.reports, rep)
-		g.waiting--
-		r.gatherDone()
+// add records a replica's report, unless its round was superseded.
+func (c *reportCollector) add(round uint64, report *messages.ReplicaReport) {
+	if c.round == round && c.waiting > 0 {
+		c.reports = append(c.reports, report)
+		c.waiting--
+		c.finish()
 	}
 }
 
-func (r *root) gatherDone() {
-	g := &r.report
-	if g.waiting > 0 {
+// finish answers the callers once every replica has reported.
+func (c *reportCollector) finish() {
+	if c.waiting > 0 {
 		return
 	}
-	slices.SortStableFunc(g.reports, func(a, b *messages.ReplicaReport) int { return int(a.GetPartition()) - int(b.GetPartition()) })
-	asked := g.asked
-	g.asked = nil
+	slices.SortStableFunc(c.reports, func(a, b *messages.ReplicaReport) int { return int(a.GetPartition()) - int(b.GetPartition()) })
+	asked := c.asked
+	c.asked = nil
 	for _, then := range asked {
-		then(g.reports)
+		then(c.reports)
 	}
 }
 
@@ -81,13 +82,13 @@ func (r *root) gatherDone() {
 // dead.
 func (r *root) startReport(ctx actor.Context) {
 	system, self := r.cfg.System.Root, ctx.Self()
-	r.gather(ctx, true, func(reports []*messages.ReplicaReport) {
+	r.reports.gather(ctx, true, func(reports []*messages.ReplicaReport) {
 		report := &messages.NodeReport{Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable()}
-		owner := r.masterOf(ring.SystemPartition).node
+		owner := r.owner()
 		reached := slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })
-		if owner != r.self() && !r.up[owner] && len(reached) > 0 {
-			r.rotation.relays++
-			system.RequestWithCustomSender(actor.NewPID(reached[r.rotation.relays%len(reached)], ringowner.NodeName), report, self)
+		if owner != r.nodeID && !r.up[owner] && len(reached) > 0 {
+			r.relays++
+			system.RequestWithCustomSender(actor.NewPID(reached[r.relays%len(reached)], ringowner.NodeName), report, self)
 			return
 		}
 		if owner != "" {
@@ -99,7 +100,7 @@ func (r *root) startReport(ctx actor.Context) {
 // relayReport relays the report of a node that cannot reach the ring owner, and sends that
 // node the newest table in the owner's place.
 func (r *root) relayReport(ctx actor.Context, m *messages.NodeReport) {
-	if owner := r.masterOf(ring.SystemPartition).node; owner == r.self() || r.up[owner] {
+	if owner := r.owner(); owner == r.nodeID || r.up[owner] {
 		fault.Reached(r.cfg.Faults, "a report was relayed to an owner that its node cannot reach")
 		ctx.Send(actor.NewPID(owner, ringowner.Name), m)
 	}

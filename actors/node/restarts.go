@@ -15,10 +15,10 @@ import (
 
 func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
 	r.cfg.Logger.Error("actor failed too often; not restarting it", "actor", report.Name, "reason", fmt.Sprint(report.Reason))
-	for _, group := range r.groups {
+	for _, group := range r.local.groups {
 		if replica.Name(group) == report.Name {
-			r.failures[group] = fmt.Sprint(report.Reason)
-			r.forgetMasters(ctx, r.rows[group])
+			r.local.failures[group] = fmt.Sprint(report.Reason)
+			r.forgetMasters(ctx, r.local.rows[group])
 		}
 	}
 }
@@ -44,9 +44,7 @@ func (r *root) updateRestarted(ctx actor.Context) {
 		for p, m := range r.masters {
 			switch who {
 			case coordinator.Name(uint64(p)):
-				ctx.Send(pid, &call.TableChanged{Table: r.table})
-				r.sendUnreachable(ctx, pid, uint64(p))
-				ctx.Send(pid, &call.MasterChanged{Partition: uint64(p), Node: m.node, Term: m.term})
+				r.coordinators.update(ctx, pid, uint64(p))
 			case replica.Name(uint64(p)):
 				r.updateReplica(ctx, uint64(p))
 			case ringowner.Name:

@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
 	"github.com/ringmaster/ringmaster/messages"
@@ -30,31 +29,42 @@ import (
 //	├── replica/P       one for each group with a replica here; see localReplicas
 //	└── coordinator/P   one for each partition in use here
 type root struct {
-	supervisor.Children
-	n         *Node
-	cfg       Config
-	host      *replica.Host
-	behaviors map[string]*actors.Behavior
-	rng       *rand.Rand
+	// The embedded children also make the root their supervisor strategy.
+	children
+	*view
+	n    *Node
+	cfg  Config
+	host *replica.Host
+	rng  *rand.Rand
 
-	clusterID string
-	table     *messages.Table
+	// The root passes messages and ticks to its parts. None of them refers to the root.
+	clock        *clock
+	local        *localReplicas
+	coordinators coordinators
+	records      peerRecords
+	reports      reportCollector
+	health       clusterHealth
+	questions    ownerQuestions
 
-	// Each of these holds the state of the code in one file.
-	localReplicas
-	routing
-	peers
-	rejoin
-	ownerQuestions
-	ticking
+	// processID identifies this process of the node; see messages.RaftBatch.life.
+	processID uint64
+	// identityRejected is set when the node must not continue under its identity.
+	identityRejected bool
+	check            check
 	shutdown
 	memberStatus
-	health   clusterHealth
-	report   reporting
-	rotation rotation
 
-	restarted []string // children that restarted since the last tick
-	marked    uint32   // level for which the store was last marked; see prepare
+	// routeChanged is set if the masters or the table differ from the published route.
+	routeChanged bool
+	// calledAt is the tick after the newest call.
+	calledAt uint64
+	// busyUntil is the tick until which the node reports more often, because the table has
+	// changed. Reports of a few groups are cheap.
+	busyUntil uint64
+	// tableAsks and relays select, in turn, the node to ask for the table and to relay a report.
+	tableAsks, relays int
+	restarted         []string // children that restarted since the last tick
+	marked            uint32   // level for which the store was last marked; see prepare
 }
 
 func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
@@ -63,11 +73,24 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 	if cfg.Self.GetBoot() > 1 { // no older copy of the disk can return as the first boot
 		cfg.Self.Life = processID
 	}
+	v, clock, local := newView(cfg.Self.GetNodeId()), newClock(cfg.TickInterval), newLocalReplicas()
 	r := &root{
-		n: n, cfg: cfg, behaviors: behaviors, rng: rng, localReplicas: newLocalReplicas(),
-		peers:          peers{up: map[string]bool{}, ending: map[string]bool{}, gossip: map[string]*Gossip{}},
-		rejoin:         rejoin{processID: processID, peerRecords: map[string]*peerRecord{}},
-		ownerQuestions: ownerQuestions{ownerAsks: map[uint64]ownerAsk{}},
+		children: children{loop: cfg.Loop, logger: cfg.Logger},
+		view:     v, n: n, cfg: cfg, rng: rng, clock: clock, local: local, processID: processID,
+		health:    clusterHealth{view: v, clock: clock},
+		questions: ownerQuestions{view: v, clock: clock, pending: map[uint64]ownerAsk{}},
+		records: peerRecords{
+			byNode: map[string]*peerRecord{}, view: v, clock: clock,
+			store: cfg.Store, sender: cfg.System.Root, logger: cfg.Logger, faults: cfg.Faults,
+		},
+	}
+	r.reports = reportCollector{view: v, clock: clock, local: local, children: &r.children}
+	r.coordinators = coordinators{
+		pids: &n.coordinators, view: v, children: &r.children, rng: rng,
+		template: coordinator.Config{
+			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing, GroupOf: local.groupOf,
+			Tick: clock.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
+		},
 	}
 
 	r.host = replica.NewHost(replica.Config{
@@ -77,14 +100,9 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		DiskFull: cfg.DiskFull,
-		Mark:     r.mark, Heard: r.onFrame, Forgot: r.onLostEntries, Tick: func() uint64 { return r.number },
+		Mark:     r.mark, Heard: r.records.onFrame, Forgot: r.onLostEntries, Tick: func() uint64 { return r.clock.number },
 	})
 	return r
-}
-
-// partitionOf returns the partition of an actor. A node with masterships has the table.
-func (r *root) partitionOf(kind, key string) uint64 {
-	return ring.Partition(kind, key, r.table.GetPartitionCount())
 }
 
 // Receive implements actor.Actor.
@@ -136,11 +154,15 @@ func (r *root) Receive(ctx actor.Context) {
 	case *ringChanged:
 		r.onRingChanged(ctx, m)
 	case *ownerRequest:
-		r.onOwnerRequest(ctx, m)
+		r.questions.ask(ctx, m)
 	case *messages.OwnerView:
-		r.onOwnerView(m)
+		if m.GetId() == 0 {
+			r.health.onReply(m)
+		} else {
+			r.questions.onReply(m)
+		}
 	case *routedCall:
-		r.onRoutedCall(ctx, m)
+		r.coordinators.route(ctx, m)
 	case *formed:
 		r.onFormed(ctx, m)
 	case *supervisor.Report:
@@ -176,17 +198,17 @@ func (r *root) Receive(ctx actor.Context) {
 	r.publish()
 }
 
-func (r *root) self() string { return r.cfg.Self.GetNodeId() }
-
 func (r *root) start(ctx actor.Context) {
-	r.now = r.cfg.Steady()
+	r.clock.now = r.cfg.Steady()
 	r.Children = supervisor.NewChildren(supervisor.Config{
 		Policy: r.cfg.Supervision, Draw: r.rng.Float64, ReportTo: ctx.Self(), Observe: r.onSupervisorEvent,
 	})
 	r.spawn(ctx, replica.InboxName, r.host.Inbox())
-	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor { return &calls{r} }))
+	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor {
+		return &calls{node: r.n, view: r.view, local: r.local, children: &r.children, faults: r.cfg.Faults}
+	}))
 	r.spawn(ctx, ringowner.Name, r.props(ringowner.Producer(ringowner.Config{
-		Self: r.self(), Submit: r.n.Submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
+		Self: r.nodeID, Submit: r.n.Submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
 		Limits: r.cfg.OwnerLimits, Manual: r.cfg.Manual, Faults: r.cfg.Faults,
 	})))
 	identity := r.cfg.Identities.Identity()
@@ -196,26 +218,11 @@ func (r *root) start(ctx actor.Context) {
 	if !r.checking() {
 		r.cfg.Checked()
 	}
+	system, self := r.n.root, ctx.Self()
 	r.spawn(ctx, bootstrap.Name, r.props(bootstrap.Producer(bootstrap.Config{
-		Self: r.cfg.Self, Ports: ports{r, ctx.Self()}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
+		Self: r.cfg.Self, Ports: ports{nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) }}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
 		Replication: r.cfg.Replication, SharedLogs: r.cfg.SharedLogs, Faults: r.cfg.Faults, Observe: r.cfg.Observer.Bootstrap, Logger: r.cfg.Logger,
 	})))
-}
-
-func (r *root) props(produce actor.Producer) *actor.Props {
-	guarded := supervisor.Guard(produce, func(who *actor.PID, reason any) {
-		r.cfg.Logger.Error("actor panicked while stopping", "actor", who.GetId(), "reason", fmt.Sprint(reason))
-	})
-	return actor.PropsFromProducer(guarded, call.OnLoop(r.cfg.Loop))
-}
-
-func (r *root) spawn(ctx actor.Context, name string, props *actor.Props) *actor.PID {
-	pid, err := r.Children.Spawn(ctx, name, props)
-	if err != nil {
-		r.cfg.Logger.Error("cannot spawn actor", "actor", name, "error", err)
-		return nil
-	}
-	return pid
 }
 
 // startMember starts the replicas of a cluster member, with the last table that it had.
@@ -232,12 +239,12 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 		r.cfg.Fatal(err)
 		return
 	}
-	if err := r.loadPeerRecords(); err != nil {
+	if err := r.records.load(); err != nil {
 		r.cfg.Fatal(err)
 		return
 	}
 	for _, row := range stored {
-		r.addReplica(row)
+		r.local.add(row)
 	}
 	fault.Here(r.cfg.Faults, "node.belong")
 	r.useTable(ctx, table)
@@ -245,7 +252,7 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 	if r.checking() {
 		return
 	}
-	for _, group := range r.groups {
+	for _, group := range r.local.groups {
 		r.runReplica(ctx, group)
 	}
 	r.createMissingReplicas()

@@ -1,14 +1,10 @@
 package node
 
 import (
-	"slices"
-
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica"
-	"github.com/ringmaster/ringmaster/actors/ring"
 )
 
 // shutdown is the progress of Node.Drain and Node.Stop.
@@ -22,7 +18,7 @@ type shutdown struct {
 func (r *root) onDrain(ctx actor.Context, m *drain) {
 	r.draining, r.drained, r.handingOver = true, m.done, true
 	r.announceAll(ctx)
-	r.toReplicas(ctx, &call.PeerEnds{Node: r.self()})
+	r.toReplicas(ctx, &call.PeerEnds{Node: r.nodeID})
 	r.toReplicas(ctx, &replica.Handover{})
 	r.continueDrain()
 }
@@ -32,29 +28,14 @@ func (r *root) continueDrain() {
 	if r.drained == nil {
 		return
 	}
-	for _, group := range r.groups {
-		if r.masterOf(group).node == r.self() && r.transferable(group) {
+	for _, group := range r.local.groups {
+		if r.masterOf(group).node == r.nodeID && r.transferable(group) {
 			return
 		}
 	}
 	done := r.drained
 	r.drained = nil
 	done()
-}
-
-// transferable reports whether another node could take a group's mastership: it has a replica, it
-// is not shutting down, and a majority is reachable to elect it.
-func (r *root) transferable(group uint64) bool {
-	a := ring.AssignmentOf(r.table, group)
-	reached := 0
-	for _, listed := range a.GetReplicas() {
-		if node := listed.GetNodeId(); node == r.self() || r.up[node] {
-			reached++
-		}
-	}
-	return reached > len(a.GetReplicas())/2 && slices.ContainsFunc(nodesOf(a), func(node string) bool {
-		return node != r.self() && r.up[node] && !r.ending[node]
-	})
 }
 
 // onStop ends the coordinators first, so that they answer their requests, then
@@ -64,25 +45,14 @@ func (r *root) onStop(ctx actor.Context, m *stop) {
 		return
 	}
 	r.stopped = m.done
-	r.savePeerRecords()
-	for _, pid := range *r.n.coordinators.Load() {
-		if pid != nil {
-			ctx.Poison(pid)
-		}
-	}
+	r.saveRecords()
+	r.coordinators.stop(ctx)
 }
 
 // continueStop ends the tree when every coordinator has ended.
 func (r *root) continueStop(ctx actor.Context) {
-	if r.stopped == nil || r.ended {
+	if r.stopped == nil || r.ended || r.coordinators.running() {
 		return
-	}
-	for p, pid := range *r.n.coordinators.Load() {
-		if pid != nil {
-			if _, alive := r.PID(coordinator.Name(uint64(p))); alive {
-				return
-			}
-		}
 	}
 	r.ended = true
 	ctx.Stop(ctx.Self())

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,7 +22,7 @@ func (n *Node) Replicas(reply func([]*messages.ReplicaReport)) {
 }
 
 func (r *root) onReplicas(ctx actor.Context, m *replicasRequest) {
-	r.gather(ctx, false, func(reports []*messages.ReplicaReport) { m.reply(r.perPartition(reports)) })
+	r.reports.gather(ctx, false, func(reports []*messages.ReplicaReport) { m.reply(r.perPartition(reports)) })
 }
 
 func (r *root) onStatus(ctx actor.Context, m *statusRequest) {
@@ -29,19 +30,15 @@ func (r *root) onStatus(ctx actor.Context, m *statusRequest) {
 }
 
 func (r *root) answerStatus(ctx actor.Context, m *statusRequest) {
-	r.gather(ctx, false, func(reports []*messages.ReplicaReport) {
+	r.reports.gather(ctx, false, func(reports []*messages.ReplicaReport) {
 		s := &Status{
 			ClusterID: r.clusterID, Draining: r.avoidsMasterships(), Replicas: r.perPartition(reports), Waiting: r.waiting(),
-			Standing: ring.MemberState(r.table, r.self()), Former: r.former,
-			Health: r.newestHealth(),
+			Standing: ring.MemberState(r.table, r.nodeID), Former: r.former,
+			Health: r.health.current(),
 		}
 		s.BlockingDisks = r.host.BlockingDisks()
-		s.Missing, s.Lacks = r.lacks()
-		for _, pid := range *r.n.coordinators.Load() {
-			if pid != nil {
-				s.Coordinators++
-			}
-		}
+		s.Missing, s.Lacks = r.health.lacks()
+		s.Coordinators = r.coordinators.count()
 		for _, ms := range r.masters {
 			s.Terms = append(s.Terms, ms.term)
 		}
@@ -71,9 +68,26 @@ func (r *root) waiting() string {
 	}
 	seen := 1
 	for id, g := range r.gossip {
-		if id != r.self() && !g.Gone && g.ClusterID == "" {
+		if id != r.nodeID && !g.Gone && g.ClusterID == "" {
 			seen++
 		}
 	}
 	return fmt.Sprintf("%d nodes to form a cluster; gossip has found %d", r.cfg.Expect, seen)
+}
+
+// withHealth calls then, on the loop, when the newest health is available. If the owner
+// does not answer in time, the last result is used.
+func (r *root) withHealth(ctx actor.Context, then func()) {
+	owner := r.owner()
+	if r.health.fresh() || owner == "" || r.table == nil || r.stopped != nil {
+		then()
+		return
+	}
+	if !r.health.await(then) {
+		return
+	}
+	if !r.health.complete {
+		r.startReport(ctx) // the owner needs the newest report
+	}
+	ctx.Request(actor.NewPID(owner, ringowner.Name), &messages.OwnerAsk{Health: true})
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -64,24 +63,20 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	before := r.table
 	r.table = table
 	if ring.SharesLogs(table) {
-		r.busyUntil = r.number + 2*r.ticksPerSecond()
+		r.busyUntil = r.clock.number + 2*r.clock.perSecond
 	}
 	r.prepare(ctx)
 	r.n.lost.Store(new(ring.Lost(table)))
 	r.n.table.Store(table)
 	partitions := int(table.GetPartitionCount()) + 1
 	r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
-	if pids := *r.n.coordinators.Load(); len(pids) < partitions {
-		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)
-		r.n.coordinators.Store(&pids)
-		r.idleCoordinators = make([]bool, partitions)
-	}
-	r.changed = true
+	r.coordinators.grow(partitions)
+	r.routeChanged = true
 	m := &call.TableChanged{Table: table}
-	r.toCoordinators(ctx, m)
+	r.coordinators.sendAll(ctx, m)
 	r.toReplicas(ctx, m)
-	r.sendNewlyUnreachable(ctx, before)
-	r.dropFormerPeers()
+	r.coordinators.sendNewlyUnreachable(ctx, before)
+	r.records.dropFormer()
 	r.applyMemberState(ctx)
 }
 
@@ -98,6 +93,13 @@ func (r *root) askForTable(ctx actor.Context) {
 	if len(others) == 0 {
 		return
 	}
-	r.rotation.asked = (r.rotation.asked + 1) % len(others)
-	ctx.Request(actor.NewPID(others[r.rotation.asked], ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
+	r.tableAsks = (r.tableAsks + 1) % len(others)
+	ctx.Request(actor.NewPID(others[r.tableAsks], ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
+}
+
+// onRingChanged informs the owner that there is a newer table.
+func (r *root) onRingChanged(ctx actor.Context, m *ringChanged) {
+	if owner := r.owner(); owner != "" && m.epoch > r.table.GetEpoch() {
+		ctx.Send(actor.NewPID(owner, ringowner.Name), &messages.TableRequest{Epoch: m.epoch})
+	}
 }

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/bootstrap"
@@ -9,17 +11,20 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ticking is the node's progress through its ticks.
-type ticking struct {
-	number   uint64 // of the newest tick
-	calledAt uint64 // number of the tick after the newest call
-	// busyUntil is the tick until which the node reports more often, because the table has
-	// changed. Reports of a few groups are cheap.
-	busyUntil uint64
-	// idleCoordinators are those that need no ticks, by partition.
-	idleCoordinators []bool
-	now              int64 // by Config.Steady
+// clock is the node's time as of its newest tick. The root advances it, and its parts read it.
+type clock struct {
+	number uint64 // of the newest tick
+	now    int64  // by Config.Steady
+	// perSecond is the number of ticks in a second, at least 1.
+	perSecond uint64
 }
+
+func newClock(interval time.Duration) *clock {
+	return &clock{perSecond: max(1, uint64(time.Second/interval))}
+}
+
+// tick returns the newest tick as a message.
+func (c *clock) tick() *call.Tick { return &call.Tick{Now: c.now, Number: c.number} }
 
 // busyReportTicks is the interval between reports for two seconds after the table has changed,
 // when the ring owner probably waits for a step of a move or split.
@@ -47,10 +52,10 @@ func (r *root) catchUp(ctx actor.Context) {
 // one.
 func (r *root) onTick(ctx actor.Context) {
 	passed := r.n.ticks.Load()
-	for r.number < passed {
-		r.number++
-		r.now = r.cfg.Steady()
-		m := &call.Tick{Now: r.now, Number: r.number}
+	for r.clock.number < passed {
+		r.clock.number++
+		r.clock.now = r.cfg.Steady()
+		m := r.clock.tick()
 		// The root supervises its children by ticks, too.
 		ctx.Send(ctx.Self(), m)
 		for _, name := range []string{bootstrap.Name, ringowner.Name} {
@@ -58,18 +63,18 @@ func (r *root) onTick(ctx actor.Context) {
 				ctx.Send(pid, m)
 			}
 		}
-		if r.number == passed {
+		if r.clock.number == passed {
 			r.toReplicas(ctx, m)
-			r.tickCoordinators(ctx, m)
+			r.coordinators.tick(ctx, m)
 		}
 		r.updateRestarted(ctx)
 		r.continueCheck(ctx)
 		r.onSecond(ctx)
-		if r.number < r.busyUntil && r.number%busyReportTicks == 1 && !r.checking() {
+		if r.clock.number < r.busyUntil && r.clock.number%busyReportTicks == 1 && !r.checking() {
 			r.startReport(ctx)
 		}
 		r.continueDrain()
-		r.expireHealth()
+		r.health.expire()
 	}
 	r.setIdle(r.isIdle())
 }
@@ -83,22 +88,17 @@ func (r *root) setIdle(is bool) {
 // there was no call for a second.
 func (r *root) isIdle() bool {
 	if r.n.called.Swap(false) {
-		r.calledAt = r.number
+		r.calledAt = r.clock.number
 	}
-	return r.table != nil && r.number-r.calledAt > r.ticksPerSecond() && !r.draining && !r.ended && r.health.asked == 0 && !r.checking() && len(r.creating)+len(r.removing)+len(r.recoveries) == 0 &&
+	return r.table != nil && r.clock.number-r.calledAt > r.clock.perSecond && !r.draining && !r.ended && r.health.asked == 0 && !r.checking() && !r.local.changing() &&
 		r.host.Resting()
 }
 
-// ticksPerSecond is the number of ticks between two rounds of reports.
-func (r *root) ticksPerSecond() uint64 {
-	return max(1, uint64(1e9/int64(r.cfg.TickInterval)))
-}
-
 func (r *root) onSecond(ctx actor.Context) {
-	if r.number%r.ticksPerSecond() != 0 || r.clusterID == "" {
+	if r.clock.number%r.clock.perSecond != 0 || r.clusterID == "" {
 		return
 	}
-	if !r.n.idle.Load() || r.number < r.busyUntil || r.number/r.ticksPerSecond()%idleAnnounceSeconds == 0 {
+	if !r.n.idle.Load() || r.clock.number < r.busyUntil || r.clock.number/r.clock.perSecond%idleAnnounceSeconds == 0 {
 		r.announceAll(ctx)
 	}
 	if !r.checking() {
@@ -109,6 +109,6 @@ func (r *root) onSecond(ctx actor.Context) {
 	}
 	r.requestRemovalOfFailed()
 	r.createMissingReplicas()
-	r.expireOwnerAsks()
-	r.savePeerRecords()
+	r.questions.expire()
+	r.saveRecords()
 }
