@@ -208,7 +208,7 @@ func TestVerifyFindsInconsistency(t *testing.T) {
 		{"an actor of another partition", "belongs to partition 1", func(s memorySource) {
 			s[2] = chunkOf(2, s[2].GetApplied(), streamRow(t, 1, 2, 2, 4), actorRow(t, keyIn(1)))
 		}},
-		{"a row of another sort", "it is of a sort", func(s memorySource) {
+		{"a row of another sort", "unknown row type", func(s memorySource) {
 			s[0] = chunkOf(0, s[0].GetApplied(), &messages.Row{Key: []byte("zz")})
 		}},
 	} {
