@@ -277,7 +277,7 @@ func TestAuditFindsCorruption(t *testing.T) {
 			})
 		}},
 		{"a node is missing", "", func(d *disks) { d.dirs = d.dirs[:2] }},
-		{"two nodes are missing", "no majority", func(d *disks) { d.dirs = d.dirs[:1] }},
+		{"two nodes are missing", "are not a majority", func(d *disks) { d.dirs = d.dirs[:1] }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := &disks{t: t}
