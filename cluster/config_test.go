@@ -28,7 +28,7 @@ func TestZeroConfigIsOneNodeOnLoopback(t *testing.T) {
 	}
 }
 
-func TestConfigSaysWhatIsWrong(t *testing.T) {
+func TestConfigErrors(t *testing.T) {
 	secret := &tls.Config{MinVersion: tls.VersionTLS13}
 	key := [][]byte{make([]byte, 32)}
 	for _, test := range []struct {

@@ -278,7 +278,7 @@ func TestWatchOutlivesMasters(t *testing.T) {
 }
 
 // A watch goes on behind the event that a program saw last.
-func TestWatchGoesOn(t *testing.T) {
+func TestWatchResumes(t *testing.T) {
 	t.Parallel()
 	_, c := startFeed(t, 1)
 	for i := range int64(10) {

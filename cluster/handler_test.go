@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/client"
@@ -139,6 +141,38 @@ func TestHandlerEndsWithTheNode(t *testing.T) {
 				t.Errorf("%s after %s: %d %s", url, name, status, text)
 			}
 		}
+	}
+}
+
+func TestStopWaitsForCallsOfTheHandler(t *testing.T) {
+	t.Parallel()
+	entered, release := make(chan struct{}), make(chan struct{})
+	wait := actors.NewCommand[*emptypb.Empty, *emptypb.Empty]("gate", "Wait")
+	cfg := testConfig(t)
+	cfg.Behaviors = []*actors.Behavior{actors.Define("gate",
+		actors.On(wait, func(*actors.Tx[*emptypb.Empty], *emptypb.Empty) (*emptypb.Empty, error) {
+			close(entered)
+			<-release
+			return &emptypb.Empty{}, nil
+		}))}
+	n := startNode(t, cfg)
+	await(t, "the node to be ready", n.Ready())
+	server := embed(t, n, nil)
+	answered, stopped := make(chan int, 1), make(chan error, 1)
+	go func() {
+		w := httptest.NewRecorder()
+		n.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/actors/gate/a/Wait", strings.NewReader("{}")))
+		answered <- w.Code
+	}()
+	await(t, "the call to begin", entered)
+	go func() { stopped <- n.Stop(t.Context()) }()
+	waitFor(t, "new requests to be refused", func() bool {
+		status, _ := fetch(t, server.Client(), server.URL+"/healthz", "")
+		return status == http.StatusServiceUnavailable
+	})
+	close(release)
+	if status, err := await(t, "the answer", answered), await(t, "Stop", stopped); status != http.StatusOK || err != nil {
+		t.Errorf("the pending call got status %d, and Stop returned %v", status, err)
 	}
 }
 

@@ -16,18 +16,18 @@ type InjectedFaults struct {
 	ClockDriftPPM int64 `json:"clock_drift_ppm,omitempty"`
 	// Paused freezes the node's engine, as a stopped process or a long pause of the machine do.
 	Paused bool `json:"paused,omitempty"`
-	// ForMs is how long the faults last, in milliseconds; 0: until the next request. A limit
-	// removes the faults even if the program that set them has died.
+	// ForMs is how long the faults last, in milliseconds, or 0 for until the next request.
+	// A limit removes the faults even if the program that set them has died.
 	ForMs int64 `json:"for_ms,omitempty"`
 	// Number orders requests: one with a lower number than an earlier one is late, for
-	// example because the node's process was paused, and changes nothing. 0: the request
-	// always counts.
+	// example because the node's process was paused, and changes nothing. A request
+	// without a number always counts.
 	Number int64 `json:"number,omitempty"`
 }
 
 // LinkFault is a fault of the messages that a node sends to another one.
 type LinkFault struct {
-	// To is the other node's name or id; "*": every other node.
+	// To is the other node's name or ID, or "*" for every other node.
 	To string `json:"to"`
 	// Drop drops everything. LossPercent drops a share of gossip's packets and of the writes
 	// to a link; one lost write breaks the link, as TCP would after a while.

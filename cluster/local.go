@@ -29,7 +29,7 @@ type Local struct {
 // localNode is one node of a Local, running or not.
 type localNode struct {
 	cfg Config
-	// disk is the node's in-memory disk; nil if it has a directory.
+	// disk is the node's in-memory disk, or nil if it has a directory.
 	disk *storage.Disk
 	// node is nil while the node is down.
 	node *Node
@@ -91,7 +91,7 @@ func StartLocal(ctx context.Context, n int, cfg Config) (*Local, error) {
 	return l, nil
 }
 
-// LocalNodes returns the number of nodes that StartLocal needs for the data in dir; 0 if
+// LocalNodes returns the number of nodes that StartLocal needs for the data in dir, or 0 if
 // there is none.
 func LocalNodes(dir string) (int, error) {
 	entries, err := os.ReadDir(dir)
@@ -213,7 +213,7 @@ func (l *Local) Addrs() []string {
 	return addrs
 }
 
-// Node returns a running node by its name; nil if there is none.
+// Node returns a running node by its name, or nil if there is none.
 func (l *Local) Node(name string) *Node {
 	for _, n := range l.Nodes() {
 		if n.Name() == name {
@@ -227,7 +227,7 @@ func (l *Local) Node(name string) *Node {
 // transferred, and writes that were not synced are lost. No name means all nodes.
 func (l *Local) Kill(names ...string) error {
 	return l.end(names, func(ln *localNode) error {
-		// First the node, which then acknowledges nothing, then the power.
+		// The node stops before its disk loses power, so it acknowledges no write that is lost.
 		err := ln.node.Kill()
 		if ln.disk != nil {
 			ln.disk = ln.disk.Crash(0, nil)

@@ -106,7 +106,7 @@ func TestThreeNodesSurviveLossOfEach(t *testing.T) {
 	}
 }
 
-func TestAStoppedNodeHandsItsMastershipsOver(t *testing.T) {
+func TestStopTransfersMasterships(t *testing.T) {
 	l := startLocal(t, 3, testConfig(t))
 	mustCall(t, l.Node("n1"), "page", "Add", `{"delta":1}`)
 	if err := l.Stop(t.Context(), "n2"); err != nil {
@@ -124,7 +124,7 @@ func TestAStoppedNodeHandsItsMastershipsOver(t *testing.T) {
 	}
 }
 
-func TestLocalSaysWhatIsWrong(t *testing.T) {
+func TestLocalErrors(t *testing.T) {
 	t.Parallel()
 	l := startLocal(t, 1, testConfig(t))
 	for name, err := range map[string]error{

@@ -129,7 +129,7 @@ func TestOneNodeIsACluster(t *testing.T) {
 	}
 }
 
-func TestANodeRemembersWhatItsDirectoryHolds(t *testing.T) {
+func TestRestartKeepsData(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Name = t.TempDir(), "ada"
@@ -156,7 +156,7 @@ func TestANodeRemembersWhatItsDirectoryHolds(t *testing.T) {
 	}
 }
 
-func TestStartSaysWhatIsTaken(t *testing.T) {
+func TestStartNamesWhatIsInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -194,7 +194,7 @@ func TestStartSaysWhatIsTaken(t *testing.T) {
 	}
 }
 
-func TestANodeWhoseDiskFailsEndsItself(t *testing.T) {
+func TestDiskFailureStopsTheNode(t *testing.T) {
 	t.Parallel()
 	broken := make(chan struct{})
 	disk := errorfs.Wrap(storage.NewDisk().FS(), errorfs.InjectorFunc(func(op errorfs.Op) error {

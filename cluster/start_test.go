@@ -1,0 +1,40 @@
+package cluster
+
+import (
+	"crypto/tls"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/portblock"
+)
+
+// Each config fails at another step of the start. The ports are free again afterwards.
+func TestFailedStartClosesEverything(t *testing.T) {
+	defer noLeaks(t)()
+	first, release, err := portblock.Claim(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	address := func(i int) string { return "127.0.0.1:" + strconv.Itoa(first+i) }
+	good := testConfig(t)
+	good.Dir, good.EventListener = t.TempDir(), &EventListener{}
+	good.Listen, good.PeerListen, good.GossipListen = address(0), address(1), address(2)
+	for step, spoil := range map[string]func(*Config){
+		"access": func(c *Config) { c.APITLS, c.AccessFile = &tls.Config{}, filepath.Join(c.Dir, "missing.yaml") },
+		"links":  func(c *Config) { c.PeerListen = c.Listen },
+		"gossip": func(c *Config) { c.GossipListen = c.Listen },
+		"engine": func(c *Config) { c.Behaviors = slices.Repeat(c.Behaviors, 2) },
+	} {
+		cfg := good
+		spoil(&cfg)
+		if n, err := Start(t.Context(), cfg); err == nil {
+			t.Errorf("%s: the start succeeded; Kill: %v", step, n.Kill())
+		}
+	}
+	if err := startNode(t, good).Stop(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
