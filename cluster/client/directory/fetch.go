@@ -106,7 +106,7 @@ func (f *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents,
 }
 
 func (f *fetcher) poll(ctx context.Context, s step) {
-	share := min(pollBytes/len(f.offsets), SmallReadBytes)
+	share := min(pollBytes/len(f.offsets), gate.SmallReadBytes)
 	f.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(share), Strict: true, WaitMs: uint32(f.request.Wait.Milliseconds())}, func() {})
 }
 
@@ -118,7 +118,7 @@ func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventLi
 		f.poll(ctx, s)
 		return
 	}
-	if s.size = SmallReadBytes; last.size > 0 {
+	if s.size = gate.SmallReadBytes; last.size > 0 {
 		s.size = largeRead
 	}
 	f.waiting = append(f.waiting, s)
@@ -140,7 +140,7 @@ func (f *fetcher) startReads(ctx context.Context) {
 		}
 		if f.reader.Budget.Reserve(s.size) {
 			s.reserved = s.size
-		} else if s.size = max(SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*SmallReadBytes {
+		} else if s.size = max(gate.SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*gate.SmallReadBytes {
 			return
 		}
 		f.waiting = f.waiting[1:]

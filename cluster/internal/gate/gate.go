@@ -1,4 +1,5 @@
-// Package gate limits how many requests are in flight. A waiting request needs no goroutine.
+// Package gate limits how many requests are in flight, and how many bytes watches read ahead. A
+// waiting request needs no goroutine.
 package gate
 
 import (

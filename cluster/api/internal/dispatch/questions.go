@@ -37,7 +37,7 @@ func NewQuestions(engine Engine, m *Metrics) *Questions {
 // Reader returns a reader whose watches share a budget of watchBytes.
 func (qs *Questions) Reader(watchBytes int) *directory.Reader {
 	return &directory.Reader{
-		Ask: qs.ask, Submit: qs.submit, Budget: directory.NewWatchBudget(watchBytes),
+		Ask: qs.ask, Submit: qs.submit, Budget: gate.NewBudget(watchBytes),
 		Partitions: func() uint32 { return qs.engine.Route().GetPartitionCount() },
 	}
 }
@@ -107,7 +107,7 @@ func (qs *Questions) gateOf(q *messages.Question) *gate.Gate {
 		return qs.lists
 	case w == nil || w.GetFromNow() || w.GetWaitMs() > 0:
 		return nil
-	case w.GetMaxBytes() == 0 || w.GetMaxBytes() > directory.SmallReadBytes:
+	case w.GetMaxBytes() == 0 || w.GetMaxBytes() > gate.SmallReadBytes:
 		return qs.largeReads
 	default:
 		return qs.smallReads

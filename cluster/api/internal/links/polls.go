@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/cluster/internal/gate"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,13 +48,13 @@ func (l *link) limitEvents(w *messages.WatchEvents) int {
 		w.MaxBytes = unlimitedWatchBytes / max(l.partitions(), 1)
 	}
 	size := int(w.GetMaxBytes())
-	if size <= directory.SmallReadBytes || w.GetFromNow() || w.GetWaitMs() > 0 {
+	if size <= gate.SmallReadBytes || w.GetFromNow() || w.GetWaitMs() > 0 {
 		return 0
 	}
 	if l.cfg.Budget.Reserve(size) {
 		return size
 	}
-	w.MaxBytes = directory.SmallReadBytes
+	w.MaxBytes = gate.SmallReadBytes
 	return 0
 }
 

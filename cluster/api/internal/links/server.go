@@ -35,8 +35,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/cluster/internal/gate"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -52,7 +52,7 @@ type Config struct {
 	Questions  *dispatch.Questions
 	Metrics    *dispatch.Metrics
 	// Budget limits the events that all watches of the node read ahead.
-	Budget   *directory.WatchBudget
+	Budget   *gate.Budget
 	Callers  auth.Callers
 	Timeouts parse.Timeouts
 	Limits   Limits

@@ -1,24 +1,24 @@
-package directory
+package gate
 
 import "sync/atomic"
 
 // SmallReadBytes is the size of a read of events that needs no budget.
 const SmallReadBytes = 16 << 10
 
-// WatchBudget limits the bytes that watches hold for their clients. Nothing waits for it, because
+// Budget limits the bytes that watches hold for their clients. Nothing waits for it, because
 // a stalled client may keep its part for long: without budget, a watch continues in small reads.
 // A nil budget has no limit.
-type WatchBudget struct{ free atomic.Int64 }
+type Budget struct{ free atomic.Int64 }
 
-// NewWatchBudget returns a budget of the given size.
-func NewWatchBudget(bytes int) *WatchBudget {
-	b := new(WatchBudget)
+// NewBudget returns a budget of the given size.
+func NewBudget(bytes int) *Budget {
+	b := new(Budget)
 	b.Release(bytes)
 	return b
 }
 
 // Reserve takes bytes from the budget, unless it has too few.
-func (b *WatchBudget) Reserve(bytes int) bool {
+func (b *Budget) Reserve(bytes int) bool {
 	for b != nil {
 		free := b.free.Load()
 		if free < int64(bytes) {
@@ -32,7 +32,7 @@ func (b *WatchBudget) Reserve(bytes int) bool {
 }
 
 // Release returns reserved bytes.
-func (b *WatchBudget) Release(bytes int) {
+func (b *Budget) Release(bytes int) {
 	if b != nil {
 		b.free.Add(int64(bytes))
 	}
