@@ -40,6 +40,7 @@ func notations(home string) []notation {
 		{args: "--listen|$POD_IP:7420", fails: "$POD_IP was not expanded"},
 		{args: "--data-dir|/data/{{ name }}", fails: "{{ name }} was not expanded"},
 		{args: "--listen|[fe80::1%eth0]:1", want: func(v *flagValues) { v.Listen = "[fe80::1%eth0]:1" }},
+		{args: "--listen|*:7420", fails: "write :7420"},
 		{args: "--listen|:0", want: func(v *flagValues) { v.Listen = ":0" }},
 		{args: "--list|a, b ,,c", want: func(v *flagValues) { v.List = []string{"a", "b", "c"} }},
 		{args: "--timeout|1m 30s", want: func(v *flagValues) { v.Timeout = 90 * time.Second }},

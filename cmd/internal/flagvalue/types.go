@@ -2,6 +2,7 @@ package flagvalue
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"regexp"
 	"strconv"
@@ -49,7 +50,8 @@ func (l *addressList) Set(text string) error {
 	return nil
 }
 
-// Listen returns a flag for an address to listen on. The node validates it.
+// Listen returns a flag for an address to listen on. It rejects only what the node
+// would mistake for a host name; the node validates the rest.
 func Listen(to *string) pflag.Value { return listenAddress{to} }
 
 type listenAddress struct{ to *string }
@@ -67,6 +69,9 @@ func (l listenAddress) Set(text string) error {
 	text = strings.Trim(text, " \t\"'")
 	if rest, isURL := strings.CutPrefix(text, "http://"); isURL {
 		text = strings.TrimSuffix(rest, "/")
+	}
+	if port, wildcard := strings.CutPrefix(text, "*:"); wildcard {
+		return fmt.Errorf("* is not a host; write :%s to listen on all addresses", port)
 	}
 	*l.to = text
 	return checkExpanded(text)
