@@ -49,6 +49,10 @@ type bufFile struct {
 		// Override is a map in v1, and a list in v2.
 		Override yaml.Node
 	}
+
+	location string
+	// rules are those of managed mode, if it is enabled.
+	rules []bufRule
 }
 
 // A bufRule sets or disables an option for the files of a module or path. The last match wins.
@@ -75,30 +79,41 @@ func bufFilesAbove(roots []string, top string) (locations []string) {
 	return locations
 }
 
-// read reads those of the files that configure buf.
-func (b *bufConfigs) read(locations []string) error {
-	b.modules, b.managed = map[string]string{}, map[string][]bufRule{}
+// readBufFiles parses those of the files that exist and configure buf.
+func readBufFiles(locations []string) (parsed []*bufFile, err error) {
 	for _, location := range locations {
 		if !slices.Contains(bufNames, filepath.Base(location)) {
 			continue
 		}
-		var f bufFile
+		f := &bufFile{location: location}
 		text, err := files.ReadText(location)
-		if err == nil {
-			err = yaml.Unmarshal(text, &f)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
 		if err == nil {
-			err = b.add(location, &f)
+			err = yaml.Unmarshal(text, f)
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s: %w", Shown(location), err)
+		if err == nil && f.Managed.Enabled {
+			f.rules, err = f.decodeRules()
 		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", Shown(location), err)
+		}
+		parsed = append(parsed, f)
 	}
-	return nil
+	return parsed, nil
 }
 
-func (b *bufConfigs) add(location string, f *bufFile) (err error) {
-	dir := filepath.Dir(location)
+func mergeBufFiles(parsed []*bufFile) bufConfigs {
+	b := bufConfigs{modules: map[string]string{}, managed: map[string][]bufRule{}}
+	for _, f := range parsed {
+		b.add(f)
+	}
+	return b
+}
+
+func (b *bufConfigs) add(f *bufFile) {
+	dir := filepath.Dir(f.location)
 	module := func(name, below string, excludes []string) {
 		if at := filepath.Join(dir, filepath.FromSlash(below)); b.modules[at] == "" {
 			b.modules[at] = name
@@ -107,7 +122,7 @@ func (b *bufConfigs) add(location string, f *bufFile) (err error) {
 			b.excluded = append(b.excluded, filepath.Join(dir, filepath.FromSlash(excluded)))
 		}
 	}
-	if filepath.Base(location) == "buf.yaml" && len(f.Modules) == 0 {
+	if filepath.Base(f.location) == "buf.yaml" && len(f.Modules) == 0 {
 		module(f.Name, ".", f.Build.Excludes)
 	}
 	for _, m := range f.Modules {
@@ -122,13 +137,12 @@ func (b *bufConfigs) add(location string, f *bufFile) (err error) {
 		}
 	}
 	if f.Managed.Enabled {
-		b.managed[dir], err = f.rules()
+		b.managed[dir] = f.rules
 	}
-	return err
 }
 
-// rules returns the rules of managed mode in the form of v2.
-func (f *bufFile) rules() (rules []bufRule, err error) {
+// decodeRules returns the rules of managed mode in the form of v2.
+func (f *bufFile) decodeRules() (rules []bufRule, err error) {
 	m := &f.Managed
 	if m.Override.Kind == yaml.SequenceNode {
 		err = m.Override.Decode(&rules)

@@ -127,12 +127,15 @@ func (t *Tree) scan() error {
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
-	if err := t.buf.read(all); err != nil {
+	inside, err := readBufFiles(all)
+	if err != nil {
 		return err
 	}
-	if err := t.enclosing.read(append(bufFilesAbove(t.roots, t.cfg.Dir), all...)); err != nil {
+	above, err := readBufFiles(bufFilesAbove(t.roots, t.cfg.Dir))
+	if err != nil {
 		return err
 	}
+	t.buf, t.enclosing = mergeBufFiles(inside), mergeBufFiles(append(above, inside...))
 	if discover {
 		t.roots = append(slices.Sorted(maps.Keys(t.buf.modules)), t.roots...)
 		t.importOnly = append(t.importOnly, t.buf.excluded...)
