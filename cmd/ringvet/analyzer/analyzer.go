@@ -1,18 +1,16 @@
-// Package analyzer finds, in the handlers of behaviors, what a turn must not do:
-// wait, start goroutines, keep what outlives the turn, touch the world, read the
-// clock, draw randomness of its own, depend on the order of a map, or change what a
-// query was given to read.
+// Package analyzer reports code that must not run in a turn: code that waits, starts goroutines,
+// changes shared variables, uses the network or files, reads the clock, uses its own randomness,
+// depends on the order of a map, keeps its Tx, or changes the state in a query.
 //
-// A function runs in a turn if it is given to actors.On, Read, Upgrade, OnActivate or
-// OnPassivate, or takes a Tx, a View, a Turn or a Reader: such a value exists only in
-// a turn. What such a function does itself is reported where it stands. What is done
-// by functions it calls is reported at the call, with the way there: within the
-// package, and across packages of the same module through facts. Of other modules
-// the analyzer knows the functions in world.go. Calls through interfaces and function
-// values are not followed.
+// A function runs in a turn if it is passed to actors.On, Read, Upgrade, OnActivate or
+// OnPassivate, or if it takes a Tx, View, Turn or Reader, which exist only in a turn. Its own
+// violations are reported where they occur. Those of the functions that it calls are reported at
+// the call, with the call chain. The analyzer follows calls within a module, and has a list of
+// known functions of other modules. It does not follow calls through interfaces and function
+// values.
 //
-// Works, the functions given to actors.Do, may do all of it. Tests are not looked at:
-// the behaviors of a test signal and wait on purpose.
+// The rules do not apply to tasks, the functions passed to actors.Do. Test files are not checked,
+// because their behaviors signal and wait on purpose.
 package analyzer
 
 import (
@@ -38,37 +36,37 @@ order, kept Tx values and changes made by queries, in handlers and in what they 
 
 To allow a line, add "//ringmaster:allow REASON" at its end or on the line above.`,
 	URL:      pageURL,
-	Requires: []*analysis.Analyzer{conducts},
+	Requires: []*analysis.Analyzer{summaries},
 	Run: func(pass *analysis.Pass) (any, error) {
-		for _, d := range pass.ResultOf[conducts].([]analysis.Diagnostic) {
+		for _, d := range pass.ResultOf[summaries].([]analysis.Diagnostic) {
 			pass.Report(d)
 		}
 		return nil, nil
 	},
 }
 
-// conducts finds out what functions do. It runs on the packages that those to be
-// checked import, too. Its result is what there is to report.
-var conducts = &analysis.Analyzer{
-	Name:       "conducts",
+// summaries analyzes functions. It also runs on the imports of the checked packages, to export
+// their facts. Its result is the list of diagnostics.
+var summaries = &analysis.Analyzer{
+	Name:       "summaries",
 	Doc:        "collect the effects of functions, for ringvet",
-	FactTypes:  []analysis.Fact{new(conduct)},
+	FactTypes:  []analysis.Fact{new(summary)},
 	ResultType: reflect.TypeFor[[]analysis.Diagnostic](),
 	Run:        run,
 }
 
-// actorsPath is the package whose names the rules are about.
+// actorsPath is the package that defines turns.
 const actorsPath = "github.com/ringmaster/ringmaster/actors"
 
 // A check is the analysis of one package.
 type check struct {
 	*analysis.Pass
 
-	module string
-	allow  *allowances
-	// units are in the order of the source.
+	module     string
+	suppressed *suppressions
+	// units are in source order.
 	units []*unit
-	// byFunc finds the units of declared functions; literals are the others' nodes.
+	// byFunc has the units of declared functions, and literals the nodes of the other units.
 	byFunc   map[*types.Func]*unit
 	literals map[ast.Node]bool
 }
@@ -80,21 +78,21 @@ type finding struct {
 
 func run(pass *analysis.Pass) (any, error) {
 	if pass.Pkg.Path() == actorsPath {
-		return []analysis.Diagnostic(nil), nil // what turns are made of
+		return []analysis.Diagnostic(nil), nil // it implements turns
 	}
 	c := &check{Pass: pass, byFunc: map[*types.Func]*unit{}, literals: map[ast.Node]bool{}}
 	if pass.Module != nil {
 		c.module = pass.Module.Path
 	}
 	if c.module == "" && !c.importsActors() {
-		return []analysis.Diagnostic(nil), nil // the standard library: world.go knows what is in it
+		return []analysis.Diagnostic(nil), nil // the standard library: see knownPackages
 	}
-	c.allow = findAllowances(pass)
+	c.suppressed = findSuppressions(pass)
 	c.findUnits()
 	for _, u := range c.units {
 		c.examine(u)
 	}
-	c.spread()
+	c.propagate()
 	c.exportFacts()
 	return c.report(), nil
 }
@@ -103,8 +101,8 @@ func (c *check) importsActors() bool {
 	return slices.ContainsFunc(c.Pkg.Imports(), func(p *types.Package) bool { return p.Path() == actorsPath })
 }
 
-// report is what the package's turns do, in the order of the source, once for each
-// place and rule.
+// report returns the violations of the package's turns in source order, one for each position and
+// rule.
 func (c *check) report() []analysis.Diagnostic {
 	var found []analysis.Diagnostic
 	reported := map[finding]bool{}
@@ -113,7 +111,7 @@ func (c *check) report() []analysis.Diagnostic {
 			found = append(found, c.findings(u)...)
 		}
 	}
-	found = append(found, c.allow.problems()...)
+	found = append(found, c.suppressed.problems()...)
 	slices.SortStableFunc(found, func(a, b analysis.Diagnostic) int { return cmp.Compare(a.Pos, b.Pos) })
 	return slices.DeleteFunc(found, func(d analysis.Diagnostic) bool {
 		at := finding{d.Pos, ruleName(d.Category)}

@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
-// The samples are packages of this module, so that they are of the API as it is.
+// The samples are packages of this module, so that they use the current API.
 const samples = "./cmd/ringvet/analyzer/testdata/"
 
 func root(t *testing.T) string {
@@ -33,7 +33,7 @@ func TestSamples(t *testing.T) {
 	analysistest.Run(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers")
 }
 
-// The behaviors of this project keep to the rules.
+// The behaviors of this project follow the rules.
 func TestOurOwnBehaviors(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("loads everything; so does make lint")
@@ -61,8 +61,7 @@ func TestOurOwnBehaviors(t *testing.T) {
 
 var section = regexp.MustCompile(`docs/guides/turn-rules\.md#([a-z-]+)`)
 
-// Every message names a section of the page that is there, and every section is one
-// that some message names.
+// Every message names an existing section of the page, and every section has a message.
 func TestMessagesNameSections(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root(t), "docs/guides/turn-rules.md"))
 	if err != nil {

@@ -10,31 +10,31 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// A pass is a call with arguments by which the called function may change things.
-type pass struct {
+// A passing is a call with arguments through which the callee may change data.
+type passing struct {
 	span
 	fn *types.Func
 	// args are by index; -1 is the receiver.
 	args map[int]place
 }
 
-// A walk goes over the body of one unit.
-type walk struct {
+// A walker visits the body of one unit.
+type walker struct {
 	*check
 	*unit
-	// loops are the loops over maps around the present place.
+	// around are the loops over maps that enclose the current node.
 	around []*loop
 }
 
-// examine finds what a unit does itself.
+// examine analyzes the body of a unit, without following calls.
 func (c *check) examine(u *unit) {
 	c.findAliases(u)
-	w := &walk{check: c, unit: u}
+	w := &walker{check: c, unit: u}
 	w.in(u.body)
 }
 
-// in walks over a node that may be nil.
-func (w *walk) in(nodes ...ast.Node) {
+// in visits nodes, which may be nil.
+func (w *walker) in(nodes ...ast.Node) {
 	for _, n := range nodes {
 		if n != nil {
 			ast.Inspect(n, w.visit)
@@ -42,8 +42,8 @@ func (w *walk) in(nodes ...ast.Node) {
 	}
 }
 
-// visit looks at one node and reports whether its parts are to be looked at too.
-func (w *walk) visit(n ast.Node) bool {
+// visit checks one node and reports whether to visit its children.
+func (w *walker) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.FuncLit:
 		return !w.isUnit(n)
@@ -84,14 +84,14 @@ func (w *walk) visit(n ast.Node) bool {
 	return true
 }
 
-// isUnit reports whether a literal is looked at by itself.
-func (w *walk) isUnit(lit *ast.FuncLit) bool {
+// isUnit reports whether a literal is analyzed separately.
+func (w *walker) isUnit(lit *ast.FuncLit) bool {
 	return w.literals[lit]
 }
 
-// mention looks at the use of a name: of a function, whether it is called or handed
-// on, or of a variable of a package that is known.
-func (w *walk) mention(id *ast.Ident) {
+// mention checks the use of a package-level variable or of a function, whether that is called or
+// passed on.
+func (w *walker) mention(id *ast.Ident) {
 	obj := w.TypesInfo.Uses[id]
 	switch o := obj.(type) {
 	case *types.Func:
@@ -111,7 +111,7 @@ func (w *walk) mention(id *ast.Ident) {
 		return
 	}
 	if r, bad := forbidden(obj); bad {
-		w.add(w.unit, id, r, shownName(obj)+"")
+		w.add(w.unit, id, r, shownName(obj))
 		return
 	}
 	if fn, ok := obj.(*types.Func); ok && w.follows(fn) {
@@ -119,8 +119,8 @@ func (w *walk) mention(id *ast.Ident) {
 	}
 }
 
-// call looks at what a call is given; mention looks at the function.
-func (w *walk) call(n *ast.CallExpr) bool {
+// call checks the arguments of a call; mention checks its function.
+func (w *walker) call(n *ast.CallExpr) bool {
 	if b, ok := w.builtin(n); ok {
 		switch b {
 		case "close":
@@ -135,12 +135,12 @@ func (w *walk) call(n *ast.CallExpr) bool {
 		return true
 	}
 	if isActors(fn, "Do") {
-		w.work(n)
+		w.task(n)
 		return false
 	}
 	if slices.Contains(starters, fullName(fn)) {
 		w.in(n.Fun)
-		w.apart(n)
+		w.asyncCall(n)
 		return false
 	}
 	w.put(n, fn)
@@ -154,7 +154,7 @@ func (w *walk) call(n *ast.CallExpr) bool {
 	return true
 }
 
-func (w *walk) builtin(n *ast.CallExpr) (string, bool) {
+func (w *walker) builtin(n *ast.CallExpr) (string, bool) {
 	id, ok := ast.Unparen(n.Fun).(*ast.Ident)
 	if !ok {
 		return "", false
@@ -166,8 +166,8 @@ func (w *walk) builtin(n *ast.CallExpr) (string, bool) {
 	return b.Name(), true
 }
 
-// arguments are those of a call by index, the receiver as -1.
-func (w *walk) arguments(n *ast.CallExpr, fn *types.Func) map[int]ast.Expr {
+// arguments returns the arguments of a call by index, with the receiver at -1.
+func (w *walker) arguments(n *ast.CallExpr, fn *types.Func) map[int]ast.Expr {
 	args := map[int]ast.Expr{}
 	for i, a := range n.Args {
 		args[i] = a
@@ -179,66 +179,65 @@ func (w *walk) arguments(n *ast.CallExpr, fn *types.Func) map[int]ast.Expr {
 	return args
 }
 
-// mutates looks at a call of a function that is known to change an argument.
-func (w *walk) mutates(n *ast.CallExpr, fn *types.Func, i int) {
+// mutates checks a call of a function that is known to change an argument.
+func (w *walker) mutates(n *ast.CallExpr, fn *types.Func, i int) {
 	args := w.arguments(n, fn)
 	if args[i] == nil {
 		return
 	}
 	p := w.referredBy(w.unit, args[i])
-	if p.home == common && slices.ContainsFunc(n.Args, w.holdsTurn) {
+	if p.storage == global && slices.ContainsFunc(n.Args, w.holdsTurn) {
 		w.add(w.unit, n, keeping, "keeping the turn in "+p.name)
 		return
 	}
 	w.changed(n, p, " by "+shownName(fn))
 }
 
-// pass notes the arguments through which a called function may change things.
-func (w *walk) pass(n *ast.CallExpr, fn *types.Func) {
+// pass records the arguments through which a callee may change data.
+func (w *walker) pass(n *ast.CallExpr, fn *types.Func) {
 	places := map[int]place{}
 	for i, a := range w.arguments(n, fn) {
-		if p := w.referredBy(w.unit, a); p.home != local {
+		if p := w.referredBy(w.unit, a); p.storage != local {
 			places[i] = p
 		}
 	}
 	if len(places) > 0 {
-		w.passes = append(w.passes, pass{spanOf(n.Fun), fn, places})
+		w.passes = append(w.passes, passing{spanOf(n.Fun), fn, places})
 	}
 }
 
-// assigned looks at an assignment; value is nil where it is not one expression.
-func (w *walk) assigned(n ast.Node, target, value ast.Expr) {
+// assigned checks an assignment. value is nil unless it is a single expression.
+func (w *walker) assigned(n ast.Node, target, value ast.Expr) {
 	p := w.changedBy(w.unit, target)
-	if p.home == common && value != nil && w.holdsTurn(value) {
+	if p.storage == global && value != nil && w.holdsTurn(value) {
 		w.add(w.unit, n, keeping, "keeping the turn in "+p.name)
 		return
 	}
 	w.changed(n, p, "")
 }
 
-// changed notes that a place is changed.
-func (w *walk) changed(n analysis.Range, p place, how string) { w.change(w.unit, n, p, how) }
+// changed records a write to a place.
+func (w *walker) changed(n analysis.Range, p place, how string) { w.change(w.unit, n, p, how) }
 
-// change notes that a unit changes a place.
+// change records that a unit writes to a place.
 func (c *check) change(u *unit, n analysis.Range, p place, how string) {
-	switch p.home {
-	case common:
+	switch p.storage {
+	case global:
 		if u.generated {
-			return // tables that generated code fills when they are first needed
+			return // generated code fills its tables lazily
 		}
 		c.add(u, n, shared, "a change of "+p.name+how)
-	case asked:
+	case readOnly:
 		c.add(u, n, queries, "a change of "+p.name+how)
 	case parameter:
-		if u.changes[p.index] == "" && !c.allow.at(n.Pos()) {
+		if u.changes[p.index] == "" && !c.suppressed.at(n.Pos()) {
 			u.changes[p.index] = "at " + c.where(n.Pos())
 		}
 	case local:
 	}
 }
 
-// follows reports whether what a function does is known from its code: of this
-// package, or of another one of this module.
+// follows reports whether the analyzer reads a function's code, which it does within this module.
 func (c *check) follows(fn *types.Func) bool {
 	if fn.Pkg() == nil || fn.Pkg().Path() == actorsPath {
 		return false
@@ -253,7 +252,7 @@ func fullName(fn *types.Func) string {
 	return fn.Pkg().Path() + "." + localName(fn)
 }
 
-// effectName names an effect for people: Command.Send, Tx.Emit.
+// effectName names an effect for messages, such as Command.Send or Tx.Emit.
 func effectName(fn *types.Func) string {
 	return strings.Replace(localName(fn), "turn.", "Tx.", 1)
 }

@@ -1,6 +1,6 @@
 package analyzer
 
-// Messages are a message of every rule.
+// Messages returns one message for each rule.
 func Messages() []string {
 	var all []string
 	for name := range rules {

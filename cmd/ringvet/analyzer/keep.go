@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// goroutine looks at a go statement. What runs in the goroutine is not the turn's
-// doing any more; what it is given is.
-func (w *walk) goroutine(n *ast.GoStmt) {
+// goroutine checks a go statement. The goroutine's code is not part of the turn, but the
+// evaluation of its arguments is.
+func (w *walker) goroutine(n *ast.GoStmt) {
 	w.add(w.unit, n, goroutines, "a go statement")
-	w.apart(n.Call)
+	w.asyncCall(n.Call)
 }
 
-// apart looks at a call that has a function run apart from the turn.
-func (w *walk) apart(n *ast.CallExpr) {
+// asyncCall checks a call that runs a function on another goroutine.
+func (w *walker) asyncCall(n *ast.CallExpr) {
 	exprs := slices.Clone(n.Args)
 	if lit, ok := ast.Unparen(n.Fun).(*ast.FuncLit); ok {
 		exprs = append(exprs, lit)
@@ -30,26 +30,26 @@ func (w *walk) apart(n *ast.CallExpr) {
 	}
 }
 
-// work looks at a call of actors.Do.
-func (w *walk) work(n *ast.CallExpr) {
+// task checks a call of actors.Do.
+func (w *walker) task(n *ast.CallExpr) {
 	for _, a := range n.Args {
 		if id := w.turnIn(a); id != nil {
-			w.add(w.unit, id, keeping, "handing "+id.Name+" to a work")
+			w.add(w.unit, id, keeping, "handing "+id.Name+" to a task")
 		}
 	}
 }
 
-// send looks at a send on a channel.
-func (w *walk) send(n *ast.SendStmt) {
+// send checks a send on a channel.
+func (w *walker) send(n *ast.SendStmt) {
 	w.add(w.unit, n, waiting, "a send on a channel")
 	if w.holdsTurn(n.Value) {
 		w.add(w.unit, n.Value, keeping, "sending the turn on a channel")
 	}
 }
 
-// turnIn finds the first name of a turn within an expression that is not the
-// expression's own.
-func (w *walk) turnIn(e ast.Expr) *ast.Ident {
+// turnIn returns the first identifier in an expression that refers to a turn declared outside of
+// it.
+func (w *walker) turnIn(e ast.Expr) *ast.Ident {
 	var found *ast.Ident
 	ast.Inspect(e, func(n ast.Node) bool {
 		id, ok := n.(*ast.Ident)
@@ -64,9 +64,9 @@ func (w *walk) turnIn(e ast.Expr) *ast.Ident {
 	return found
 }
 
-// holdsTurn reports whether a value is a turn, or holds on to one: as an element, in
-// a closure, or as the receiver of a method value.
-func (w *walk) holdsTurn(e ast.Expr) bool {
+// holdsTurn reports whether a value is a turn or references one: as an element, in a closure, or
+// as the receiver of a method value.
+func (w *walker) holdsTurn(e ast.Expr) bool {
 	e = ast.Unparen(e)
 	if _, call := e.(*ast.CallExpr); !call && carriesTurn(w.TypesInfo.TypeOf(e)) {
 		return true

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A loop is one over a map: its turns come in another order in each run.
+// A loop ranges over a map, so the order of its iterations differs between runs.
 type loop struct {
 	span
 	stmt *ast.RangeStmt
@@ -15,12 +15,12 @@ type loop struct {
 	key types.Object
 	// uses are the functions that its body mentions.
 	uses []*types.Func
-	// effect is what its body does itself that depends on the order, or "".
+	// effect describes an order-dependent effect in its body, or is empty.
 	effect string
 }
 
-// ranges looks at a loop, and reports whether its parts are still to be looked at.
-func (w *walk) ranges(n *ast.RangeStmt) bool {
+// ranges checks a range loop and reports whether its children still have to be visited.
+func (w *walker) ranges(n *ast.RangeStmt) bool {
 	if n.Tok == token.ASSIGN {
 		for _, target := range []ast.Expr{n.Key, n.Value} {
 			if target != nil {
@@ -51,8 +51,8 @@ func (w *walk) ranges(n *ast.RangeStmt) bool {
 	return false
 }
 
-// unordered reports whether an expression is a map, or a sequence of one.
-func (w *walk) unordered(e ast.Expr, t types.Type) bool {
+// unordered reports whether an expression is a map or an iterator over one.
+func (w *walker) unordered(e ast.Expr, t types.Type) bool {
 	if _, ok := t.Underlying().(*types.Map); ok {
 		return true
 	}
@@ -64,9 +64,9 @@ func (w *walk) unordered(e ast.Expr, t types.Type) bool {
 	return fn != nil && fn.Pkg() != nil && fn.Pkg().Path() == "maps" && (fn.Name() == "All" || fn.Name() == "Keys" || fn.Name() == "Values")
 }
 
-// appends finds, in the body of a loop, an append to a field of a message that is
-// not sorted behind the loop.
-func (w *walk) appends(n *ast.RangeStmt) string {
+// appends describes an append in the loop to a field of a message, unless the field is sorted
+// after the loop.
+func (w *walker) appends(n *ast.RangeStmt) string {
 	found := ""
 	ast.Inspect(n.Body, func(m ast.Node) bool {
 		a, ok := m.(*ast.AssignStmt)
@@ -99,7 +99,7 @@ func isMessage(t types.Type) bool {
 	return ok
 }
 
-// within reports whether an expression begins with a variable of the loop itself.
+// within reports whether an expression starts with a variable that the loop declares.
 func within(n *ast.RangeStmt, e ast.Expr, info *types.Info) bool {
 	for {
 		switch x := ast.Unparen(e).(type) {
@@ -116,8 +116,8 @@ func within(n *ast.RangeStmt, e ast.Expr, info *types.Info) bool {
 	}
 }
 
-// sortedAfter reports whether something is sorted behind a loop.
-func (w *walk) sortedAfter(n *ast.RangeStmt, target ast.Expr) bool {
+// sortedAfter reports whether the target is sorted after the loop.
+func (w *walker) sortedAfter(n *ast.RangeStmt, target ast.Expr) bool {
 	sorted, want := false, plain(target)
 	ast.Inspect(w.body, func(m ast.Node) bool {
 		call, ok := m.(*ast.CallExpr)
@@ -135,7 +135,7 @@ func (w *walk) sortedAfter(n *ast.RangeStmt, target ast.Expr) bool {
 	return sorted
 }
 
-// plain writes an expression with fields in place of getters.
+// plain formats an expression with a field in place of its getter.
 func plain(e ast.Expr) string {
 	s := types.ExprString(e)
 	if strings.HasSuffix(s, "()") {
@@ -146,9 +146,9 @@ func plain(e ast.Expr) string {
 	return s
 }
 
-// put looks at a write to a bucket in a loop over a map: writes of different entries
-// are the same in any order, those of one entry are not.
-func (w *walk) put(n *ast.CallExpr, fn *types.Func) {
+// put checks a write to a bucket in a loop over a map. The order matters only if iterations can
+// write the same entry.
+func (w *walker) put(n *ast.CallExpr, fn *types.Func) {
 	if !isActors(fn, "Bucket.Put") || len(n.Args) < 2 {
 		return
 	}

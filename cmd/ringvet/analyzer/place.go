@@ -7,40 +7,40 @@ import (
 	"strings"
 )
 
-// A home is whose a variable is.
-type home int
+// A storage says who owns a variable.
+type storage int
 
 const (
-	// local: the turn's own, or unknown.
-	local home = iota
-	// common: a variable of a package, or one around a handler: it outlives turns.
-	common
-	// asked: the state that a query was given to read.
-	asked
-	// parameter: what a parameter or receiver refers to.
+	// local variables belong to the turn. Unknown ones count as local.
+	local storage = iota
+	// global variables outlive turns: a package declares them, or a handler captures them.
+	global
+	// readOnly is the state of a query.
+	readOnly
+	// parameter is data that a parameter or the receiver refers to.
 	parameter
 )
 
 // A place is what an expression refers to.
 type place struct {
-	home home
-	// name is the variable's, for people.
+	storage storage
+	// name is the name of the variable, for messages.
 	name string
-	// index is that of a parameter; -1 is the receiver.
+	// index is the index of a parameter; -1 is the receiver.
 	index int
 }
 
-// aliasDepth bounds how many variables stand for one another.
+// aliasDepth limits the chain of aliases that is followed, so that a cycle ends.
 const aliasDepth = 8
 
-// changedBy is the place that an assignment to an expression changes.
+// changedBy returns the place that an assignment to an expression changes.
 func (c *check) changedBy(u *unit, e ast.Expr) place { return c.placeOf(u, e, false, 0) }
 
-// referredBy is the place that a value gives access to.
+// referredBy returns the place that a value gives access to.
 func (c *check) referredBy(u *unit, e ast.Expr) place { return c.placeOf(u, e, true, 0) }
 
-// placeOf follows an expression to the variable it is a part of. through says that
-// what is changed lies behind a pointer, a map or a slice, so that a copy shares it.
+// placeOf follows an expression to the variable that contains it. through is set if the data is
+// reached through a pointer, map or slice, so that a copy of the variable shares it.
 func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 	for {
 		switch x := ast.Unparen(e).(type) {
@@ -48,7 +48,7 @@ func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 			return c.placeOfVariable(u, x, through, depth)
 		case *ast.SelectorExpr:
 			if v, ok := c.TypesInfo.Uses[x.Sel].(*types.Var); ok && !v.IsField() {
-				return place{home: common, name: shownName(v)}
+				return place{storage: global, name: shownName(v)}
 			}
 			if x.Sel.Name == "State" {
 				if p, ok := c.stateOf(x); ok {
@@ -72,7 +72,7 @@ func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 			}
 			e, through = x.X, true
 		case *ast.CallExpr:
-			// A getter of a message gives what is in the message.
+			// A getter returns a part of its message.
 			sel, ok := ast.Unparen(x.Fun).(*ast.SelectorExpr)
 			if !ok || len(x.Args) > 0 || !through || !strings.HasPrefix(sel.Sel.Name, "Get") {
 				return place{}
@@ -84,14 +84,14 @@ func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 	}
 }
 
-// stateOf is the place of tx.State or v.State.
+// stateOf returns the place of tx.State or v.State.
 func (c *check) stateOf(x *ast.SelectorExpr) (place, bool) {
 	named := namedOf(c.TypesInfo.TypeOf(x.X))
 	switch {
 	case named == nil:
 		return place{}, false
 	case isActors(named.Obj(), "View"):
-		return place{home: asked, name: types.ExprString(x)}, true
+		return place{storage: readOnly, name: types.ExprString(x)}, true
 	case isActors(named.Obj(), "Tx"):
 		return place{}, true
 	}
@@ -104,19 +104,19 @@ func (c *check) placeOfVariable(u *unit, id *ast.Ident, through bool, depth int)
 		return place{}
 	}
 	if v.Parent() == v.Pkg().Scope() {
-		return place{home: common, name: v.Name()}
+		return place{storage: global, name: v.Name()}
 	}
 	if i, is := indexOf(u.sig, v); is {
 		switch {
 		case i < 0 && u.handler && through:
-			return place{home: common, name: v.Name()}
+			return place{storage: global, name: v.Name()}
 		case through:
-			return place{home: parameter, name: v.Name(), index: i}
+			return place{storage: parameter, name: v.Name(), index: i}
 		}
 		return place{}
 	}
 	if v.Pos() < u.node.Pos() || v.Pos() >= u.node.End() {
-		return place{home: common, name: v.Name()}
+		return place{storage: global, name: v.Name()}
 	}
 	if e := u.aliases[v]; e != nil && through && depth < aliasDepth {
 		return c.placeOf(u, e, true, depth+1)
@@ -124,7 +124,7 @@ func (c *check) placeOfVariable(u *unit, id *ast.Ident, through bool, depth int)
 	return place{}
 }
 
-// indexOf is the index of a parameter; -1 is the receiver.
+// indexOf returns the index of a parameter; -1 is the receiver.
 func indexOf(sig *types.Signature, v *types.Var) (int, bool) {
 	if sig.Recv() == v {
 		return -1, true
@@ -153,8 +153,7 @@ func isArray(t types.Type) bool {
 	return ok
 }
 
-// findAliases finds the local variables of a unit that are set once, from an
-// expression, and never again.
+// findAliases finds the local variables of a unit that are assigned exactly once.
 func (c *check) findAliases(u *unit) {
 	u.aliases = map[types.Object]ast.Expr{}
 	set := func(target ast.Expr, value ast.Expr) {
@@ -189,7 +188,7 @@ func (c *check) findAliases(u *unit) {
 				}
 			}
 		case *ast.RangeStmt:
-			// An element is a part of what is ranged over.
+			// An element is a part of its collection.
 			if n.Key != nil {
 				set(n.Key, nil)
 			}

@@ -11,21 +11,21 @@ import (
 type ruleName string
 
 const (
-	goroutines ruleName = "goroutines"
-	waiting    ruleName = "waiting"
-	shared     ruleName = "shared-variables"
-	world      ruleName = "network-and-files"
-	clock      ruleName = "clock"
-	timers     ruleName = "timers"
-	chance     ruleName = "randomness"
-	calls      ruleName = "calls"
-	keeping    ruleName = "keeping-the-tx"
-	order      ruleName = "map-order"
-	queries    ruleName = "queries"
-	excuses    ruleName = "excuses"
+	goroutines      ruleName = "goroutines"
+	waiting         ruleName = "waiting"
+	shared          ruleName = "shared-variables"
+	networkAndFiles ruleName = "network-and-files"
+	clock           ruleName = "clock"
+	timers          ruleName = "timers"
+	randomness      ruleName = "randomness"
+	calls           ruleName = "calls"
+	keeping         ruleName = "keeping-the-tx"
+	order           ruleName = "map-order"
+	queries         ruleName = "queries"
+	badSuppression  ruleName = "excuses"
 )
 
-// suppressionsSection is the section for the category excuses, whose name is released in the
+// suppressionsSection is the section for the category "excuses", whose name is released in the
 // JSON output.
 const suppressionsSection = "suppressions"
 
@@ -35,7 +35,7 @@ const (
 	pageURL = "https://github.com/ringmaster/ringmaster/blob/main/" + page
 )
 
-// A rule says why something must not be done in a turn, and what to do instead.
+// A rule explains why something is forbidden in a turn, and what to do instead.
 type rule struct{ why, instead string }
 
 // rules holds every rule.
@@ -52,7 +52,7 @@ var rules = map[ruleName]rule{
 		"the change is not replicated, is not undone when the turn fails, and races with the turns of other actors",
 		"keep it in tx.State or in a bucket",
 	},
-	world: {
+	networkAndFiles: {
 		"it blocks the actor, is not undone if the turn fails, and is repeated if the turn runs again",
 		"do it in a task (Task.Go and actors.Do), or before the behavior is defined",
 	},
@@ -64,7 +64,7 @@ var rules = map[ruleName]rule{
 		"it is lost when the node stops, and fires outside of a turn",
 		"set a durable timer with Command.Schedule",
 	},
-	chance: {
+	randomness: {
 		"the numbers differ from run to run, so a simulation cannot repeat the turn",
 		"use tx.Rand(); create secrets in a task, or take them from the request",
 	},
@@ -93,30 +93,30 @@ func message(name ruleName, what string) string {
 	return fmt.Sprintf("%s: %s; %s (%s#%s)", what, r.why, r.instead, page, name)
 }
 
-// A deed is something that a turn must not do, done by some function.
-type deed struct {
+// A violation is a breach of a rule, if its function runs in a turn.
+type violation struct {
 	Rule ruleName
-	// What was done, as in "time.Now" or "a go statement".
+	// What names the construct, such as "time.Now" or "a go statement".
 	What string
-	// At is the file and line, for who reads of it elsewhere.
+	// At is the file and line, for diagnostics at a caller.
 	At string
-	// Via names the functions called on the way, the first one first.
+	// Via is the call chain, starting with the outermost call.
 	Via []string
 }
 
 // sentence describes the finding and the call chain to it.
-func (d deed) sentence() string {
-	if len(d.Via) == 0 {
-		return d.What + " in a turn"
+func (v violation) sentence() string {
+	if len(v.Via) == 0 {
+		return v.What + " in a turn"
 	}
-	return fmt.Sprintf("%s in a turn, by %s (%s)", d.What, strings.Join(d.Via, " -> "), d.At)
+	return fmt.Sprintf("%s in a turn, by %s (%s)", v.What, strings.Join(v.Via, " -> "), v.At)
 }
 
-func (d deed) diagnostic(s span) analysis.Diagnostic {
+func (v violation) diagnostic(s span) analysis.Diagnostic {
 	return analysis.Diagnostic{
 		Pos: s.from, End: s.to,
-		Category: string(d.Rule),
-		Message:  message(d.Rule, d.sentence()),
-		URL:      pageURL + "#" + string(d.Rule),
+		Category: string(v.Rule),
+		Message:  message(v.Rule, v.sentence()),
+		URL:      pageURL + "#" + string(v.Rule),
 	}
 }

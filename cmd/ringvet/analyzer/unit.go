@@ -11,9 +11,8 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// A unit is a function that is looked at by itself: a declared one, or a literal that
-// runs in a turn and does not stand in one. Other literals belong to the unit they
-// stand in.
+// A unit is a function that is analyzed separately: a declared function, or a literal that runs in
+// a turn and is not nested in one. Other literals belong to the enclosing unit.
 type unit struct {
 	// node is the *ast.FuncDecl or *ast.FuncLit; fn is nil for a literal.
 	node ast.Node
@@ -21,44 +20,44 @@ type unit struct {
 	fn   *types.Func
 	sig  *types.Signature
 
-	// turn says that the function runs in a turn; handler, that it was given to the
-	// engine, so that what it is a method of outlives the turn.
+	// turn is set if the function runs in a turn. handler is set if it was passed to the engine,
+	// which means that its receiver outlives the turn.
 	turn, handler bool
-	// generated says that no person wrote it.
+	// generated is set for generated code.
 	generated bool
 
-	// own is what it does itself.
-	own []seen
-	// uses are the functions it calls or hands on.
+	// own are the violations in its body.
+	own []localViolation
+	// uses are the functions that it calls or passes on.
 	uses []use
-	// passes are arguments that the called function may change.
-	passes []pass
+	// passes are its calls with arguments that the callee may change.
+	passes []passing
 	// loops are its loops over maps.
 	loops []*loop
-	// aliases are local variables that only ever stand for one expression.
+	// aliases are the local variables that are assigned only once, with their expressions.
 	aliases map[types.Object]ast.Expr
 
-	// reach is the nearest deed of each rule in the functions it calls; changes are
-	// the parameters whose referents it changes (-1: the receiver), by what tells
-	// how; effect is what it asks for that takes effect in order, or "".
-	reach   map[ruleName]deed
+	// reach has the nearest violation of each rule in the functions that it calls.
+	reach map[ruleName]violation
+	// changes has the position of a write through each parameter; -1 is the receiver.
 	changes map[int]string
-	effect  string
+	// effect names an order-dependent effect that it has, or is empty.
+	effect string
 }
 
-// A span is where something stands.
+// A span is a range of source code.
 type span struct{ from, to token.Pos }
 
-// Pos and End make a span an analysis.Range.
+// Pos implements analysis.Range.
 func (s span) Pos() token.Pos { return s.from }
 
-// End is where it ends.
+// End implements analysis.Range.
 func (s span) End() token.Pos { return s.to }
 
 func spanOf(n ast.Node) span { return span{n.Pos(), n.End()} }
 
-// seen is a deed with its place in this package.
-type seen struct {
+// A localViolation is a violation with its position in this package.
+type localViolation struct {
 	span
 	rule ruleName
 	what string
@@ -72,10 +71,10 @@ type use struct {
 
 // findUnits lists the functions of the package.
 func (c *check) findUnits() {
-	handlers, handed := c.handedOver()
+	handlers, declared := c.findHandlers()
 	for _, f := range c.Files {
 		generated := ast.IsGenerated(f)
-		inTurn := token.NoPos // the end of the turn around the present node
+		inTurn := token.NoPos // the end of the turn that encloses the current node
 		ast.Inspect(f, func(n ast.Node) bool {
 			u := &unit{node: n, generated: generated}
 			switch n := n.(type) {
@@ -84,7 +83,7 @@ func (c *check) findUnits() {
 				if !ok || n.Body == nil {
 					return true
 				}
-				u.body, u.fn, u.sig, u.handler = n.Body, fn, fn.Signature(), handed[fn]
+				u.body, u.fn, u.sig, u.handler = n.Body, fn, fn.Signature(), declared[fn]
 			case *ast.FuncLit:
 				sig, ok := c.TypesInfo.TypeOf(n).(*types.Signature)
 				if !ok || n.Pos() < inTurn || !handlers[n] && !takesTurn(sig) {
@@ -104,7 +103,7 @@ func (c *check) findUnits() {
 
 func (c *check) addUnit(u *unit) {
 	u.turn = u.handler || takesTurn(u.sig)
-	u.reach, u.changes = map[ruleName]deed{}, map[int]string{}
+	u.reach, u.changes = map[ruleName]violation{}, map[int]string{}
 	c.units = append(c.units, u)
 	if u.fn != nil {
 		c.byFunc[u.fn] = u
@@ -113,9 +112,9 @@ func (c *check) addUnit(u *unit) {
 	}
 }
 
-// handedOver finds what is given to the engine to be run in turns: literals and
-// declared functions.
-func (c *check) handedOver() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
+// findHandlers returns the literals and declared functions that are passed to the engine to run in
+// turns.
+func (c *check) findHandlers() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 	literals, declared := map[*ast.FuncLit]bool{}, map[*types.Func]bool{}
 	for _, f := range c.Files {
 		ast.Inspect(f, func(n ast.Node) bool {
@@ -142,7 +141,7 @@ func (c *check) handedOver() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 	return literals, declared
 }
 
-// functionNamed is the declared function or method that an expression names.
+// functionNamed returns the declared function or method that an expression names, or nil.
 func functionNamed(info *types.Info, e ast.Expr) *types.Func {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.Ident:
@@ -160,8 +159,8 @@ func functionNamed(info *types.Info, e ast.Expr) *types.Func {
 	return nil
 }
 
-// calleeOf is the function that a call names, or nil: a nil function, not an object
-// of a nil one.
+// calleeOf returns the function that a call names. Without one, it returns a nil interface rather
+// than an interface with a nil pointer.
 func calleeOf(info *types.Info, call *ast.CallExpr) types.Object {
 	if fn := functionNamed(info, call.Fun); fn != nil {
 		return fn
@@ -169,8 +168,7 @@ func calleeOf(info *types.Info, call *ast.CallExpr) types.Object {
 	return nil
 }
 
-// takesTurn reports whether a function is given a turn: as a parameter, or with the
-// value it is a method of.
+// takesTurn reports whether a function gets a turn through a parameter or its receiver.
 func takesTurn(sig *types.Signature) bool {
 	if recv := sig.Recv(); recv != nil && carriesTurn(recv.Type()) {
 		return true
@@ -183,14 +181,13 @@ func takesTurn(sig *types.Signature) bool {
 	return false
 }
 
-// isTurn reports whether a type is a turn's: Tx, View, Turn or Reader.
+// isTurn reports whether a type is Tx, View, Turn or Reader.
 func isTurn(t types.Type) bool {
 	named := namedOf(t)
 	return named != nil && isActors(named.Obj(), "Tx", "View", "Turn", "Reader")
 }
 
-// carriesTurn reports whether values of the type are a turn's, or structs that hold
-// one.
+// carriesTurn reports whether a type is a turn, or a struct with a turn as a field.
 func carriesTurn(t types.Type) bool {
 	if t == nil {
 		return false
@@ -213,19 +210,19 @@ func carriesTurn(t types.Type) bool {
 	return false
 }
 
-// add notes a deed of the unit, unless its line is excused.
+// add records a violation of the unit, unless its line has a suppression.
 func (c *check) add(u *unit, at analysis.Range, r ruleName, what string) {
 	for _, s := range u.own {
 		if s.from == at.Pos() && s.rule == r {
 			return
 		}
 	}
-	if !c.allow.at(at.Pos()) {
-		u.own = append(u.own, seen{span{at.Pos(), at.End()}, r, what})
+	if !c.suppressed.at(at.Pos()) {
+		u.own = append(u.own, localViolation{span{at.Pos(), at.End()}, r, what})
 	}
 }
 
-// where is a place for people: file and line.
+// where formats a position as file and line.
 func (c *check) where(pos token.Pos) string {
 	p := c.Fset.Position(pos)
 	return fmt.Sprintf("%s:%d", filepath.Base(p.Filename), p.Line)

@@ -6,53 +6,53 @@ import (
 	"strings"
 )
 
-// A foreign is what the check knows of a package that is not followed.
-type foreign struct {
-	// rule is broken by every function and variable that is not harmless. Empty: only
-	// those in names are known.
+// A knownPackage has the rules for a package whose code is not analyzed.
+type knownPackage struct {
+	// rule applies to every function and variable that is not harmless. If it is empty, only names
+	// apply.
 	rule ruleName
-	// harmless are names of functions, and of types all of whose methods are.
+	// harmless lists allowed functions and variables, and types whose methods are all allowed.
 	harmless []string
 	// names have rules of their own: functions by name, methods by Type.Name.
 	names map[string]ruleName
 }
 
-// foreigns holds what is known of packages by their path.
-var foreigns = map[string]foreign{
+// knownPackages are keyed by import path.
+var knownPackages = map[string]knownPackage{
 	"time": {names: map[string]ruleName{
 		"Now": clock, "Since": clock, "Until": clock, "Sleep": waiting,
 		"After": timers, "AfterFunc": timers, "NewTimer": timers, "NewTicker": timers, "Tick": timers,
 	}},
 
-	"math/rand":    {rule: chance, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
-	"math/rand/v2": {rule: chance, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"}},
-	"crypto/rand":  {rule: chance},
-	"hash/maphash": {names: map[string]ruleName{"MakeSeed": chance}},
+	"math/rand":    {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
+	"math/rand/v2": {rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"}},
+	"crypto/rand":  {rule: randomness},
+	"hash/maphash": {names: map[string]ruleName{"MakeSeed": randomness}},
 	"github.com/google/uuid": {names: map[string]ruleName{
-		"New": chance, "NewString": chance, "NewRandom": chance, "NewUUID": chance, "NewV6": chance, "NewV7": chance,
+		"New": randomness, "NewString": randomness, "NewRandom": randomness, "NewUUID": randomness, "NewV6": randomness, "NewV7": randomness,
 	}},
 
-	"net": {rule: world, harmless: []string{
+	"net": {rule: networkAndFiles, harmless: []string{
 		"IP", "IPMask", "IPNet", "HardwareAddr", "Flags", "ParseIP", "ParseCIDR", "ParseMAC", "IPv4", "IPv4Mask", "CIDRMask",
 		"JoinHostPort", "SplitHostPort", "ErrClosed", "IPv4zero", "IPv6zero", "IPv6loopback",
 	}},
-	"net/http": {rule: world, harmless: []string{
+	"net/http": {rule: networkAndFiles, harmless: []string{
 		"Header", "Cookie", "ConnState", "SameSite", "StatusText", "CanonicalHeaderKey", "DetectContentType", "ParseTime", "ParseCookie", "ParseSetCookie",
 	}},
-	"net/rpc":  {rule: world},
-	"net/smtp": {rule: world, harmless: []string{"PlainAuth", "CRAMMD5Auth"}},
-	"os": {rule: world, harmless: []string{
+	"net/rpc":  {rule: networkAndFiles},
+	"net/smtp": {rule: networkAndFiles, harmless: []string{"PlainAuth", "CRAMMD5Auth"}},
+	"os": {rule: networkAndFiles, harmless: []string{
 		"IsExist", "IsNotExist", "IsPermission", "IsTimeout", "IsPathSeparator", "ErrNotExist", "ErrExist", "ErrPermission", "ErrInvalid",
 		"ErrClosed", "ErrDeadlineExceeded", "FileMode", "PathError", "Expand",
 	}},
-	"os/exec":   {rule: world, harmless: []string{"Error", "ExitError", "ErrNotFound"}},
-	"os/signal": {rule: world},
-	"io/ioutil": {rule: world, harmless: []string{"ReadAll", "NopCloser", "Discard"}},
+	"os/exec":   {rule: networkAndFiles, harmless: []string{"Error", "ExitError", "ErrNotFound"}},
+	"os/signal": {rule: networkAndFiles},
+	"io/ioutil": {rule: networkAndFiles, harmless: []string{"ReadAll", "NopCloser", "Discard"}},
 	"path/filepath": {names: map[string]ruleName{
-		"Walk": world, "WalkDir": world, "Glob": world, "EvalSymlinks": world,
+		"Walk": networkAndFiles, "WalkDir": networkAndFiles, "Glob": networkAndFiles, "EvalSymlinks": networkAndFiles,
 	}},
-	"syscall":      {rule: world, harmless: []string{"Errno", "Signal"}},
-	"database/sql": {rule: world, harmless: []string{"Null", "NullString", "NullInt64", "NullInt32", "NullInt16", "NullByte", "NullBool", "NullFloat64", "NullTime", "Named", "ErrNoRows", "ErrTxDone", "ErrConnDone"}},
+	"syscall":      {rule: networkAndFiles, harmless: []string{"Errno", "Signal"}},
+	"database/sql": {rule: networkAndFiles, harmless: []string{"Null", "NullString", "NullInt64", "NullInt32", "NullInt16", "NullByte", "NullBool", "NullFloat64", "NullTime", "Named", "ErrNoRows", "ErrTxDone", "ErrConnDone"}},
 
 	"sync": {names: map[string]ruleName{
 		"WaitGroup.Wait": waiting, "WaitGroup.Go": goroutines, "Cond.Wait": waiting,
@@ -70,15 +70,15 @@ var foreigns = map[string]foreign{
 	}},
 }
 
-// starters run a function they are given on another goroutine.
+// starters run their argument on another goroutine.
 var starters = []string{"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/sync/errgroup.Group.Go", "golang.org/x/sync/errgroup.Group.TryGo"}
 
-// ordered are what takes effect in the order it is asked for, by the name in package
-// actors. turn is what Tx embeds; Work is the former name of Task.
+// ordered lists the methods in package actors whose effects depend on the order of the calls. Tx
+// embeds turn, and Work is the former name of Task.
 var ordered = []string{"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand"}
 
-// mutators are functions that change what an argument refers to, by the argument's
-// index; -1 is the receiver.
+// mutators maps functions to the index of the argument through which they change data; -1 is the
+// receiver.
 var mutators = map[string]int{
 	"slices.Sort": 0, "slices.SortFunc": 0, "slices.SortStableFunc": 0, "slices.Reverse": 0,
 	"slices.Delete": 0, "slices.DeleteFunc": 0, "slices.Insert": 0, "slices.Replace": 0, "slices.Compact": 0, "slices.CompactFunc": 0,
@@ -93,7 +93,7 @@ var mutators = map[string]int{
 	"sync.Map.Swap": -1, "sync.Map.CompareAndSwap": -1, "sync.Map.CompareAndDelete": -1, "sync.Map.Clear": -1,
 }
 
-// mutated is the index of the argument that a function changes.
+// mutated returns the index of the argument that a function changes.
 func mutated(fn *types.Func) (index int, ok bool) {
 	if fn.Pkg() == nil {
 		return 0, false
@@ -109,12 +109,12 @@ func mutated(fn *types.Func) (index int, ok bool) {
 	return -1, method != "Load"
 }
 
-// forbidden is the rule that a use of something of a known package breaks.
+// forbidden returns the rule that a use of an object from a known package breaks.
 func forbidden(obj types.Object) (ruleName, bool) {
 	if obj.Pkg() == nil {
 		return "", false
 	}
-	f, known := foreigns[obj.Pkg().Path()]
+	f, known := knownPackages[obj.Pkg().Path()]
 	if !known {
 		return "", false
 	}
@@ -145,7 +145,7 @@ func localName(obj types.Object) string {
 	return fn.Name()
 }
 
-// shownName names a function or variable for people: time.Now, net.Conn.Read.
+// shownName names a function or variable for messages, such as time.Now or net.Conn.Read.
 func shownName(obj types.Object) string {
 	if obj.Pkg() == nil {
 		return localName(obj)
@@ -153,7 +153,7 @@ func shownName(obj types.Object) string {
 	return obj.Pkg().Name() + "." + localName(obj)
 }
 
-// namedOf is the named type behind pointers, or nil.
+// namedOf returns the named type of a value or pointer, or nil.
 func namedOf(t types.Type) *types.Named {
 	if p, ok := types.Unalias(t).(*types.Pointer); ok {
 		t = p.Elem()
@@ -162,7 +162,7 @@ func namedOf(t types.Type) *types.Named {
 	return named
 }
 
-// isActors reports whether something is one of those, by name within package actors.
+// isActors reports whether an object belongs to package actors and has one of the names.
 func isActors(obj types.Object, names ...string) bool {
 	return obj != nil && obj.Pkg() != nil && obj.Pkg().Path() == actorsPath && slices.Contains(names, localName(obj))
 }

@@ -8,14 +8,15 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// directive excuses its line, or the next one where it has a line to itself.
+// directive suppresses the findings on its line. On a line of its own, it applies to the next
+// line.
 const directive = "//ringmaster:allow"
 
-// allowances are the excuses of a package.
-type allowances struct {
+// suppressions are the directives of a package.
+type suppressions struct {
 	fset   *token.FileSet
-	byLine map[line]*allowance
-	all    []*allowance
+	byLine map[line]*suppression
+	all    []*suppression
 }
 
 type line struct {
@@ -23,14 +24,14 @@ type line struct {
 	number int
 }
 
-type allowance struct {
+type suppression struct {
 	pos    token.Pos
 	reason string
 	used   bool
 }
 
-func findAllowances(pass *analysis.Pass) *allowances {
-	a := &allowances{fset: pass.Fset, byLine: map[line]*allowance{}}
+func findSuppressions(pass *analysis.Pass) *suppressions {
+	s := &suppressions{fset: pass.Fset, byLine: map[line]*suppression{}}
 	for _, f := range pass.Files {
 		var code map[int]bool
 		for _, group := range f.Comments {
@@ -42,22 +43,22 @@ func findAllowances(pass *analysis.Pass) *allowances {
 				if code == nil {
 					code = codeLines(pass.Fset, f)
 				}
-				// In a test of this check the reason is followed by what is wanted.
+				// In the analyzer's tests, a "want" comment follows the reason.
 				reason, _, _ = strings.Cut(reason, "//")
-				one := &allowance{pos: comment.Pos(), reason: strings.TrimSpace(reason)}
-				a.all = append(a.all, one)
+				one := &suppression{pos: comment.Pos(), reason: strings.TrimSpace(reason)}
+				s.all = append(s.all, one)
 				at := pass.Fset.Position(comment.Pos())
-				a.byLine[line{at.Filename, at.Line}] = one
+				s.byLine[line{at.Filename, at.Line}] = one
 				if !code[at.Line] {
-					a.byLine[line{at.Filename, at.Line + 1}] = one
+					s.byLine[line{at.Filename, at.Line + 1}] = one
 				}
 			}
 		}
 	}
-	return a
+	return s
 }
 
-// codeLines are the lines of a file where something starts or ends.
+// codeLines returns the lines of a file on which a syntax node starts or ends.
 func codeLines(fset *token.FileSet, f *ast.File) map[int]bool {
 	lines := map[int]bool{}
 	ast.Inspect(f, func(n ast.Node) bool {
@@ -76,13 +77,13 @@ func codeLines(fset *token.FileSet, f *ast.File) map[int]bool {
 	return lines
 }
 
-// at reports whether a place is excused, and notes that its excuse is needed.
-func (a *allowances) at(pos token.Pos) bool {
-	if len(a.all) == 0 {
+// at reports whether a position has a suppression, and marks the suppression as used.
+func (s *suppressions) at(pos token.Pos) bool {
+	if len(s.all) == 0 {
 		return false
 	}
-	p := a.fset.Position(pos)
-	one := a.byLine[line{p.Filename, p.Line}]
+	p := s.fset.Position(pos)
+	one := s.byLine[line{p.Filename, p.Line}]
 	if one == nil || one.reason == "" {
 		return false
 	}
@@ -90,10 +91,10 @@ func (a *allowances) at(pos token.Pos) bool {
 	return true
 }
 
-// problems are excuses without a reason, and those that excuse nothing.
-func (a *allowances) problems() []analysis.Diagnostic {
+// problems returns a diagnostic for each suppression that has no reason or is unused.
+func (s *suppressions) problems() []analysis.Diagnostic {
 	var found []analysis.Diagnostic
-	for _, one := range a.all {
+	for _, one := range s.all {
 		var what string
 		switch {
 		case one.reason == "":
@@ -104,7 +105,7 @@ func (a *allowances) problems() []analysis.Diagnostic {
 			continue
 		}
 		found = append(found, analysis.Diagnostic{
-			Pos: one.pos, Category: string(excuses),
+			Pos: one.pos, Category: string(badSuppression),
 			Message: what + " (" + page + "#" + suppressionsSection + ")", URL: pageURL + "#" + suppressionsSection,
 		})
 	}

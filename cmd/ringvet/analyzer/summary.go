@@ -1,0 +1,181 @@
+package analyzer
+
+import (
+	"cmp"
+	"go/types"
+	"maps"
+	"slices"
+
+	"golang.org/x/tools/go/analysis"
+)
+
+// A summary is what callers need to know about a function. Other packages of the module get it as
+// a fact.
+type summary struct {
+	// Module is the module of the function's package.
+	Module string
+	// Turn is set if the function runs in a turn. Its violations are then reported in its body and
+	// not at its callers.
+	Turn bool
+	// Violations has at most one violation of each rule, from the function or its callees.
+	Violations []violation
+	// Changes lists the parameters through which it changes data, by index.
+	Changes []change
+	// Effect names an order-dependent effect that it has, such as Command.Send.
+	Effect string
+}
+
+// A change is a write through a parameter.
+type change struct {
+	// Index is the index of the parameter; -1 is the receiver.
+	Index int
+	// Where is the position of the write, for messages.
+	Where string
+}
+
+// AFact implements analysis.Fact.
+func (*summary) AFact() {}
+
+// propagate adds the summaries of callees to their callers until nothing changes. Only then are
+// the effects of loops known.
+func (c *check) propagate() {
+	for again := true; again; {
+		again = false
+		for _, u := range c.units {
+			again = c.inherit(u) || again
+		}
+	}
+	for _, u := range c.units {
+		for _, l := range u.loops {
+			c.checkLoop(u, l)
+		}
+	}
+}
+
+// summaryOf returns the current summary of a function, or nil.
+func (c *check) summaryOf(fn *types.Func) *summary {
+	if u := c.byFunc[fn]; u != nil {
+		return c.summaryOfUnit(u)
+	}
+	fact := new(summary)
+	if fn.Pkg() == c.Pkg || !c.follows(fn) || !c.ImportObjectFact(fn, fact) || fact.Module != c.module {
+		return nil
+	}
+	return fact
+}
+
+func (c *check) summaryOfUnit(u *unit) *summary {
+	sum := &summary{Module: c.module, Turn: u.turn, Effect: u.effect}
+	for _, i := range slices.Sorted(maps.Keys(u.changes)) {
+		sum.Changes = append(sum.Changes, change{i, u.changes[i]})
+	}
+	if u.turn {
+		return sum
+	}
+	added := map[ruleName]bool{}
+	for _, s := range u.own {
+		if !added[s.rule] {
+			added[s.rule] = true
+			sum.Violations = append(sum.Violations, violation{Rule: s.rule, What: s.what, At: c.where(s.from)})
+		}
+	}
+	for r := range rules {
+		if v, ok := u.reach[r]; ok && !added[r] {
+			sum.Violations = append(sum.Violations, v)
+		}
+	}
+	slices.SortFunc(sum.Violations, func(a, b violation) int { return cmp.Compare(a.Rule, b.Rule) })
+	return sum
+}
+
+// inherit adds the summaries of a unit's callees to the unit, and reports whether it changed.
+func (c *check) inherit(u *unit) bool {
+	before := len(u.reach) + len(u.changes) + len(u.own)
+	effect := u.effect
+	for _, x := range u.uses {
+		sum := c.summaryOf(x.fn)
+		if sum == nil {
+			continue
+		}
+		if u.effect == "" {
+			u.effect = sum.Effect
+		}
+		for _, v := range sum.Violations {
+			if _, known := u.reach[v.Rule]; !known && !c.suppressed.at(x.from) {
+				v.Via = append([]string{shownCallee(c.Pkg, x.fn)}, v.Via...)
+				u.reach[v.Rule] = v
+			}
+		}
+	}
+	for _, p := range u.passes {
+		sum := c.summaryOf(p.fn)
+		if sum == nil {
+			continue
+		}
+		for _, x := range sum.Changes {
+			if at, ok := p.args[x.Index]; ok {
+				c.change(u, p.span, at, " through "+shownCallee(c.Pkg, p.fn)+" ("+x.Where+")")
+			}
+		}
+	}
+	return before != len(u.reach)+len(u.changes)+len(u.own) || effect != u.effect
+}
+
+// shownCallee names a callee for messages, with its package if that is not the caller's.
+func shownCallee(from *types.Package, fn *types.Func) string {
+	if fn.Pkg() == from {
+		return localName(fn)
+	}
+	return shownName(fn)
+}
+
+// checkLoop records a violation if a loop over a map has an order-dependent effect.
+func (c *check) checkLoop(u *unit, l *loop) {
+	what := l.effect
+	for _, fn := range l.uses {
+		if what != "" {
+			break
+		}
+		if isActors(fn, ordered...) {
+			what = "that calls " + effectName(fn)
+		} else if sum := c.summaryOf(fn); sum != nil && sum.Effect != "" {
+			what = "that calls " + shownCallee(c.Pkg, fn) + ", and so " + sum.Effect
+		}
+	}
+	if what != "" {
+		c.add(u, l.span, order, "a loop over a map "+what)
+	}
+}
+
+// findings returns the diagnostics of a turn. Violations of callees get the position of the call.
+func (c *check) findings(u *unit) []analysis.Diagnostic {
+	var found []analysis.Diagnostic
+	for _, s := range u.own {
+		found = append(found, violation{Rule: s.rule, What: s.what}.diagnostic(s.span))
+	}
+	for _, x := range u.uses {
+		sum := c.summaryOf(x.fn)
+		if sum == nil {
+			continue
+		}
+		for _, v := range sum.Violations {
+			if !c.suppressed.at(x.from) {
+				v.Via = append([]string{shownCallee(c.Pkg, x.fn)}, v.Via...)
+				found = append(found, v.diagnostic(x.span))
+			}
+		}
+	}
+	return found
+}
+
+// exportFacts exports the summaries of this package's functions to its importers.
+func (c *check) exportFacts() {
+	for _, u := range c.units {
+		if u.fn == nil || c.inTest(u.node.Pos()) {
+			continue
+		}
+		if sum := c.summaryOfUnit(u); len(sum.Violations) > 0 || len(sum.Changes) > 0 || sum.Effect != "" {
+			c.ExportObjectFact(u.fn, sum)
+		}
+	}
+}
