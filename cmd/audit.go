@@ -55,13 +55,13 @@ func runAudit(env *cli.Env, dirs []string, receipts string, strict bool, out *cl
 	if len(dirs) == 0 {
 		return exit.Errorf(exit.Usage, "--data-dir is missing; list the data directories of the stopped nodes, such as d1,d2,d3")
 	}
-	var held []*audit.Receipt
+	var acknowledged []*audit.Receipt
 	if receipts != "" {
-		if held, err = readReceipts(env, receipts); err != nil {
+		if acknowledged, err = readReceipts(env, receipts); err != nil {
 			return exit.Errorf(exit.Usage, "--receipts %s: %w", receipts, err)
 		}
 	}
-	report, err := cluster.Audit(dirs, held)
+	report, err := cluster.Audit(dirs, acknowledged)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}

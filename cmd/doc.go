@@ -3,7 +3,8 @@
 //	func main() { cmd.Main(counter.Behavior()) }
 //
 // The program runs nodes that serve the kind "counter", and has commands to call,
-// inspect, test and operate clusters.
+// inspect, test and operate clusters. A program with commands of its own calls [Run] under a
+// subcommand instead.
 //
 // # Conventions
 //

@@ -66,14 +66,14 @@ func runLab(ctx context.Context, env *cli.Env, name string, l *labConfig) error 
 		return err
 	}
 	fmt.Fprintf(env.Out, "%s, seed %d\n", lab.Title, l.seed)
-	tell := func(s labs.Step) { fmt.Fprintln(env.Out, s) }
+	printStep := func(s labs.Step) { fmt.Fprintln(env.Out, s) }
 	if l.print {
 		for _, s := range recording.Steps {
-			tell(s)
+			printStep(s)
 		}
 		return nil
 	}
-	return serveLab(ctx, env, l.listen, labs.NewPlayer(lab, l.seed, recording, dashboard.Handler(nil, nil), tell))
+	return serveLab(ctx, env, l.listen, labs.NewPlayer(lab, l.seed, recording, dashboard.Handler(nil, nil), printStep))
 }
 
 // serveLab serves the dashboard until the context ends.

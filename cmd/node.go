@@ -52,7 +52,7 @@ the nodes of a running cluster.`,
 	f.StringVar(&n.Dir, "data-dir", "", "directory for identity and data; one process at a time")
 	f.BoolVar(&n.InMemory, "in-memory", false, "keep data in memory only, instead of --data-dir")
 	f.Var(flagvalue.Addresses(&n.Join, nil), "join", "gossip addresses of nodes")
-	f.StringVar(&n.JoinToken, "join-token", "", "token of 'ringmaster join-token', which provides certificates, keys and nodes to join")
+	f.StringVar(&n.JoinToken, "join-token", "", "token from 'ringmaster join-token', which provides certificates, keys and nodes to join")
 	f.IntVar(&n.Expect, "expect", 0, "nodes required to form a new cluster; default: 1 without --join")
 	n.Listen = cluster.DefaultListen
 	f.Var(flagvalue.Listen(&n.Listen), "listen", "address for clients")
@@ -75,7 +75,7 @@ the nodes of a running cluster.`,
 	f.BoolVar(&n.Insecure, "insecure", false, "allow non-loopback listeners without TLS and gossip encryption")
 	f.DurationVar(&n.DrainTimeout, "drain-timeout", cluster.DefaultDrainTimeout, "time limit for transferring masterships on shutdown")
 	f.DurationVar(&n.StopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
-	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per partition, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
+	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	ringFlags(c, &n)
 	f.BoolVar(&n.AllowChaos, "allow-chaos", false, "let clients inject network, disk and clock faults; for test clusters only")
 	f.DurationVar(&n.DebugClockOffset, "debug-clock-offset", 0, "clock offset, for tests")

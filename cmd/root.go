@@ -102,19 +102,21 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	}
 	env := a.Env
 	add(groupRun, a.devCommand(), a.nodeCommand())
-	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env), actorcmd.Kinds(env),
-		actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Failing(env), inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
+	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env),
+		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
+		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Failing(env),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), benchCommand(env))
-	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env), operatecmd.Recover(env), operatecmd.Upgrade(env), securitycmd.Certs(env))
-	add(groupOperate, securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env), actorcmd.Subscription(env))
+	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env),
+		operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
+		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
 	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))
 	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))
 	root.AddCommand(versionCommand(env), explainCommand(env))
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
-	// The commands that cobra adds afterwards name no variables in their help.
 	root.SetUsageTemplate(usageTemplate)
+	// The commands that cobra adds afterwards name no variables in their help.
 	cli.EveryCommand(root, settings.DescribeVariables)
 	root.InitDefaultHelpCmd()
 	strictHelp(root)

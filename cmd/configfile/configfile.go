@@ -1,5 +1,5 @@
-// Package configfile reads flat configuration files in YAML, JSON and TOML, with the line of
-// each setting.
+// Package configfile is part of the engine: it reads flat configuration files in YAML, JSON and
+// TOML, with the line of each setting.
 package configfile
 
 import (

@@ -1,6 +1,6 @@
-// Package scaffold creates projects: a directory with a behavior, its messages, a program
-// that runs it, a unit test and a simulation test. A new project builds and passes its
-// tests.
+// Package scaffold is part of the engine: it creates the projects of 'ringmaster new'. A project
+// has a behavior, its messages, a program that runs it, a unit test and a simulation test. It
+// builds and passes its tests.
 //
 // The files come from the templates in template/. Package protogo generates the code of the
 // messages, so no other tools are needed.

@@ -40,7 +40,7 @@ for another program. The cluster keeps them and retries with growing pauses.`,
 		ValidArgsFunction: env.CompleteKinds,
 	}
 	v.AddFlags(c)
-	c.Flags().IntVar(&limit, "limit", 100, "most rows, oldest first")
+	c.Flags().IntVar(&limit, "limit", 100, "maximum number of rows, oldest first")
 	c.AddCommand(
 		failingActionCommand(env, "retry", "Retry failing work now", `Runs the work without waiting for its pause, and shows what still fails.
 Exits with 1 if any fails again.`),
@@ -73,7 +73,7 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 			query := url.Values{"id": args}
 			switch {
 			case all && len(args) > 1, !all && len(args) == 0:
-				return exit.Errorf(exit.Usage, "give IDs from 'ringmaster failing', or --all and at most one kind or actor")
+				return exit.Errorf(exit.Usage, "pass IDs from 'ringmaster failing', or --all and at most one kind or actor")
 			case action == "discard" && !yes:
 				return exit.Errorf(exit.Usage, "discarded work never runs; confirm with --yes")
 			case all:
@@ -130,7 +130,7 @@ func failingError(list *api.FailingView) error {
 	case len(list.Unanswered) > 0:
 		return exit.Errorf(exit.Unavailable, "the result leaves out %s: %s", term.Quantity(len(list.Unanswered), "partition"), list.Problem)
 	case len(list.NotFound) > 0:
-		return exit.Errorf(exit.NotFound, "%s: not failing now; 'ringmaster failing' lists what is", strings.Join(list.NotFound, ", "))
+		return exit.Errorf(exit.NotFound, "%s: not failing now; 'ringmaster failing' lists the current IDs", strings.Join(list.NotFound, ", "))
 	case list.Failed > 0:
 		return errors.New("some work failed again; the cluster keeps it")
 	}

@@ -25,7 +25,7 @@ func historyCommand(env *cli.Env) *cobra.Command {
 		Use:   "history KIND/KEY",
 		Short: "Show the recent turns of an actor",
 		Long: `Shows the recent turns of an actor, the newest first: time, method, caller or
-sender, result and duration. They come from the log of the actor's partition.
+sender, result and duration. They come from the log of the actor's group.
 Its oldest entry is at the end of the output; older turns are unknown. Queries
 and failed calls leave no entry in the log.`,
 		Example: "  ringmaster actor history counter/alice\n  ringmaster actor history counter/alice --limit 10 -o json",

@@ -22,9 +22,9 @@ import (
 
 // Config describes the load.
 type Config struct {
-	// Clients call keys actors.
+	// Clients is the number of concurrent clients, and Keys the number of actors that they call.
 	Clients, Keys int
-	// Duration is the measured time, which follows warmup.
+	// Duration is the measured time, which follows Warmup.
 	Duration, Warmup time.Duration
 	// Timeout limits one command, including retries.
 	Timeout time.Duration
@@ -47,7 +47,8 @@ type Run struct {
 	pending  sync.WaitGroup
 }
 
-// shardCount is the number of locks that the clients share.
+// shardCount is the number of locks that the clients share. One lock would be contended, and a
+// histogram for each client would take too much memory.
 const shardCount = 16
 
 // shard holds the results of some clients.
@@ -122,7 +123,7 @@ func New(cfg Config, load *Workload, c *client.Client) *Run {
 		r.keys[i].name = prefix + strconv.Itoa(i)
 	}
 	for i := range r.shards {
-		// 1 us to 2 min, three digits.
+		// The histogram covers 1 µs to 2 minutes with three significant digits.
 		r.shards[i].latency = hdrhistogram.New(1, 120_000_000, 3)
 	}
 	return r

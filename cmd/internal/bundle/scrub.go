@@ -57,7 +57,7 @@ func scrubLog(text []byte) []byte {
 		out.WriteString(scrubbed + "\n")
 	}
 	if dropped > 0 {
-		fmt.Fprintf(&out, "(%s of other origin left out)\n", term.Quantity(dropped, "line"))
+		fmt.Fprintf(&out, "(%s from other sources left out)\n", term.Quantity(dropped, "line"))
 	}
 	return out.Bytes()
 }

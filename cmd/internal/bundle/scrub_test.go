@@ -23,10 +23,10 @@ func TestScrubLog(t *testing.T) {
 		{"engine", `time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`, `time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`},
 		{"actor", `time=1 level=ERROR msg="handler panicked" node=n1 actor=a/alice method=Add panic="secret = 1" error=secret`, `time=1 level=ERROR msg="handler panicked" node=n1 actor=(removed) method=Add panic=(removed) error=(removed)`},
 		{"JSON", `{"time":"1","level":"INFO","msg":"x","node":"n1","text":"secret"}`, `{"level":"INFO","msg":"x","node":"n1","text":"(removed)","time":"1"}`},
-		{"other program", `secret`, "(1 line of other origin left out)"},
-		{"other text before attributes", `secret time=1 level=INFO msg=x node=n1`, "(1 line of other origin left out)"},
-		{"other logger", `time=1 level=INFO msg=secret`, "(1 line of other origin left out)"},
-		{"other JSON", `{"msg":"secret"}`, "(1 line of other origin left out)"},
+		{"other program", `secret`, "(1 line from other sources left out)"},
+		{"other text before attributes", `secret time=1 level=INFO msg=x node=n1`, "(1 line from other sources left out)"},
+		{"other logger", `time=1 level=INFO msg=secret`, "(1 line from other sources left out)"},
+		{"other JSON", `{"msg":"secret"}`, "(1 line from other sources left out)"},
 	} {
 		if got := strings.TrimSpace(string(scrubLog([]byte(test.line + "\r\n")))); got != test.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", test.name, got, test.want)

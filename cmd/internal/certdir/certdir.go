@@ -89,7 +89,7 @@ func fileNames(dir string) []string {
 	return names
 }
 
-// GossipAddress is where the directory's own node takes gossip, if it uses the default port.
+// GossipAddress is the gossip address of the directory's own node, if it uses the default port.
 func (d *Dir) GossipAddress(local bool) string {
 	host := "127.0.0.1"
 	if config, err := certs.Load(d.Path, certs.NodeOwner); err == nil && !local {

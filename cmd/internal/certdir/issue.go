@@ -83,7 +83,7 @@ func checkNode(dir, name string, hosts []string) error {
 	leaf := config.Certificates[0].Leaf
 	for _, host := range append([]string{name}, hosts...) {
 		if host != "" && leaf.VerifyHostname(host) != nil {
-			return exit.Errorf(exit.Usage, "%s has a certificate for %s already, which is not valid for %s; for another node, run 'ringmaster certs node NAME ADDRESS'; "+
+			return exit.Errorf(exit.Usage, "%s already has a certificate for %s, which is not valid for %s; for another node, run 'ringmaster certs node NAME ADDRESS'; "+
 				"to replace this one, delete node.crt and node.key first", dir, leaf.Subject.CommonName, host)
 		}
 	}
@@ -163,7 +163,7 @@ func (d *Dir) AddClient(name string, roles []string) (string, error) {
 		return "", err
 	}
 	if name != filepath.Base(name) || strings.HasPrefix(name, ".") {
-		return "", exit.Errorf(exit.Usage, "%q cannot be the name of a directory", name)
+		return "", exit.Errorf(exit.Usage, "%q is not a valid directory name", name)
 	}
 	if err := d.checkNotRevoked(name); err != nil {
 		return "", err

@@ -83,7 +83,7 @@ func (d *Dir) FinishCA(confirm func(issuer string) error) (string, error) {
 			return "", exit.Errorf(exit.Usage, "%w", err)
 		}
 		if leaf := c.Certificates[0].Leaf; leaf.Issuer.String() != issuer {
-			return "", exit.Errorf(exit.Usage, "%s is of the previous CA %s; run 'ringmaster certs renew%s' first", pair.File(), leaf.Issuer, d.Flag())
+			return "", exit.Errorf(exit.Usage, "%s was issued by the previous CA %s; run 'ringmaster certs renew%s' first", pair.File(), leaf.Issuer, d.Flag())
 		}
 	}
 	if err := confirm(issuer); err != nil {

@@ -72,7 +72,7 @@ func (d *doctor) checkAlerts(context.Context) Finding {
 	if len(findings) > 0 {
 		return worst(findings)
 	}
-	return passed("no node reports one")
+	return passed("no node reports an alert")
 }
 
 func (d *doctor) checkTolerance(context.Context) Finding {
@@ -316,7 +316,7 @@ func (d *doctor) checkDisks(ctx context.Context) Finding {
 		}
 	}
 	if len(findings) == 0 {
-		return skipped("no node reports the times of its disk")
+		return skipped("no node reports its fsync times")
 	}
 	return worst(findings)
 }

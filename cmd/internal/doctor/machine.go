@@ -22,14 +22,15 @@ const (
 	openFilesMin = 4096
 	// memoryMin holds recent writes and the cache of the store, and a small heap.
 	memoryMin = 1 << 30
-	// spaceMin is where the store may run full within minutes.
+	// spaceMin is the free space below which the disk may fill up within minutes.
 	spaceMin = 1 << 30
 	// syncSlow and syncTooSlow are the times of an fsync from which the disk limits calls,
 	// and from which elections may happen under load.
 	syncSlow    = 20 * time.Millisecond
 	syncTooSlow = 200 * time.Millisecond
 	syncRecords = 20
-	// tokenExpirySoon is shorter: tokens often live for weeks.
+	// tokenExpirySoon is shorter than the warning period of certificates, because tokens often live
+	// for only weeks.
 	tokenExpirySoon = 7 * 24 * time.Hour
 )
 
@@ -50,9 +51,9 @@ func (d *doctor) checkOpenFiles(context.Context) Finding {
 	case err != nil:
 		return skipped("%v", err)
 	case limit < openFilesMin:
-		return warning("raise the limit: LimitNOFILE=65536 in a systemd unit, or ulimit -n 65536", "programs started from here may open %d files and connections; a busy node needs %d", limit, openFilesMin)
+		return warning("raise the limit: LimitNOFILE=65536 in a systemd unit, or ulimit -n 65536", "programs started from here can open %d files and connections; a busy node needs %d", limit, openFilesMin)
 	}
-	return passed("programs started from here may open %d files and connections", limit)
+	return passed("programs started from here can open %d files and connections", limit)
 }
 
 func (d *doctor) checkMemory(context.Context) Finding {

@@ -84,7 +84,7 @@ func (d *doctor) checkPort(ctx context.Context, flag, address string, udp bool) 
 	port, _ := strconv.Atoi(portText)
 	process, err := machine.Listener(port)
 	if err != nil {
-		return d.usedPort(address, flag, "a process that this user may not see")
+		return d.usedPort(address, flag, "a process that this user cannot see")
 	}
 	if holder, err := machine.LockHolder(d.lockFile()); err == nil && holder.ID == process.ID {
 		return passed("%s is used by the running node (process %d)", address, process.ID)
@@ -108,17 +108,17 @@ func (d *doctor) checkDirectory(context.Context) Finding {
 	}
 	exists, err := machine.Existing(dir)
 	if err != nil {
-		return failure("use a directory that this user may read and write", "%v", err)
+		return failure("use a directory that this user can read and write", "%v", err)
 	}
 	info, err := os.Stat(exists)
 	if err != nil {
-		return failure("use a directory that this user may read and write", "%v", err)
+		return failure("use a directory that this user can read and write", "%v", err)
 	}
 	if !info.IsDir() {
 		return failure("choose another --data-dir", "%s is not a directory", exists)
 	}
 	if _, err := machine.SyncTime(exists, 1); errors.Is(err, fs.ErrPermission) {
-		return failure("run this check as the node's user, or make that user the owner of "+exists, "this user may not write to %s", exists)
+		return failure("run this check as the node's user, or make that user the owner of "+exists, "this user cannot write to %s", exists)
 	} else if err != nil {
 		return failure("check the disk", "%v", err)
 	}
@@ -129,7 +129,7 @@ func (d *doctor) checkDirectory(context.Context) Finding {
 		return passed("%s is used by %s (process %d)", dir, holder.Name, holder.ID)
 	}
 	if runtime.GOOS != "windows" && info.Mode().Perm()&0o007 != 0 {
-		return warning("chmod 700 "+program.Quote(dir), "every user of this machine may read %s", dir)
+		return warning("chmod 700 "+program.Quote(dir), "every user of this machine can read %s", dir)
 	}
 	return passed("%s is writable", dir)
 }
@@ -271,9 +271,9 @@ func (d *doctor) checkSecretFiles(context.Context) Finding {
 	for _, file := range files {
 		info, err := os.Stat(file)
 		if err != nil {
-			findings = append(findings, failure("correct the path or the rights", "%v", err))
+			findings = append(findings, failure("correct the path or the permissions", "%v", err))
 		} else if info.Mode().Perm()&0o007 != 0 {
-			findings = append(findings, warning("chmod 600 "+program.Quote(file), "every user of this machine may read %s", file))
+			findings = append(findings, warning("chmod 600 "+program.Quote(file), "every user of this machine can read %s", file))
 		}
 	}
 	if len(findings) > 0 {
@@ -333,7 +333,7 @@ func (d *doctor) checkAdvertised(ctx context.Context) Finding {
 			}
 		}
 	}
-	return warning("check that the address leads to this machine", "%s is not an address of this machine; that is right only behind a proxy or NAT", host)
+	return warning("check that the address leads to this machine", "%s is not an address of this machine; that works only behind a proxy or NAT", host)
 }
 
 // checkJoin connects to the --join addresses.

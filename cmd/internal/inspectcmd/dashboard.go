@@ -21,7 +21,7 @@ func Dashboard(env *cli.Env) *cobra.Command {
 		Use:   "dashboard",
 		Short: "Open the web dashboard",
 		Long: `Prints the address of the dashboard and opens it in the browser. Every node
-serves it on its port for clients; this command chooses the first node of
+serves it on its client port; this command chooses the first node of
 --addr that answers.`,
 		Example: "  ringmaster dashboard\n  ringmaster dashboard --addr 10.0.0.5:7420 --no-browser",
 		Args:    cli.NoArguments,

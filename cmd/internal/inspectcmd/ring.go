@@ -50,19 +50,19 @@ the number of masterships planned for a node. -o wide lists every partition.`,
 }
 
 func ringText(p *term.Page, r *api.RingView) {
-	slicesOfRing, copies := 0, 0
+	partitions, replicas := 0, 0
 	for _, part := range r.Partitions {
 		if part.ID != 0 {
-			slicesOfRing++
-			copies += len(part.Replicas)
+			partitions++
+			replicas += len(part.Replicas)
 		}
 	}
-	p.Linef("epoch %d   %s / %s = %.2f   balance %.2f", r.Epoch, term.Quantity(copies, "replica"), term.Quantity(slicesOfRing, "partition"), r.ReplicationFactor, r.Balance)
+	p.Linef("epoch %d   %s / %s = %.2f   balance %.2f", r.Epoch, term.Quantity(replicas, "replica"), term.Quantity(partitions, "partition"), r.ReplicationFactor, r.Balance)
 	var rows [][]string
 	for _, n := range r.Nodes {
 		share := 0.0
-		if copies > 0 {
-			share = 100 * float64(n.Copies) / float64(copies)
+		if replicas > 0 {
+			share = 100 * float64(n.Copies) / float64(replicas)
 		}
 		rows = append(rows, []string{
 			n.Name, n.Zone, strconv.FormatUint(uint64(n.Weight), 10), strconv.Itoa(n.Masters), strconv.Itoa(n.WantedMasters),
@@ -149,7 +149,7 @@ func showPartitions(ctx context.Context, c *nodeapi.Client, only int, problems b
 func partitionsText(p *term.Page, list []operator.Partition) {
 	var rows [][]string
 	for _, part := range list {
-		var copies []string
+		var replicas []string
 		for _, c := range part.Replicas {
 			mark := ""
 			if c.Node == part.Master {
@@ -164,7 +164,7 @@ func partitionsText(p *term.Page, list []operator.Partition) {
 			if !c.Up && (!c.Leaving || slices.Contains(part.Voters, c.Node)) {
 				mark += "!" // a leaving replica without a vote is not missing
 			}
-			copies = append(copies, c.Node+mark)
+			replicas = append(replicas, c.Node+mark)
 		}
 		state := strings.Replace(part.State, "copy", "replica", 1)
 		if part.Step != "" {
@@ -174,7 +174,7 @@ func partitionsText(p *term.Page, list []operator.Partition) {
 			state = p.Paint(term.Yellow, state)
 		}
 		rows = append(rows, []string{
-			strconv.FormatUint(part.ID, 10), part.Master, strings.Join(copies, " "), state,
+			strconv.FormatUint(part.ID, 10), part.Master, strings.Join(replicas, " "), state,
 			strconv.FormatUint(part.Lag, 10), strconv.FormatUint(part.Term, 10),
 			strconv.FormatUint(part.Commit, 10), strconv.FormatUint(part.Applied, 10),
 		})

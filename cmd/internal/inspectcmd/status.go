@@ -210,11 +210,11 @@ func (o *overview) membersText(p *term.Page) {
 
 // stateWord returns the word for a member state. The API calls a node that is being
 // decommissioned "leaving".
-func stateWord(standing string) string {
-	if standing == api.StandingLeaving {
+func stateWord(state string) string {
+	if state == api.StandingLeaving {
 		return "decommissioning"
 	}
-	return standing
+	return state
 }
 
 // left returns what still has to move away from a member.

@@ -96,26 +96,26 @@ func showTree(first *api.Status, views map[string]*api.Status, only string) (*cl
 
 // nodeTree returns a node with its children; view is nil if it did not answer.
 func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
-	b := &treeNode{Name: m.Name, State: m.State}
+	n := &treeNode{Name: m.Name, State: m.State}
 	switch m.Standing {
 	case api.StandingQuarantined:
-		b.Directive = "quarantine"
+		n.Directive = "quarantine"
 	case api.StandingDead:
-		b.Directive = "restart elsewhere"
+		n.Directive = "restart elsewhere"
 	case "":
 	default:
-		b.State += ", " + m.Standing
+		n.State += ", " + m.Standing
 	}
-	b.Reason, b.At = m.StandingReason, m.StandingSince
+	n.Reason, n.At = m.StandingReason, m.StandingSince
 	if m.Zone != "" {
-		b.Note = "zone " + m.Zone + ", "
+		n.Note = "zone " + m.Zone + ", "
 	}
-	b.Note += fmt.Sprintf("masters %d, replicas %d", m.Masters, m.Copies)
+	n.Note += fmt.Sprintf("masters %d, replicas %d", m.Masters, m.Copies)
 	if view == nil {
-		b.Note += ", no response"
-		return b
+		n.Note += ", no response"
+		return n
 	}
-	b.Note += fmt.Sprintf(", coordinators %d", view.Coordinators)
+	n.Note += fmt.Sprintf(", coordinators %d", view.Coordinators)
 	failed := map[string]*api.SupervisedStatus{}
 	for i := range view.Supervised {
 		failed[view.Supervised[i].Name] = &view.Supervised[i]
@@ -126,7 +126,7 @@ func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
 			continue
 		}
 		name := fmt.Sprintf("replica/%d", p.ID)
-		b.Children = append(b.Children, replicaTree(name, p, failed[name]))
+		n.Children = append(n.Children, replicaTree(name, p, failed[name]))
 		delete(failed, name)
 	}
 	var others []*treeNode
@@ -135,27 +135,27 @@ func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
 		other.supervised(s)
 		others = append(others, other)
 	}
-	slices.SortFunc(others, func(a, b *treeNode) int { return strings.Compare(a.Name, b.Name) })
-	b.Children = append(b.Children, others...)
-	return b
+	slices.SortFunc(others, func(x, y *treeNode) int { return strings.Compare(x.Name, y.Name) })
+	n.Children = append(n.Children, others...)
+	return n
 }
 
 // replicaTree returns a replica with its failing actors.
 func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *treeNode {
-	b := &treeNode{Name: name, State: p.Role, Reason: p.Failure}
+	n := &treeNode{Name: name, State: p.Role, Reason: p.Failure}
 	if p.Role == api.RoleStopped {
-		b.Directive = "restart elsewhere"
+		n.Directive = "restart elsewhere"
 	}
 	if s != nil {
-		b.supervised(s)
+		n.supervised(s)
 	}
 	switch {
 	case p.Outdated != "":
-		b.Note = p.Outdated
+		n.Note = p.Outdated
 	case p.Blocked != "":
-		b.Note = p.Blocked
+		n.Note = p.Blocked
 	case p.Role == api.RoleMaster && len(p.Target) > 0:
-		b.Note = "moving to " + strings.Join(p.Target, " ")
+		n.Note = "moving to " + strings.Join(p.Target, " ")
 	}
 	for i := range p.Troubled {
 		t := &p.Troubled[i]
@@ -169,47 +169,47 @@ func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *
 		if t.RestsMillis > 0 {
 			child.State = "backing off for " + term.Millis(t.RestsMillis)
 		}
-		b.Children = append(b.Children, child)
+		n.Children = append(n.Children, child)
 	}
-	b.healthy = s == nil && len(b.Children) == 0 && b.Reason == "" && b.Note == "" && (p.Role == api.RoleMaster || p.Role == api.RoleSlave)
-	return b
+	n.healthy = s == nil && len(n.Children) == 0 && n.Reason == "" && n.Note == "" && (p.Role == api.RoleMaster || p.Role == api.RoleSlave)
+	return n
 }
 
 // supervised adds the decision of the supervisor.
-func (b *treeNode) supervised(s *api.SupervisedStatus) {
-	b.Restarts, b.At = s.Restarts, s.At
-	if b.Reason == "" {
-		b.Reason = s.Reason
+func (n *treeNode) supervised(s *api.SupervisedStatus) {
+	n.Restarts, n.At = s.Restarts, s.At
+	if n.Reason == "" {
+		n.Reason = s.Reason
 	}
 	switch s.State {
 	case "gave up":
-		b.Directive = "restart elsewhere"
-		if !strings.HasPrefix(b.Name, "replica/") {
-			b.Directive = "give up"
+		n.Directive = "restart elsewhere"
+		if !strings.HasPrefix(n.Name, "replica/") {
+			n.Directive = "give up"
 		}
 	case "quarantined":
-		b.Directive = "quarantine"
+		n.Directive = "quarantine"
 	default:
-		b.Directive = "restart here"
+		n.Directive = "restart here"
 	}
 }
 
-func (b *treeNode) line(p *term.Page) string {
+func (n *treeNode) line(p *term.Page) string {
 	paint := func(c term.Color, text string) string { return p.Paint(c, text) }
-	text := b.Name + "  " + b.State
-	if b.Note != "" {
-		text += "  " + b.Note
+	text := n.Name + "  " + n.State
+	if n.Note != "" {
+		text += "  " + n.Note
 	}
-	if b.Restarts > 0 {
-		text += "  " + paint(term.Yellow, term.Quantity(b.Restarts, "restart"))
+	if n.Restarts > 0 {
+		text += "  " + paint(term.Yellow, term.Quantity(n.Restarts, "restart"))
 	}
-	if b.Directive != "" {
-		text += "  -> " + paint(term.Yellow, b.Directive)
+	if n.Directive != "" {
+		text += "  -> " + paint(term.Yellow, n.Directive)
 	}
-	if b.Reason != "" {
-		text += ": " + b.Reason
-		if !b.At.IsZero() {
-			text += fmt.Sprintf(" (%s ago)", term.Ago(b.At))
+	if n.Reason != "" {
+		text += ": " + n.Reason
+		if !n.At.IsZero() {
+			text += fmt.Sprintf(" (%s ago)", term.Ago(n.At))
 		}
 	}
 	return text
@@ -217,10 +217,10 @@ func (b *treeNode) line(p *term.Page) string {
 
 // printChildren prints the tree below a node. Unless all is set, it only counts healthy
 // replicas.
-func (b *treeNode) printChildren(p *term.Page, indent string, all bool) {
-	list := b.Children
+func (n *treeNode) printChildren(p *term.Page, indent string, all bool) {
+	list := n.Children
 	if !all {
-		list = b.summary()
+		list = n.summary()
 	}
 	for i, child := range list {
 		sign, next := "├── ", "│   "
@@ -233,32 +233,32 @@ func (b *treeNode) printChildren(p *term.Page, indent string, all bool) {
 }
 
 // summary returns the children, with healthy replicas as one entry.
-func (b *treeNode) summary() []*treeNode {
+func (n *treeNode) summary() []*treeNode {
 	var list []*treeNode
 	count := map[string]int{}
-	well, headless := 0, 0
-	for _, child := range b.Children {
+	healthy, masterless := 0, 0
+	for _, child := range n.Children {
 		if child.healthy {
-			well++
+			healthy++
 			count[child.State]++
 			continue
 		}
 		if child.State == "candidate" && child.plain() {
-			headless++
+			masterless++
 			continue
 		}
 		list = append(list, child)
 	}
-	if well > 0 {
-		list = append(list, &treeNode{Name: term.Quantity(well, "replica"), State: "healthy", Note: fmt.Sprintf("masters %d, slaves %d", count[api.RoleMaster], count[api.RoleSlave])})
+	if healthy > 0 {
+		list = append(list, &treeNode{Name: term.Quantity(healthy, "replica"), State: "healthy", Note: fmt.Sprintf("masters %d, slaves %d", count[api.RoleMaster], count[api.RoleSlave])})
 	}
-	if headless > 0 {
-		list = append(list, &treeNode{Name: term.Quantity(headless, "replica"), State: "without a master"})
+	if masterless > 0 {
+		list = append(list, &treeNode{Name: term.Quantity(masterless, "replica"), State: "without a master"})
 	}
 	return list
 }
 
 // plain reports whether there is nothing to show but name and state.
-func (b *treeNode) plain() bool {
-	return b.Reason == "" && b.Note == "" && b.Directive == "" && len(b.Children) == 0
+func (n *treeNode) plain() bool {
+	return n.Reason == "" && n.Note == "" && n.Directive == "" && len(n.Children) == 0
 }

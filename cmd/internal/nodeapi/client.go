@@ -95,7 +95,7 @@ func (c *Client) Request(ctx context.Context, method, addr, path string, body st
 	return resp.Header, nil, problemOf(addr, resp, text)
 }
 
-// First tries the nodes in order until one responds, also with an error.
+// First tries the nodes in order until one responds. An error response counts as a response.
 func (c *Client) First(ctx context.Context, method, path, body string, headers map[string]string) (http.Header, []byte, error) {
 	// Nodes have the same timeout, and their timeout error has the details.
 	ctx, cancel := context.WithTimeout(ctx, c.Remote.Timeout+answerGrace)

@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
 
-// Command is [Client.First] for a request with an idempotency key. If a node got the request and did not
-// answer, it may have run, whatever the next node says about its own attempt.
+// Command is [Client.First] for a request with an idempotency key. If a node got the request and
+// did not answer, it may have run, whatever the next node reports about its own attempt.
 func (c *Client) Command(ctx context.Context, method, path, body string, headers map[string]string) (http.Header, []byte, error) {
 	var lost *ProblemError
 	watched := *c

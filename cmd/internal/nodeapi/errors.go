@@ -85,7 +85,7 @@ func (r *Remote) unreached(err error) error {
 	return exit.Errorf(exit.Unreachable, "cannot reach any node at %s: %w\n%s", strings.Join(r.Addrs, ", "), NetCause(err), next)
 }
 
-// certificateAdvice explains a failed TLS handshake; empty: the cause is another one.
+// certificateAdvice explains a failed TLS handshake. It is empty for other errors.
 func (r *Remote) certificateAdvice(err error) string {
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return "the node's certificate is not valid at this time; check the clocks, or renew it with 'ringmaster certs renew'"
@@ -94,7 +94,7 @@ func (r *Remote) certificateAdvice(err error) string {
 		return "the node's certificate is not valid for this address; use an address that it has, or create one with 'ringmaster certs node NAME ADDRESS'"
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "the node's certificate is not of a CA in " + filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
+		return "the node's certificate was not issued by a CA in " + filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
 	}
 	if _, ok := errors.AsType[tls.AlertError](err); ok || strings.Contains(err.Error(), "remote error: tls:") {
 		return "the node rejected the client certificate in --certs-dir; the node's log has the reason"

@@ -45,7 +45,7 @@ func (r *Remote) Token() (string, error) {
 	}
 	token := strings.TrimSpace(text)
 	if strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return "", exit.Errorf(exit.Usage, "%s has more than a token: one word without spaces", from)
+		return "", exit.Errorf(exit.Usage, "%s must contain only the token, one word without spaces", from)
 	}
 	return token, nil
 }

@@ -15,7 +15,7 @@ type Snapshot struct {
 	Client *Client
 	// First is the status of the node that answered first.
 	First *api.Status
-	// Views has the status of each node that answered, by ID, and cluster merges them.
+	// Views has the status of each node that answered, by ID, and Status merges them.
 	Views  map[string]*api.Status
 	Status *operator.ClusterStatus
 	// Err is why no node answered. First, Views and Status are nil then.

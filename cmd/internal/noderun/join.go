@@ -24,35 +24,35 @@ import (
 const joinedDir = "certs"
 
 // join admits the node with --join-token, or uses the result of an earlier start.
-func (n *Settings) join(ctx context.Context, t *term.Terminal) error {
-	if n.JoinToken == "" {
+func (s *Settings) join(ctx context.Context, t *term.Terminal) error {
+	if s.JoinToken == "" {
 		return nil
 	}
-	if n.Dir == "" {
+	if s.Dir == "" {
 		return exit.Errorf(exit.Usage, "--join-token needs --data-dir, where the node keeps its certificate")
 	}
-	token, err := enroll.ParseToken(n.JoinToken)
+	token, err := enroll.ParseToken(s.JoinToken)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "--join-token: %w", err)
 	}
-	o := enroll.Options{Dir: filepath.Join(n.Dir, joinedDir), Name: n.Name, Hosts: certdir.MachineHosts()}
-	if n.Advertise != "" {
-		o.Hosts = append(o.Hosts, n.Advertise)
+	o := enroll.Options{Dir: filepath.Join(s.Dir, joinedDir), Name: s.Name, Hosts: certdir.MachineHosts()}
+	if s.Advertise != "" {
+		o.Hosts = append(o.Hosts, s.Advertise)
 	}
 	joined, err := enroll.ReadJoined(o, token)
 	if errors.Is(err, fs.ErrNotExist) {
-		joined, err = n.joinFirst(ctx, t, token, &o)
+		joined, err = s.joinFirst(ctx, t, token, &o)
 	} else if err == nil {
 		err = replaceExpired(ctx, t, token, o, joined.Name)
 	}
 	if err != nil {
 		return joinError(err)
 	}
-	if n.CertsDir != "" {
+	if s.CertsDir != "" {
 		t.Say("--certs-dir is ignored: with --join-token, the certificates are in %s", o.Dir)
 	}
-	n.CertsDir, n.Name, n.Join = o.Dir, joined.Name, append(n.Join, joined.Join...)
-	if n.choosesPorts() {
+	s.CertsDir, s.Name, s.Join = o.Dir, joined.Name, append(s.Join, joined.Join...)
+	if s.choosesPorts() {
 		return nil
 	}
 	listen := joined.Listen
@@ -68,14 +68,14 @@ func (n *Settings) join(ctx context.Context, t *term.Terminal) error {
 			return err
 		}
 	}
-	n.listenFrom(listen)
+	s.listenFrom(listen)
 	return nil
 }
 
 // joinFirst gets the node's certificate.
-func (n *Settings) joinFirst(ctx context.Context, t *term.Terminal, token *enroll.Token, o *enroll.Options) (*enroll.Joined, error) {
-	if _, err := os.Lstat(filepath.Join(n.Dir, "store")); err == nil {
-		return nil, fmt.Errorf("%s belongs to a node that did not join with a token; use another --data-dir", n.Dir)
+func (s *Settings) joinFirst(ctx context.Context, t *term.Terminal, token *enroll.Token, o *enroll.Options) (*enroll.Joined, error) {
+	if _, err := os.Lstat(filepath.Join(s.Dir, "store")); err == nil {
+		return nil, fmt.Errorf("%s belongs to a node that did not join with a token; use another --data-dir", s.Dir)
 	}
 	joined, err := enroll.Join(ctx, token, *o)
 	if err != nil {
@@ -88,8 +88,8 @@ func (n *Settings) joinFirst(ctx context.Context, t *term.Terminal, token *enrol
 	return joined, enroll.Finish(o.Dir)
 }
 
-// replaceExpired gets a new certificate with the token if the node's has expired: no member
-// accepts a request for its renewal then.
+// replaceExpired uses the token to get a new certificate if the node's has expired, because no
+// member renews an expired one.
 func replaceExpired(ctx context.Context, t *term.Terminal, token *enroll.Token, o enroll.Options, name string) error {
 	own, err := certs.Load(o.Dir, certs.NodeOwner)
 	if err != nil {
@@ -109,15 +109,15 @@ func replaceExpired(ctx context.Context, t *term.Terminal, token *enroll.Token, 
 }
 
 // choosesPorts reports whether the command line sets an address to listen on.
-func (n *Settings) choosesPorts() bool {
-	return n.Given("listen") || n.Given("peer-listen") || n.Given("gossip-listen")
+func (s *Settings) choosesPorts() bool {
+	return s.Given("listen") || s.Given("peer-listen") || s.Given("gossip-listen")
 }
 
 // listenFrom sets all addresses to listen on: the given one, and the next two ports.
-func (n *Settings) listenFrom(address string) {
+func (s *Settings) listenFrom(address string) {
 	host, port, _ := net.SplitHostPort(address)
 	first, _ := strconv.Atoi(port)
-	for i, to := range []*string{&n.Listen, &n.PeerListen, &n.GossipListen} {
+	for i, to := range []*string{&s.Listen, &s.PeerListen, &s.GossipListen} {
 		*to = net.JoinHostPort(host, strconv.Itoa(first+i))
 	}
 }

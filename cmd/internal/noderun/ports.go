@@ -55,9 +55,9 @@ func isFree(ctx context.Context, address string) bool {
 	return err == nil && wrong == nil && blockIsFree(ctx, host, port, 1) == nil
 }
 
-// freeAddress returns an address for clients whose port is free, with the next two: the port
-// of the token's node, or on the same machine one that is 10, 20, ... higher. The host is
-// loopback if that node is reached there.
+// freeAddress returns a client address whose port and the next two are free. It tries the port of
+// the token's node first, then those that are 10, 20, ... higher. The host is loopback if that
+// node is reached there.
 func freeAddress(ctx context.Context, other string) (string, error) {
 	const blocks = 100
 	_, text, err := net.SplitHostPort(other)

@@ -24,16 +24,16 @@ type reloadable struct {
 
 // OnReload adds a part that SIGHUP reloads. Parts are reloaded in the order in which they
 // were added, one at a time.
-func (n *Settings) OnReload(name string, reload func(ctx context.Context, n *cluster.Node) (changed string, err error)) {
-	n.reloadables = append(n.reloadables, reloadable{name, reload})
+func (s *Settings) OnReload(name string, reload func(ctx context.Context, s *cluster.Node) (changed string, err error)) {
+	s.reloadables = append(s.reloadables, reloadable{name, reload})
 }
 
 // reload reloads all parts and logs what changed. An error in one part does not affect the
 // others.
-func (n *Settings) reload(ctx context.Context, running *cluster.Node, logger *slog.Logger) error {
+func (s *Settings) reload(ctx context.Context, running *cluster.Node, logger *slog.Logger) error {
 	var changes []string
 	var errs []error
-	for _, part := range n.reloadables {
+	for _, part := range s.reloadables {
 		changed, err := part.reload(ctx, running)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", part.name, err))

@@ -40,117 +40,117 @@ type Settings struct {
 }
 
 // checkFlags checks the flags that package cluster does not know.
-func (n *Settings) checkFlags() error {
+func (s *Settings) checkFlags() error {
 	switch {
-	case n.Dir != "" && n.InMemory:
+	case s.Dir != "" && s.InMemory:
 		return exit.Errorf(exit.Usage, "--data-dir and --in-memory are mutually exclusive")
-	case n.FinalizeAfter == 0:
+	case s.FinalizeAfter == 0:
 		return exit.Errorf(exit.Usage, "--finalize-after is 0, but a finalized upgrade cannot be undone; use a time such as 24h, or -1s to finalize only by 'ringmaster upgrade finalize'")
 	}
 	return nil
 }
 
-// Validate checks all flags of which a configuration file may have a part. It reads no
-// files.
-func (n *Settings) Validate() error {
-	if err := n.checkFlags(); err != nil {
+// Validate checks the settings without reading files. It accepts incomplete ones, because a
+// configuration file may leave some to flags.
+func (s *Settings) Validate() error {
+	if err := s.checkFlags(); err != nil {
 		return err
 	}
-	if _, err := n.Log.Logger(io.Discard); err != nil {
+	if _, err := s.Log.Logger(io.Discard); err != nil {
 		return err
 	}
-	if _, err := gossip.DecodeKey(n.Key); n.Key != "" && err != nil {
+	if _, err := gossip.DecodeKey(s.Key); s.Key != "" && err != nil {
 		return exit.Errorf(exit.Usage, "--gossip-key: %w", err)
 	}
 	// Certificates and keys may come from flags.
-	cfg := n.Config
+	cfg := s.Config
 	cfg.Insecure = true
 	_, err := cfg.WithDefaults()
 	return err
 }
 
-// Complete validates the flags and reads their files. The node will log to log.
-func (n *Settings) Complete(log io.Writer) (err error) {
-	if n.Dir == "" && !n.InMemory {
+// Complete validates the settings and reads their files. It directs the node's log to log.
+func (s *Settings) Complete(log io.Writer) (err error) {
+	if s.Dir == "" && !s.InMemory {
 		return exit.Errorf(exit.Usage, "set --data-dir DIR, or --in-memory to store nothing")
 	}
-	if err := n.checkFlags(); err != nil {
+	if err := s.checkFlags(); err != nil {
 		return err
 	}
-	if n.Logger, err = n.Log.Logger(log); err != nil {
+	if s.Logger, err = s.Log.Logger(log); err != nil {
 		return err
 	}
-	n.ReplicaLimits.KeptLogBytes = n.KeepLog << 20
-	n.ReplicaLimits.SnapshotRate = n.MoveRate
-	if n.CertsDir != "" {
-		if err := n.openCertificates(); err != nil {
+	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
+	s.ReplicaLimits.SnapshotRate = s.MoveRate
+	if s.CertsDir != "" {
+		if err := s.openCertificates(); err != nil {
 			return err
 		}
-		file := filepath.Join(n.CertsDir, certdir.GossipKeyFile)
-		if _, err := os.Stat(file); n.KeyFile == "" && !errors.Is(err, fs.ErrNotExist) {
-			n.KeyFile = file
+		file := filepath.Join(s.CertsDir, certdir.GossipKeyFile)
+		if _, err := os.Stat(file); s.KeyFile == "" && !errors.Is(err, fs.ErrNotExist) {
+			s.KeyFile = file
 		}
-		file = filepath.Join(n.CertsDir, certdir.AccessFile)
-		if _, err := os.Stat(file); n.AccessFile == "" && !errors.Is(err, fs.ErrNotExist) {
-			n.AccessFile = file
+		file = filepath.Join(s.CertsDir, certdir.AccessFile)
+		if _, err := os.Stat(file); s.AccessFile == "" && !errors.Is(err, fs.ErrNotExist) {
+			s.AccessFile = file
 		}
 	}
-	n.OnReload("gossip keys", func(_ context.Context, running *cluster.Node) (string, error) {
+	s.OnReload("gossip keys", func(_ context.Context, running *cluster.Node) (string, error) {
 		changed, err := running.ReloadGossipKeys()
 		if !changed {
 			return "", err
 		}
-		return "new keys from " + n.GossipKeyFile, err
+		return "new keys from " + s.GossipKeyFile, err
 	})
-	n.OnReload("access rules", func(_ context.Context, running *cluster.Node) (string, error) {
+	s.OnReload("access rules", func(_ context.Context, running *cluster.Node) (string, error) {
 		changed, err := running.ReloadAccess()
 		if changed {
-			return "new rules from " + n.AccessFile, err
+			return "new rules from " + s.AccessFile, err
 		}
 		return "", err
 	})
-	return n.readKeys()
+	return s.readKeys()
 }
 
 // openCertificates reads the node's certificates. The node notices new ones; SIGHUP also
 // reports what is wrong with them.
-func (n *Settings) openCertificates() (err error) {
-	if n.Certificates, err = certs.NewSource(n.CertsDir, certs.NodeOwner, n.Logger); err != nil {
+func (s *Settings) openCertificates() (err error) {
+	if s.Certificates, err = certs.NewSource(s.CertsDir, certs.NodeOwner, s.Logger); err != nil {
 		return certdir.LoadError(err, certs.NodeOwner)
 	}
-	n.OnReload("certificates", func(context.Context, *cluster.Node) (string, error) {
-		changed, err := n.Certificates.Reload()
+	s.OnReload("certificates", func(context.Context, *cluster.Node) (string, error) {
+		changed, err := s.Certificates.Reload()
 		if err != nil || !changed {
 			return "", err
 		}
-		return "new files in " + n.CertsDir, nil
+		return "new files in " + s.CertsDir, nil
 	})
 	return nil
 }
 
-// readKeys decodes --gossip-key. A node with --gossip-key too has more keys than its file, so
-// it does not follow the file.
-func (n *Settings) readKeys() error {
-	if n.Key == "" {
-		n.GossipKeyFile = n.KeyFile
+// readKeys decodes --gossip-key. With that flag, a node has more keys than its key file, so it
+// does not reload the file.
+func (s *Settings) readKeys() error {
+	if s.Key == "" {
+		s.GossipKeyFile = s.KeyFile
 		return nil
 	}
-	key, err := gossip.DecodeKey(n.Key)
+	key, err := gossip.DecodeKey(s.Key)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "--gossip-key: %w", err) // without the key
 	}
-	n.GossipKeys = [][]byte{key}
-	if n.KeyFile == "" {
+	s.GossipKeys = [][]byte{key}
+	if s.KeyFile == "" {
 		return nil
 	}
-	text, err := files.ReadText(n.KeyFile)
+	text, err := files.ReadText(s.KeyFile)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "--gossip-key-file: %w", err)
 	}
 	more, err := gossip.ParseKeys(string(text))
 	if err != nil {
-		return exit.Errorf(exit.Usage, "--gossip-key-file %s: %w", n.KeyFile, err)
+		return exit.Errorf(exit.Usage, "--gossip-key-file %s: %w", s.KeyFile, err)
 	}
-	n.GossipKeys = append(n.GossipKeys, more...)
+	s.GossipKeys = append(s.GossipKeys, more...)
 	return nil
 }

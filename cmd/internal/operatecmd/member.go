@@ -92,59 +92,59 @@ type memberResult struct {
 	WaitedS float64 `json:"waited_s,omitempty"`
 }
 
-func (s *memberCommand) run(ctx context.Context, node string) error {
-	if err := s.out.Check(); err != nil {
+func (mc *memberCommand) run(ctx context.Context, node string) error {
+	if err := mc.out.Check(); err != nil {
 		return err
 	}
-	if s.timeLimit < 0 || s.timeLimit > 0 && !s.wait {
-		return exit.Errorf(exit.Usage, "--wait-timeout %v needs --wait and must not be negative", s.timeLimit)
+	if mc.timeLimit < 0 || mc.timeLimit > 0 && !mc.wait {
+		return exit.Errorf(exit.Usage, "--wait-timeout %v needs --wait and must not be negative", mc.timeLimit)
 	}
-	c, err := s.remote.NewClient()
+	c, err := mc.remote.NewClient()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	path := "/v1/members/" + url.PathEscape(node) + "/" + s.decision
-	if s.reason != "" {
-		path += "?" + url.Values{"reason": {s.reason}}.Encode()
+	path := "/v1/members/" + url.PathEscape(node) + "/" + mc.decision
+	if mc.reason != "" {
+		path += "?" + url.Values{"reason": {mc.reason}}.Encode()
 	}
 	view, err := nodeapi.Ask[api.StandView](ctx, c, http.MethodPost, path, nil)
 	if err != nil {
 		return err
 	}
 	result := &memberResult{StandView: view}
-	if s.wait {
-		s.env.Say("%s", view.Message)
+	if mc.wait {
+		mc.env.Say("%s", view.Message)
 		begin := time.Now()
-		if err := s.await(ctx, c, &view); err != nil {
+		if err := mc.await(ctx, c, &view); err != nil {
 			return err
 		}
 		result.Done, result.WaitedS = true, time.Since(begin).Seconds()
-		result.Message = s.done(result)
+		result.Message = mc.done(result)
 	}
-	return s.env.Print(&s.out, result, func(p *term.Page) { p.Linef("%s", result.Message) }, func() []string { return []string{result.Member} })
+	return mc.env.Print(&mc.out, result, func(p *term.Page) { p.Linef("%s", result.Message) }, func() []string { return []string{result.Member} })
 }
 
 // done describes the completed change and the next step.
-func (s *memberCommand) done(r *memberResult) string {
-	if s.decision == "drain" {
+func (mc *memberCommand) done(r *memberResult) string {
+	if mc.decision == "drain" {
 		return fmt.Sprintf("%s has no masterships after %.1f s; you can restart it. End the drain with 'ringmaster node undrain %s'", r.Member, r.WaitedS, program.Quote(r.Member))
 	}
 	return fmt.Sprintf("%s was removed after %.1f s; you can stop it and delete its data", r.Member, r.WaitedS)
 }
 
 // await polls until the change is complete and prints its progress.
-func (s *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api.StandView) error {
-	if s.timeLimit > 0 {
+func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api.StandView) error {
+	if mc.timeLimit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, s.timeLimit, errWaitTimeout)
+		ctx, cancel = context.WithTimeoutCause(ctx, mc.timeLimit, errWaitTimeout)
 		defer cancel()
 	}
 	ticker := time.NewTicker(waitInterval)
 	defer ticker.Stop()
-	said, seen := "", time.Now()
+	reported, seen := "", time.Now()
 	for {
-		text, done, err := s.progress(ctx, c, view)
+		text, done, err := mc.progress(ctx, c, view)
 		switch {
 		case err == nil:
 			seen = time.Now()
@@ -154,15 +154,15 @@ func (s *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api.
 		if done {
 			return nil
 		}
-		if text != "" && text != said {
-			said = text
-			s.env.Say("%s", text)
+		if text != "" && text != reported {
+			reported = text
+			mc.env.Say("%s", text)
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), errWaitTimeout) {
-				return exit.Errorf(exit.Deadline, "%s is incomplete after %v (--wait-timeout) and continues in the background; check 'ringmaster status'. %s", s.decision, s.timeLimit, said)
+				return exit.Errorf(exit.Deadline, "%s is incomplete after %v (--wait-timeout) and continues in the background; check 'ringmaster status'. %s", mc.decision, mc.timeLimit, reported)
 			}
 			return ctx.Err()
 		}
@@ -176,7 +176,7 @@ var (
 
 // progress returns the progress of the change. A node whose table is older than the
 // decision cannot report it yet.
-func (s *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *api.StandView) (text string, done bool, err error) {
+func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *api.StandView) (text string, done bool, err error) {
 	member := view.Member
 	status, err := nodeapi.Get[api.Status](ctx, c, "/v1/status")
 	if err != nil || status.Epoch < view.Epoch {
@@ -187,7 +187,7 @@ func (s *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *a
 	is := func(name, id string) bool { return id == view.NodeID || view.NodeID == "" && name == member }
 	at := slices.IndexFunc(status.Members, func(m api.MemberStatus) bool { return is(m.Name, m.NodeID) && m.Standing != api.StandingFormer })
 	if at < 0 {
-		counted := s.decision == "decommission" && status.Health != nil && view.NodeID != "" && !slices.Contains(status.Health.Removable, view.NodeID)
+		counted := mc.decision == "decommission" && status.Health != nil && view.NodeID != "" && !slices.Contains(status.Health.Removable, view.NodeID)
 		if counted {
 			text = member + " was removed; checking that no partition still needs its data"
 		}
@@ -195,9 +195,9 @@ func (s *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *a
 	}
 	m := &status.Members[at]
 	if m.Standing == "" {
-		return "", false, fmt.Errorf("%s of %s: %w", s.decision, member, errReverted)
+		return "", false, fmt.Errorf("%s of %s: %w", mc.decision, member, errReverted)
 	}
-	if s.decision == "drain" {
+	if mc.decision == "drain" {
 		return fmt.Sprintf("%s still has %s", member, term.Quantity(m.Masters, "mastership")), m.Masters == 0, nil
 	}
 	if m.Copies == 0 {

@@ -326,15 +326,15 @@ its running time. -o wide adds the old and new nodes and the reason.`,
 }
 
 func rebalanceText(p *term.Page, r *api.RebalanceView) {
-	begun, waiting := 0, 0
+	running, waiting := 0, 0
 	for i := range r.Moves {
 		if r.Moves[i].Since.IsZero() {
 			waiting++
 		} else {
-			begun++
+			running++
 		}
 	}
-	p.Linef("%s running, %d pending   owner %s, epoch %d, rebalance %s", term.Quantity(begun, "move"), waiting, r.Owner, r.Epoch, r.Mode)
+	p.Linef("%s running, %d pending   owner %s, epoch %d, rebalance %s", term.Quantity(running, "move"), waiting, r.Owner, r.Epoch, r.Mode)
 	if r.Approved != nil {
 		p.Linef("  plan %s was applied %s ago: %d of %s not started yet", r.Approved.ID, term.Ago(r.Approved.Since), r.Approved.Waiting, term.Quantity(r.Approved.Partitions, "partition"))
 	}

@@ -38,23 +38,23 @@ func Create(name string) (*File, error) {
 }
 
 // Add writes a receipt. [File.Close] returns the first error.
-func (r *File) Add(receipt actors.Receipt) {
-	if r == nil {
+func (f *File) Add(receipt actors.Receipt) {
+	if f == nil {
 		return
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.err == nil {
-		r.err = r.lines.Encode(receipt)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.err == nil {
+		f.err = f.lines.Encode(receipt)
 	}
 }
 
 // Close flushes and closes the file.
-func (r *File) Close() error {
-	if r == nil {
+func (f *File) Close() error {
+	if f == nil {
 		return nil
 	}
-	if err := errors.Join(r.err, r.buffer.Flush(), r.file.Close()); err != nil {
+	if err := errors.Join(f.err, f.buffer.Flush(), f.file.Close()); err != nil {
 		return fmt.Errorf("write the receipts: %w", err)
 	}
 	return nil

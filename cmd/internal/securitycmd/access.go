@@ -39,7 +39,7 @@ func (p *accessPath) name() string {
 // failed explains why a file cannot be used.
 func (p *accessPath) failed(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return exit.Errorf(exit.Usage, "there is no access file %s; create it with 'ringmaster access init', or name the one of a node with --access-file", p.name())
+		return exit.Errorf(exit.Usage, "there is no access file %s; create it with 'ringmaster access init', or select a node's file with --access-file", p.name())
 	}
 	return exit.Errorf(exit.Usage, "%w", err)
 }
@@ -79,7 +79,7 @@ func accessInitCommand(env *cli.Env) *cobra.Command {
 		Use:   "init",
 		Short: "Create an access file, which turns roles on",
 		Long: `Creates an access file without tokens. A node that starts with it accepts only
-clients with a role: those with a certificate of 'ringmaster certs client',
+clients with a role: those with a certificate from 'ringmaster certs client',
 and those with a token. Restart running nodes one by one.`,
 		Example: "  ringmaster access init --certs-dir /etc/ringmaster/certs",
 		Args:    cobra.NoArgs,
@@ -151,7 +151,7 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	secret, hash := access.NewToken()
 	token := access.Token{Name: name, Hash: hash, Grant: t.grant, Expires: access.Date{Time: expires}}
 	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
-		return exit.Errorf(exit.Usage, "there is a token %q already; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
+		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
 	} else if err != nil {
 		return t.path.failed(err)
 	}

@@ -72,7 +72,7 @@ func certsInit(env *cli.Env, d *certdir.Dir, name string, hosts []string) error 
 	}
 	p := env.Page()
 	if len(created) == 0 {
-		p.Linef("%s has all files already; nothing was changed.", d.Path)
+		p.Linef("%s already has all files; nothing was changed.", d.Path)
 		p.Linef("For another node: ringmaster certs node NAME ADDRESS")
 		p.Linef("For new certificates: ringmaster certs renew")
 	} else {

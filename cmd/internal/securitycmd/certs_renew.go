@@ -156,7 +156,7 @@ func usesOther(views map[string]*api.Status, issuer string) string {
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		for _, used := range views[id].Certificates {
 			if used.Certificate == "node" && used.Issuer != issuer {
-				return fmt.Sprintf("%s still uses a certificate of %s", views[id].Name, used.Issuer)
+				return fmt.Sprintf("%s still uses a certificate from %s", views[id].Name, used.Issuer)
 			}
 		}
 	}

@@ -115,8 +115,8 @@ func configurable(root *cobra.Command) configurableFlags {
 }
 
 // check returns what is wrong with the name of a setting; empty if it is valid.
-func (names configurableFlags) check(key string) string {
-	may, known := names[key]
+func (flags configurableFlags) check(key string) string {
+	may, known := flags[key]
 	switch {
 	case may:
 		return ""
@@ -124,7 +124,7 @@ func (names configurableFlags) check(key string) string {
 		return fmt.Sprintf("%s cannot be set in a file, only on the command line", key)
 	}
 	var all []string
-	for name, may := range names {
+	for name, may := range flags {
 		if !may {
 			continue
 		}
@@ -140,8 +140,8 @@ func (names configurableFlags) check(key string) string {
 	return fmt.Sprintf("unknown setting %q; list all with 'ringmaster config example'", key)
 }
 
-// lettersOf is what names have in common that differ only in case and separators, such as
-// dataDir, DATA_DIR and data-dir.
+// lettersOf normalizes names that differ only in case and separators, such as dataDir, DATA_DIR
+// and data-dir.
 func lettersOf(name string) string {
 	return strings.ToLower(strings.NewReplacer("-", "", "_", "", " ", "", ".", "").Replace(name))
 }

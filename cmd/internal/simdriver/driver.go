@@ -26,12 +26,12 @@ type Driver struct {
 	Say func(format string, args ...any)
 }
 
-// repeatedOneIn is how many seeds there are for each one that runs twice. Nondeterminism
-// usually affects most seeds, so a sample finds it at little cost.
+// repeatedOneIn is the number of seeds for each one that runs twice. It keeps the cost of that
+// check at five percent.
 const repeatedOneIn = 20
 
-// Run runs count seeds, or until one fails. A separate worker repeats the first seed and one in
-// twenty.
+// Run runs count seeds and stops early if one fails. A separate worker repeats the first seed and
+// one in twenty.
 func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
