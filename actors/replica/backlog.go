@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,20 +17,15 @@ const (
 	overdueAfter = 30 * time.Second
 )
 
-// startsWork reports whether the master may fire timers and retry work now.
-func (m *master) startsWork() bool {
-	return m.ready && m.resumeAt == 0 && m.drainUntil == 0 && m.r.transfers.current == nil && m.pause == nil && !m.shut
-}
-
 // obstacle is why the master does not serve calls at this moment; empty: it does.
 func (m *master) obstacle() string {
 	r := m.r
 	switch {
-	case !r.majority():
+	case m.mode.Is(mode.Isolated):
 		return "its master does not reach a majority"
-	case !m.ready || m.resumeAt > 0:
+	case m.mode.Is(mode.Loading) || m.mode.Is(mode.Resetting):
 		return "its master has not applied the log"
-	case !m.startsWork():
+	case !m.mode.Allows(mode.StartWork):
 		return "its master is paused for a transfer, a split or a backup"
 	case len(m.inFlight) > 0 && r.host.cfg.Steady()-m.inFlight[0].began > int64(time.Second):
 		return "its master can't commit: a majority of its disks or links is slow"
@@ -40,7 +36,7 @@ func (m *master) obstacle() string {
 // blocked is why the master has not served calls for a while; empty: it has.
 func (m *master) blocked() string {
 	switch {
-	case m.shut || m.r.waitsForRestore() != "":
+	case m.mode.Is(mode.Restoring) || m.r.waitsForRestore() != "":
 		return "a restore is not complete"
 	case m.r.host.cfg.Steady()-m.servedAt > int64(blockedAfter):
 		return m.obstacle()

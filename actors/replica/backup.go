@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -87,11 +88,11 @@ func (r *Replica) pauseForBackup(h *Hold) {
 	m, pt := r.master, r.partitionAt(number)
 	problem := ""
 	switch {
-	case m == nil || !m.ready || pt == nil:
+	case m == nil || m.mode.Is(mode.Loading) || pt == nil:
 		problem = "this node is not its master"
 	case m.pause != nil && (m.pause.id != h.ID || m.pause.find(h.ID, number) >= 0):
 		problem = fmt.Sprintf("it is already paused, for the attempt %s", m.pause.id)
-	case r.transfers.current != nil || r.transfers.leaving || m.resumeAt > 0 || m.shut || !r.majority():
+	case !m.mode.Allows(mode.Backup):
 		problem = "its master cannot pause now"
 	}
 	if problem != "" {
@@ -104,6 +105,7 @@ func (r *Replica) pauseForBackup(h *Hold) {
 	}
 	if m.pause == nil {
 		m.pause = &backupPause{id: h.ID, until: r.tick + ticks}
+		m.mode.Set(mode.Paused, true)
 	}
 	m.pause.holds = append(m.pause.holds, &hold{pt: pt, reply: h.Reply})
 	fault.Here(r.host.cfg.Faults, "replica.hold")
@@ -220,6 +222,7 @@ func (m *master) endPause(problem string) {
 		return
 	}
 	m.pause = nil
+	m.mode.Set(mode.Paused, false)
 	for _, open := range h.holds {
 		if open.answered {
 			continue

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -85,7 +86,7 @@ func (r *Replica) refuseRestoring(req *call.Request, why string) {
 
 // shutTicked opens a restored partition.
 func (m *master) shutTicked() {
-	if m.shut && m.ready && m.r.waitsForRestore() == "" {
+	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.r.waitsForRestore() == "" {
 		m.becomeReady()
 		m.r.wake()
 	}
@@ -95,7 +96,7 @@ func (m *master) shutTicked() {
 func (r *Replica) restore(a *Restore) {
 	state := &messages.RestoreState{Partition: max(a.Partition, r.group)}
 	m, pt := r.master, r.partitionAt(state.GetPartition())
-	if pt == nil || m == nil || !m.ready || m.resumeAt > 0 || r.transfers.current != nil || r.transfers.leaving {
+	if pt == nil || m == nil || !m.mode.Allows(mode.Restore) {
 		state.Elsewhere = true
 		a.Reply(state)
 		return
@@ -236,9 +237,9 @@ func discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 // proposeStep appends a step to the log and answers when it is committed.
 func (m *master) proposeStep(pt *partition, a *Restore) {
 	r := m.r
-	if !m.shut {
+	if !m.mode.Is(mode.Restoring) {
 		m.reset() // actors in memory have the state from before the restore
-		m.shut = true
+		m.mode.Set(mode.Restoring, true)
 	}
 	fault.Here(r.host.cfg.Faults, "replica.restoreStep")
 	b := &batch{entry: &messages.Entry{Term: m.term, Restore: a.Step}, bytes: len(a.Step.GetChunk())}

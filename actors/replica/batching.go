@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -13,7 +14,7 @@ func (m *master) due() bool {
 	switch {
 	case len(m.inFlight) >= h.cfg.Limits.RoundsInFlight:
 		return false
-	case m.pause != nil:
+	case m.mode.Is(mode.Paused):
 		return n > 0 // no other requests arrive
 	case n == 0:
 		return m.outbox.overdue()

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -68,7 +69,7 @@ func (k *clock) now() int64 {
 
 // now is the partition's time as any replica knows it.
 func (r *Replica) now() int64 {
-	if r.master != nil && r.master.ready {
+	if r.master != nil && !r.master.mode.Is(mode.Loading) {
 		return r.master.clock.now()
 	}
 	t := partitionTime{shown: r.rows.newestTime(), at: r.effectsAt}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -246,7 +247,7 @@ func (fw *failingWork) answer(op *operation) {
 // or a split.
 func (fw *failingWork) ticked() {
 	fw.operations = slices.DeleteFunc(fw.operations, func(op *operation) bool {
-		done := op.result.GetPending() == 0 || fw.m.r.tick >= op.until || !fw.m.startsWork()
+		done := op.result.GetPending() == 0 || fw.m.r.tick >= op.until || !fw.m.mode.Allows(mode.StartWork)
 		if done {
 			fw.answer(op)
 		}

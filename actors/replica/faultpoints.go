@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/ringmaster/ringmaster/actors/fault"
+import (
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+)
 
 // at passes a fault point, fails returns whether an injected fault fails a step, and
 // reached records a state in which guarantees are easily broken: for simulations, see
@@ -43,11 +46,11 @@ func (m *master) noteEnded() {
 func (r *Replica) noteUnready() {
 	switch m := r.master; {
 	case m == nil:
-	case !m.ready:
+	case m.mode.Is(mode.Loading):
 		r.reached("a request came to a master that was not ready")
-	case r.transfers.current != nil:
+	case m.mode.Is(mode.Transferring):
 		r.reached("a request came to a master that handed over")
-	case m.resumeAt > 0:
+	case m.mode.Is(mode.Resetting):
 		r.reached("a request came while a refused proposal was got over")
 	default:
 		r.reached("a request came to a master without a majority")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -167,7 +168,7 @@ func TestReadAfterRestartOfASingleCopy(t *testing.T) {
 	n := g.nodes["A"]
 	leads := func() *Replica {
 		r := n.host.replicas[groupPartition]
-		if r != nil && r.master != nil && !r.master.ready {
+		if r != nil && r.master != nil && r.master.mode.Is(mode.Loading) {
 			return r
 		}
 		return nil

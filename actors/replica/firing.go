@@ -6,6 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -213,7 +214,7 @@ func (r *Replica) timerEnded(e *timerEnded) {
 	} else {
 		f.retry(d, e.reply)
 	}
-	if m.startsWork() {
+	if m.mode.Allows(mode.StartWork) {
 		f.fireReady()
 	}
 }

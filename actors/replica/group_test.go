@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
@@ -550,7 +551,7 @@ func (g *group) master() *Replica {
 	var newest *Replica
 	for _, id := range g.order {
 		n := g.nodes[id]
-		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.master != nil && r.master.ready && (newest == nil || r.term > newest.term) {
+		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.master != nil && !r.master.mode.Is(mode.Loading) && (newest == nil || r.term > newest.term) {
 			newest = r
 		}
 	}

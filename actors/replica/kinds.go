@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"go.etcd.io/raft/v3"
-
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -113,7 +112,7 @@ func (m *master) successorFor(kind string) uint64 {
 // the partition has actors of, or a kind that was called.
 func (m *master) transferForKind() {
 	r := m.r
-	if !m.ready || m.shut || m.pause != nil || r.transfers.current != nil || r.role != raft.StateLeader || r.tick < r.transfers.handOnAt {
+	if !m.mode.Allows(mode.HandOn) || r.tick < r.transfers.handOnAt {
 		return
 	}
 	needed := slices.Sorted(maps.Keys(m.wanted))

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -23,15 +24,10 @@ import (
 type master struct {
 	r    *Replica
 	term uint64
-	// ready is set once an entry of this term was applied. Everything that earlier masters
-	// may have promised is applied then too, and turns may run.
-	ready bool
-	// awaitsFlush: the master becomes ready once the current write of rows is done.
-	awaitsFlush bool
-	// resumeAt: after a refused proposal or a split, no turn may run until everything that was
-	// proposed before is applied.
+	mode *mode.Mode
+	// resumeAt is the entry that ends mode.Resetting.
 	resumeAt uint64
-	// drainUntil is the tick until which a split waits for pending requests; 0: none does.
+	// drainUntil is the tick that ends mode.Draining.
 	drainUntil uint64
 	// generation separates turns run before a reset from those run after it.
 	generation uint64
@@ -43,9 +39,8 @@ type master struct {
 	newer newerActors
 	// servedAt is the steady clock's time of the newest tick at which it served.
 	servedAt int64
-	// pause is set during a backup, shut while the partition waits for a restore.
+	// pause has the details of mode.Paused.
 	pause *backupPause
-	shut  bool
 
 	// rows are the states, and sessions the sessions, that are newer than the store's rows.
 	rows     liveRows
@@ -121,12 +116,13 @@ type gated struct {
 
 func newMaster(r *Replica) *master {
 	m := &master{
-		r: r, term: r.term,
+		r: r, term: r.term, mode: mode.New(r.majority),
 		failures: turns.Failures{Tick: r.host.cfg.Limits.Tick, QuarantineAfter: r.host.cfg.Limits.PoisonAfter},
 		sessions: map[sessionID]*session{},
 		open:     &batch{entry: &messages.Entry{Term: r.term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
+	m.mode.Set(mode.Leaving, r.transfers.leaving)
 	m.servedAt = r.host.cfg.Steady()
 	for _, pt := range r.partitions() {
 		m.parts = append(m.parts, masterPart{partition: pt})
@@ -155,8 +151,8 @@ func (m *master) becomeReady() {
 	r := m.r
 	// While rows are being written, the store may already show some of the waiting entries,
 	// and they would count twice: see written.
-	m.ready = false
-	if m.awaitsFlush = r.rows.writing > 0; m.awaitsFlush {
+	m.mode.Set(mode.Loading, true)
+	if m.mode.Set(mode.Flushing, r.rows.writing > 0); m.mode.Is(mode.Flushing) {
 		r.reached("a new master waited for a write of rows")
 		return
 	}
@@ -164,8 +160,8 @@ func (m *master) becomeReady() {
 		return
 	}
 	r.at("replica.becomeMaster")
-	m.ready = true
-	if m.shut = r.waitsForRestore() != ""; m.shut {
+	m.mode.Set(mode.Loading, false)
+	if m.mode.Set(mode.Restoring, r.waitsForRestore() != ""); m.mode.Is(mode.Restoring) {
 		m.shutTime()
 		r.announce()
 		return
@@ -245,6 +241,7 @@ func (r *Replica) dropMaster() {
 		return
 	}
 	r.master = nil
+	m.mode.Set(mode.Ended, true)
 	m.noteEnded()
 	r.at("replica.stepDown")
 	r.observeEach(r.partitions(), EventSlave, r.applied, "")
@@ -312,7 +309,7 @@ func (r *Replica) request(req *call.Request) {
 	}
 	// A master that waited for a restore has not loaded the pending work of the partition
 	// yet.
-	if m == nil || !m.ready || m.shut || r.transfers.current != nil || m.resumeAt > 0 || m.drainUntil > 0 || !r.majority() {
+	if m == nil || !m.mode.Allows(mode.Serve) {
 		r.noteUnready()
 		if r.stale.take(req) {
 			return
@@ -348,10 +345,10 @@ func (m *master) answer(req *call.Request, reply *messages.Reply) {
 // propose proposes the waiting effects, as far as Limits.RoundsInFlight allows.
 func (r *Replica) propose() {
 	m := r.master
-	if m == nil || !m.ready || m.resumeAt > 0 {
+	if m == nil || !m.mode.Allows(mode.Propose) {
 		return
 	}
-	if m.pause == nil {
+	if m.mode.Allows(mode.Record) {
 		m.tryOutcomes()
 	}
 	if m.due() {
@@ -396,6 +393,7 @@ func (m *master) proposeBatch(b *batch) bool {
 		r.logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.queue = append([]*batch{b}, m.queue...)
 		m.resumeAt = r.lastIndex
+		m.mode.Set(mode.Resetting, true)
 		m.reset()
 		m.resume()
 		return false
@@ -417,8 +415,8 @@ func (m *master) proposeBatch(b *batch) bool {
 
 // resume lets turns run again after a refused proposal or a split.
 func (m *master) resume() {
-	if m.resumeAt > 0 && m.r.applied >= m.resumeAt {
-		m.resumeAt = 0
+	if m.mode.Is(mode.Resetting) && m.r.applied >= m.resumeAt {
+		m.mode.Set(mode.Resetting, false)
 		m.r.reached("a refused proposal was got over")
 		m.becomeReady()
 	}
@@ -426,8 +424,8 @@ func (m *master) resume() {
 
 // committed releases what waited for entries up to index.
 func (m *master) committed(index, term uint64) {
-	if !m.ready {
-		if term == m.term && m.resumeAt == 0 && !m.awaitsFlush {
+	if m.mode.Is(mode.Loading) {
+		if term == m.term && m.mode.Allows(mode.Load) {
 			m.becomeReady()
 		}
 		return
@@ -485,7 +483,7 @@ func (m *master) begin(b *batch) {
 
 // written forgets the rows that the store has now.
 func (m *master) written(index uint64) {
-	if m.awaitsFlush {
+	if m.mode.Is(mode.Flushing) {
 		m.becomeReady()
 		m.r.wake()
 	}
@@ -519,7 +517,7 @@ func (m *master) ticked() {
 	if m.obstacle() == "" {
 		m.servedAt = m.r.host.cfg.Steady()
 	}
-	if !m.startsWork() {
+	if !m.mode.Allows(mode.StartWork) {
 		return
 	}
 	m.newer.ticked()

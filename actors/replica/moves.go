@@ -3,12 +3,12 @@ package replica
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,9 +55,7 @@ const caughtUpTicks = 2
 
 // canReconfigure reports whether the configuration may be changed now.
 func (m *master) canReconfigure() bool {
-	r := m.r
-	return m.ready && m.resumeAt == 0 && m.pause == nil && !m.shut && r.transfers.current == nil &&
-		r.role == raft.StateLeader && r.master == m && r.applied >= m.moves.changeAt
+	return m.mode.Allows(mode.Reconfigure) && m.r.applied >= m.moves.changeAt
 }
 
 // ticked takes the next step of the group, if there is one.

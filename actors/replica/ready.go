@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -88,7 +89,7 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 func (r *Replica) announce() {
 	m := &call.MasterChanged{Partition: r.group, Others: r.rows.served - 1, Term: r.term}
 	if r.role == raft.StateLeader {
-		if r.master != nil && r.master.ready {
+		if r.master != nil && !r.master.mode.Is(mode.Loading) {
 			m.Node = r.host.cfg.NodeID
 		}
 	} else if r.lead != 0 {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
@@ -88,7 +87,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 	r := rm.r
 	m := r.master
 	id := c.GetReplicaId()
-	if m == nil || !m.ready || r.role != raft.StateLeader || r.transfers.current != nil || r.placement.assignment == nil || r.placement.epoch < r.conf.epoch {
+	if m == nil || r.placement.assignment == nil || r.placement.epoch < r.conf.epoch {
 		return
 	}
 	if r.placement.wanted(id) || slices.Contains(members(r.conf.state), id) || !m.canReconfigure() {

@@ -31,6 +31,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -188,6 +189,9 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.wake()
 	case *Handover:
 		r.transfers.leaving = !m.Off
+		if r.master != nil {
+			r.master.mode.Set(mode.Leaving, !m.Off)
+		}
 		if r.transfers.leaving {
 			r.transfers.start(0)
 		}

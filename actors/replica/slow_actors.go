@@ -6,6 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +41,7 @@ func (m *master) checkSlowActors() {
 // takeFinished takes the results that a running batch has so far. A failed send stays for
 // turnsDone, which holds back the sends behind it.
 func (m *master) takeFinished(run *turnRun) {
-	for end := run.Current(); run.taken < end && m.pause == nil; run.taken++ {
+	for end := run.Current(); run.taken < end && m.mode.Allows(mode.Record); run.taken++ {
 		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
 			return
 		}

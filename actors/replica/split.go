@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -64,10 +65,11 @@ func (r *Replica) advanceSplit() {
 	switch {
 	case m == nil:
 		return
-	case !r.splitDue() || !m.canReconfigure() || !r.majority():
-		m.drainUntil = 0
+	case !r.splitDue() || !m.mode.Allows(mode.Split) || r.applied < m.moves.changeAt:
+		m.mode.Set(mode.Draining, false)
 		return
-	case m.drainUntil == 0:
+	case !m.mode.Is(mode.Draining):
+		m.mode.Set(mode.Draining, true)
 		m.drainUntil = r.tick + r.host.cfg.Limits.TransferTicks
 		r.observe(EventSplit, r.lastIndex, "", "drain")
 	}
@@ -87,10 +89,11 @@ func (r *Replica) advanceSplit() {
 			entry.Split = append(entry.Split, pt.number)
 		}
 	}
-	m.drainUntil = 0
+	m.mode.Set(mode.Draining, false)
 	if !undrained {
 		m.reset()
 		m.resumeAt = r.lastIndex + 1
+		m.mode.Set(mode.Resetting, true)
 	}
 	if b := (&batch{entry: entry}); m.proposeBatch(b) {
 		m.moves.changeAt = b.index

@@ -5,6 +5,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 )
 
 // transfers moves the mastership to other replicas.
@@ -31,10 +33,10 @@ type transfer struct {
 // start begins a transfer to a replica; 0 selects the most caught-up one.
 func (tr *transfers) start(to uint64) {
 	r := tr.r
-	if r.role != raft.StateLeader || tr.current != nil || to == r.id {
+	if r.master == nil || tr.current != nil || to == r.id {
 		return
 	}
-	if m := r.master; m != nil && r.applied < m.moves.changeAt {
+	if r.applied < r.master.moves.changeAt {
 		return // no replica stands for election before the change is applied
 	}
 	progress := r.rn.Status().Progress
@@ -45,6 +47,7 @@ func (tr *transfers) start(to uint64) {
 		return
 	}
 	tr.current = &transfer{to: to, began: r.tick}
+	r.master.mode.Set(mode.Transferring, true)
 }
 
 // mostCaughtUp is the voter with the longest log whose node stays. Nodes that must not have
@@ -83,10 +86,6 @@ func (tr *transfers) advance() {
 		}
 		return
 	}
-	if r.master == nil {
-		tr.current = nil
-		return
-	}
 	if r.tick-t.began > r.host.cfg.Limits.TransferTicks {
 		r.reached("a mastership transfer took too long")
 		tr.abort()
@@ -123,5 +122,6 @@ func (tr *transfers) abort() {
 		r.rn.TransferLeader(r.id)
 	}
 	tr.current = nil
+	r.master.mode.Set(mode.Transferring, false)
 	r.announce()
 }
