@@ -49,7 +49,7 @@ func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior
 		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
 		a.overlay = cmp.Or(m.unwritten[id], &a.ownOverlay)
-		a.buckets = *rows.NewBuckets(m.r.host.cfg.Store, pt.space(), id, a.overlay)
+		a.buckets = *rows.NewBuckets(m.r.env.Cfg.Store, pt.space(), id, a.overlay)
 		m.parts[pt.offset].active++
 		m.active.Add(a)
 	}
@@ -59,12 +59,12 @@ func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior
 
 // makeRoom passivates the least recently used idle actors when there are too many.
 func (m *master) makeRoom() {
-	for m.active.Len() >= m.r.forAll(m.r.host.cfg.Limits.Activations) || m.r.fails("replica.letGo") {
+	for m.active.Len() >= m.r.forAll(m.r.env.Cfg.Limits.Activations) || m.r.env.Fails("replica.letGo") {
 		a, ok := m.active.LeastRecent()
 		if !ok {
 			return
 		}
-		m.r.reached("an actor was let go to make room")
+		m.r.env.Reached("an actor was let go to make room")
 		m.passivate(a)
 	}
 }
@@ -73,11 +73,11 @@ func (m *master) makeRoom() {
 // ones while the node's active actors take too much memory.
 func (m *master) idle(a *activation) {
 	host := m.r.host
-	if !m.active.Idle(a, host.cfg.Steady()) {
+	if !m.active.Idle(a, host.node.Cfg.Steady()) {
 		return
 	}
 	m.weigh(a, activationOverhead+3*len(a.state)) // the state is kept decoded, at about twice its size, and encoded
-	for host.activeBytes > host.cfg.Limits.ActivationBytes {
+	for host.activeBytes > host.node.Cfg.Limits.ActivationBytes {
 		oldest, ok := m.active.LeastRecent()
 		if !ok {
 			return
@@ -96,7 +96,7 @@ func (m *master) weigh(a *activation, bytes int) {
 const expiredMax = 32
 
 func (m *master) passivateExpired() {
-	for _, a := range m.active.Expired(m.r.host.cfg.Steady(), m.r.host.cfg.Limits.IdleAfter, max(256, m.r.forAll(expiredMax))) {
+	for _, a := range m.active.Expired(m.r.env.Cfg.Steady(), m.r.env.Cfg.Limits.IdleAfter, max(256, m.r.forAll(expiredMax))) {
 		m.passivate(a)
 	}
 }
@@ -158,7 +158,7 @@ func (m *master) warm(a *activation, run *turnRun) {
 // actorRow is the state of an actor that is not warm, after the newest recorded turn.
 func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow, error) {
 	if live := m.rows.get(id); live != nil {
-		m.r.reached("an actor came back with effects that were not in the rows")
+		m.r.env.Reached("an actor came back with effects that were not in the rows")
 		if live.version == 0 {
 			return &messages.ActorRow{}, nil // deleted, so no behavior version applies
 		}
@@ -169,11 +169,11 @@ func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow,
 
 // turnTicks is how long a turn of an actor may take.
 func (m *master) turnTicks(a *activation) uint64 {
-	limits := &m.r.host.cfg.Limits
+	limits := &m.r.env.Cfg.Limits
 	return turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
 }
 
 // turnTime is turnTicks as a duration, for messages.
 func (m *master) turnTime(a *activation) time.Duration {
-	return time.Duration(m.turnTicks(a)) * m.r.host.cfg.Limits.Tick
+	return time.Duration(m.turnTicks(a)) * m.r.env.Cfg.Limits.Tick
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -13,7 +12,7 @@ import (
 func (m *master) started(req *call.Request) {
 	m.requests++
 	*m.pendingLike(req)++
-	m.r.trace(req)
+	m.r.env.Trace(req)
 }
 
 func (m *master) finished(req *call.Request) {
@@ -35,25 +34,25 @@ func (m *master) take(req *call.Request) {
 	m.started(req)
 	c := req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
-	if m.r.observed() {
-		m.r.observeAt(m.r.numberOf(req), EventRequest, 0, id.String(), c.GetMethod())
+	if m.r.env.Observed() {
+		m.r.env.ObserveAt(m.r.env.PartitionOf(req), EventRequest, 0, id.String(), c.GetMethod())
 	}
 	t := m.newTurn(req)
 	if d := t.Delivery; d.GetGiveUp() != "" {
 		m.endSend(id, t, d)
 		return
 	}
-	b, method, problem := m.r.method(c)
+	b, method, problem := m.r.env.Method(c)
 	t.Method = method
 	query := t.Query()
 	// A repeated request gets its first answer, whatever this node's program knows.
 	if !query && !c.GetQuery() && c.GetRequest() != nil && !m.admit(t) {
 		return
 	}
-	if b == nil && m.r.host.cfg.Behaviors[id.Kind] == nil && m.serveElsewhere(t) {
+	if b == nil && m.r.env.Cfg.Behaviors[id.Kind] == nil && m.serveElsewhere(t) {
 		return
 	}
-	if c.GetDelete() && m.r.host.cfg.Behaviors[id.Kind] == nil {
+	if c.GetDelete() && m.r.env.Cfg.Behaviors[id.Kind] == nil {
 		b, problem = m.standIn(t.pt, id, problem)
 	}
 	if problem == nil {
@@ -95,16 +94,16 @@ func (m *master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	if problem := m.refuseForSpace(id, t); problem != nil {
 		return problem
 	}
-	alike, limit := *m.pendingLike(t.req), m.r.host.cfg.Limits.QueuedRequests
+	alike, limit := *m.pendingLike(t.req), m.r.env.Cfg.Limits.QueuedRequests
 	switch {
-	case alike > limit && alike > limit+min(limit, m.queuedAtOthers(t.pt, id)) || m.r.fails("replica.refuseRequest"):
-		m.r.reached("a partition had too many requests")
+	case alike > limit && alike > limit+min(limit, m.queuedAtOthers(t.pt, id)) || m.r.env.Fails("replica.refuseRequest"):
+		m.r.env.Reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
 			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.number, alike-1),
 		}
 	case !t.Query() && t.Delivery == nil && m.outbox.full(id):
-		m.r.reached("an actor had too many pending sends")
+		m.r.env.Reached("an actor had too many pending sends")
 		// Sends from other actors are still accepted: otherwise two actors that wait for
 		// each other would block forever.
 		return &messages.Reply{
@@ -120,29 +119,6 @@ func (m *master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
 	if m.admit(t) {
 		m.recordEnd(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
 	}
-}
-
-func (r *Replica) method(c *messages.Call) (*actors.Behavior, *actors.Method, *messages.Reply) {
-	b := r.host.cfg.Behaviors[c.GetKind()]
-	if b == nil {
-		return nil, nil, noBehavior(c.GetKind())
-	}
-	var method *actors.Method
-	ok := c.GetDelete()
-	if !ok {
-		method, ok = b.Method(c.GetMethod())
-	}
-	if !ok {
-		return nil, nil, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no method %q", c.GetKind(), c.GetMethod())}
-	}
-	if err := actors.ValidateKey(c.GetKey()); err != nil {
-		return nil, nil, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: err.Error()}
-	}
-	return b, method, nil
-}
-
-func noBehavior(kind string) *messages.Reply {
-	return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("no behavior of kind %q on this node", kind)}
 }
 
 // misuse returns why a method cannot be called in this way; nil: it can.
@@ -161,13 +137,13 @@ func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 func (m *master) admit(t *turn) bool {
 	id := m.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
-	if fault.Planted(m.r.host.cfg.Faults, "no-dedup") || t.Delivery != nil && fault.Planted(m.r.host.cfg.Faults, "outbox-replayed") {
+	if m.r.env.Planted("no-dedup") || t.Delivery != nil && m.r.env.Planted("outbox-replayed") {
 		return true
 	}
 	s := m.session(t.pt, id.GetClient())
 	d := t.Delivery
 	if d == nil && s.touched == 0 && !s.seen && id.GetLowWater() > 1 {
-		m.r.reached("a session was not remembered")
+		m.r.env.Reached("a session was not remembered")
 		m.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
 		return false
 	}
@@ -178,7 +154,7 @@ func (m *master) admit(t *turn) bool {
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.lowWater {
-		m.r.reached("a request came late whose answer its client had")
+		m.r.env.Reached("a request came late whose answer its client had")
 		m.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
 		return false
 	}
@@ -187,7 +163,7 @@ func (m *master) admit(t *turn) bool {
 			m.conclude(t, conflict())
 			return false
 		}
-		m.r.reached("a retry came while the first attempt ran")
+		m.r.env.Reached("a retry came while the first attempt ran")
 		first.again = append(first.again, t.req)
 		return false
 	}
@@ -211,8 +187,8 @@ func (m *master) replay(t *turn, a *answer, byAlias bool) {
 	}
 	reply := m.replyOf(a)
 	reply.Replayed, reply.ByAlias = true, byAlias
-	if a.batch != nil && !fault.Planted(m.r.host.cfg.Faults, "dup-ungated") {
-		m.r.reached("a retry came while the first attempt was not committed")
+	if a.batch != nil && !m.r.env.Planted("dup-ungated") {
+		m.r.env.Reached("a retry came while the first attempt was not committed")
 		a.batch.replies = append(a.batch.replies, gated{t.req, reply})
 		return
 	}
@@ -221,7 +197,7 @@ func (m *master) replay(t *turn, a *answer, byAlias bool) {
 
 func (m *master) replyOf(a *answer) *messages.Reply {
 	if a.fenced {
-		m.r.reached("a request came after its fence")
+		m.r.env.Reached("a request came after its fence")
 		return fencedReply(a)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: a.reply, Index: a.index}
@@ -229,7 +205,7 @@ func (m *master) replyOf(a *answer) *messages.Reply {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, a.rejection
 	}
 	if a.dropped {
-		m.r.reached("the answer to a retry was too large to be kept")
+		m.r.env.Reached("the answer to a retry was too large to be kept")
 		reply.ReplyDropped = a.rejection == nil
 		reply.Message = "the request had already run; its reply was too large to be stored for retries"
 	}

@@ -27,7 +27,7 @@ func (m *master) obstacle() string {
 		return "its master has not applied the log"
 	case !m.mode.Allows(mode.StartWork):
 		return "its master is paused for a transfer, a split or a backup"
-	case len(m.inFlight) > 0 && r.host.cfg.Steady()-m.inFlight[0].began > int64(time.Second):
+	case len(m.inFlight) > 0 && r.env.Cfg.Steady()-m.inFlight[0].began > int64(time.Second):
 		return "its master can't commit: a majority of its disks or links is slow"
 	}
 	return ""
@@ -38,7 +38,7 @@ func (m *master) blocked() string {
 	switch {
 	case m.mode.Is(mode.Restoring) || m.r.waitsForRestore() != "":
 		return "a restore is not complete"
-	case m.r.host.cfg.Steady()-m.servedAt > int64(blockedAfter):
+	case m.r.env.Cfg.Steady()-m.servedAt > int64(blockedAfter):
 		return m.obstacle()
 	}
 	return ""
@@ -46,7 +46,7 @@ func (m *master) blocked() string {
 
 // backlog counts what needs an operator; nil if nothing does.
 func (m *master) backlog() *messages.Backlog {
-	limits := &m.r.host.cfg.Limits
+	limits := &m.r.env.Cfg.Limits
 	b := &messages.Backlog{Newer: m.newer.report()}
 	failing, overdue, stalled := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	counts := map[messages.WorkType]*uint64{
@@ -60,7 +60,7 @@ func (m *master) backlog() *messages.Backlog {
 			}
 		}
 	}
-	old := func(since uint64) bool { return time.Duration(m.r.tick-since)*limits.Tick > overdueAfter }
+	old := func(since uint64) bool { return time.Duration(m.r.env.Tick-since)*limits.Tick > overdueAfter }
 	for _, d := range m.timers.due {
 		if old(d.since) {
 			b.OverdueTimers++

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -84,7 +83,7 @@ func (p *backupPause) find(id string, partition uint64) int {
 
 // pauseForBackup starts a pause, or adds a partition to it.
 func (r *Replica) pauseForBackup(h *Hold) {
-	number := max(h.Partition, r.group)
+	number := max(h.Partition, r.env.Group.First())
 	m, pt := r.master, r.partitionAt(number)
 	problem := ""
 	switch {
@@ -96,27 +95,27 @@ func (r *Replica) pauseForBackup(h *Hold) {
 		problem = "its master cannot pause now"
 	}
 	if problem != "" {
-		h.Reply(&messages.HeldPartition{Partition: number, Term: r.term, Problem: problem}, nil)
+		h.Reply(&messages.HeldPartition{Partition: number, Term: r.env.Term, Problem: problem}, nil)
 		return
 	}
-	ticks := uint64(r.host.cfg.Limits.HoldTicks)
+	ticks := uint64(r.env.Cfg.Limits.HoldTicks)
 	if h.Most > 0 {
-		ticks = min(ticks, max(1, uint64(h.Most/r.host.cfg.Limits.Tick)))
+		ticks = min(ticks, max(1, uint64(h.Most/r.env.Cfg.Limits.Tick)))
 	}
 	if m.pause == nil {
-		m.pause = &backupPause{id: h.ID, until: r.tick + ticks}
+		m.pause = &backupPause{id: h.ID, until: r.env.Tick + ticks}
 		m.mode.Set(mode.Paused, true)
 	}
 	m.pause.holds = append(m.pause.holds, &hold{pt: pt, reply: h.Reply})
-	fault.Here(r.host.cfg.Faults, "replica.hold")
-	r.wake()
+	r.env.At("replica.hold")
+	r.env.Wake()
 }
 
 // postpone queues a message that would change the partition until the pause ends. False:
 // the message can be handled now.
 func (m *master) postpone(message any) bool {
 	h := m.pause
-	if h == nil || fault.Planted(m.r.host.cfg.Faults, "backup-without-hold") {
+	if h == nil || m.r.env.Planted("backup-without-hold") {
 		return false
 	}
 	switch v := message.(type) {
@@ -124,10 +123,10 @@ func (m *master) postpone(message any) bool {
 		if q := v.Call.GetQuestion(); q != nil && q.GetOutcome() == nil {
 			return false
 		}
-		if h.requests >= m.r.forAll(m.r.host.cfg.Limits.QueuedRequests) {
+		if h.requests >= m.r.forAll(m.r.env.Cfg.Limits.QueuedRequests) {
 			v.Answer(&messages.Reply{
-				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: m.r.numberOf(v), Term: m.term,
-				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", m.r.numberOf(v), h.requests),
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: m.r.env.PartitionOf(v), Term: m.term,
+				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", m.r.env.PartitionOf(v), h.requests),
 			})
 			return true
 		}
@@ -148,7 +147,7 @@ func (r *Replica) advancePause() {
 		return
 	}
 	still := len(m.open.entry.GetTurns()) == 0 && len(m.queue) == 0 && len(m.inFlight) == 0
-	if !still && !fault.Planted(r.host.cfg.Faults, "backup-without-hold") {
+	if !still && !r.env.Planted("backup-without-hold") {
 		return // continued after the next commit
 	}
 	if r.rows.base.GetIndex() != r.applied || r.rows.writing > 0 {
@@ -162,25 +161,25 @@ func (r *Replica) advancePause() {
 		if h.view = r.takeView(h.pt); h.view == nil {
 			return
 		}
-		fault.Here(r.host.cfg.Faults, "replica.holdView")
+		r.env.At("replica.holdView")
 		m.confirm(func(problem string) { m.paused(h, problem) })
 	}
 }
 
 // takeView takes a view of the rows; nil if the store does not have them yet.
 func (r *Replica) takeView(pt *partition) *rows.View {
-	snapshot := r.host.cfg.Store.Snapshot()
+	snapshot := r.env.Cfg.Store.Snapshot()
 	applied, err := r.appliedIn(snapshot)
-	if err != nil || applied.GetIndex() != r.applied && !fault.Planted(r.host.cfg.Faults, "backup-without-hold") {
-		r.closeView(snapshot)
+	if err != nil || applied.GetIndex() != r.applied && !r.env.Planted("backup-without-hold") {
+		r.env.CloseView(snapshot)
 		return nil
 	}
-	return rows.NewView(pt.number, snapshot, rows.Standalone(applied, pt.base), r.host.cfg.Limits.SnapshotChunkBytes)
+	return rows.NewView(pt.number, snapshot, rows.Standalone(applied, pt.base), r.env.Cfg.Limits.SnapshotChunkBytes)
 }
 
 // confirm asks a majority whether this is the master, and calls then once.
 func (m *master) confirm(then func(problem string)) {
-	if fault.Planted(m.r.host.cfg.Faults, "backup-unconfirmed") {
+	if m.r.env.Planted("backup-unconfirmed") {
 		then("")
 		return
 	}
@@ -211,7 +210,7 @@ func (m *master) paused(h *hold, problem string) {
 		return
 	}
 	h.answered = true
-	h.reply(&messages.HeldPartition{Partition: h.pt.number, Term: m.term, Index: h.view.Index(), Time: m.r.host.cfg.Clock()}, h.view)
+	h.reply(&messages.HeldPartition{Partition: h.pt.number, Term: m.term, Index: h.view.Index(), Time: m.r.env.Cfg.Clock()}, h.view)
 }
 
 // endPause resumes the master and handles the queued messages in order. problem is the
@@ -243,12 +242,12 @@ func (m *master) endPause(problem string) {
 			m.r.taskEnded(v)
 		}
 	}
-	m.r.wake()
+	m.r.env.Wake()
 }
 
 // resumeFromBackup releases a partition for its driver. The pause ends with the last one.
 func (r *Replica) resumeFromBackup(u *Release) {
-	m, number, term := r.master, max(u.Partition, r.group), r.term
+	m, number, term := r.master, max(u.Partition, r.env.Group.First()), r.env.Term
 	reply := func(problem string) {
 		u.Reply(&messages.HeldPartition{Partition: number, Term: term, Problem: problem})
 	}
@@ -275,11 +274,11 @@ func (m *master) pauseTicked() {
 	if h == nil {
 		return
 	}
-	if m.r.tick >= h.until {
+	if m.r.env.Tick >= h.until {
 		m.endPause("it took too long to pause: a handler, the disk or the network is slow")
 		return
 	}
-	m.r.wake()
+	m.r.env.Wake()
 }
 
 // dropPause ends the pause of a master whose speculation is dropped: the queued requests
@@ -295,7 +294,7 @@ func (m *master) dropPause(code messages.Code) {
 	for _, message := range waiting {
 		// Turns and tasks among them belong to the dropped speculation.
 		if req, ok := message.(*call.Request); ok {
-			req.Answer(&messages.Reply{Code: code, Partition: m.r.numberOf(req), Term: m.term, MasterNode: m.hint()})
+			req.Answer(&messages.Reply{Code: code, Partition: m.r.env.PartitionOf(req), Term: m.term, MasterNode: m.hint()})
 		}
 	}
 }

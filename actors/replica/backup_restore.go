@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -43,15 +43,15 @@ type Restore struct {
 
 // waitsForRestore returns why the group serves no requests now; empty: it does.
 func (r *Replica) waitsForRestore() string {
-	if r.group == 0 || r.host.cfg.Table == nil {
+	if r.env.Group.First() == 0 || r.env.Cfg.Table == nil {
 		return ""
 	}
-	table := r.host.cfg.Table()
+	table := r.env.Cfg.Table()
 	switch {
-	case fault.Planted(r.host.cfg.Faults, "restore-open"):
+	case r.env.Planted("restore-open"):
 		return ""
 	case r.log.meta.GetIndex() < r.rows.discarded:
-		return fmt.Sprintf("partition %d is deleting a partial restore; retry later", r.group)
+		return fmt.Sprintf("group %d is deleting a partial restore; retry later", r.env.Group)
 	case table.GetRestoring() != 0:
 		return WhileRestoring(table)
 	case r.rows.restored:
@@ -81,20 +81,20 @@ func WhileRestoring(table *messages.Table) string {
 
 // refuseRestoring rejects a request to a partition that is shut.
 func (r *Replica) refuseRestoring(req *call.Request, why string) {
-	req.Answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.numberOf(req), Term: r.term})
+	req.Answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.env.PartitionOf(req), Term: r.env.Term})
 }
 
 // shutTicked opens a restored partition.
 func (m *master) shutTicked() {
 	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.r.waitsForRestore() == "" {
 		m.becomeReady()
-		m.r.wake()
+		m.r.env.Wake()
 	}
 }
 
 // restore handles a Restore.
 func (r *Replica) restore(a *Restore) {
-	state := &messages.RestoreState{Partition: max(a.Partition, r.group)}
+	state := &messages.RestoreState{Partition: max(a.Partition, r.env.Group.First())}
 	m, pt := r.master, r.partitionAt(state.GetPartition())
 	if pt == nil || m == nil || !m.mode.Allows(mode.Restore) {
 		state.Elsewhere = true
@@ -141,7 +141,7 @@ func (r *Replica) restore(a *Restore) {
 func (m *master) busyFor(pt *partition) bool {
 	return len(m.open.entry.GetTurns()) > 0 || slices.ContainsFunc(slices.Concat(m.queue, m.inFlight), func(b *batch) bool {
 		s := b.entry.GetRestore()
-		return s == nil || rows.RestoreOffset(s, m.r.group) == pt.offset
+		return s == nil || rows.RestoreOffset(s, m.r.env.Group.First()) == pt.offset
 	})
 }
 
@@ -151,7 +151,7 @@ func (m *master) checkStep(pt *partition, s *messages.RestoreStep) (refused, pro
 	if _, _, err := advanceRestore(pt.restore, s, pt.number, 0); err != nil {
 		return fmt.Sprintf("partition %d: %v", pt.number, err), ""
 	}
-	table := r.host.cfg.Table()
+	table := r.env.Cfg.Table()
 	switch {
 	case table.GetRestoring() == 0 || table.GetRestoredBackup() != s.GetBackup() || table.GetEpoch() < s.GetEpoch():
 		return "", "this node has not learned of the restore yet"
@@ -178,7 +178,7 @@ func (m *master) checkStep(pt *partition, s *messages.RestoreStep) (refused, pro
 func (pt *partition) anything() (what string, err error) {
 	r := pt.r
 	from, to := rows.SpaceSpan(pt.space())
-	err = r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	err = r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		p, err := rows.Parse(&messages.Row{Key: rows.RelativeKey(key), Value: value})
 		if err != nil {
 			return err
@@ -213,7 +213,7 @@ func (r *Replica) discard(pt *partition, a *Restore, state *messages.RestoreStat
 	case p == nil:
 		a.Reply(state) // nothing to delete
 		return
-	case !ring.Allows(r.host.cfg.Table(), ring.Level2):
+	case !ring.Allows(r.env.Cfg.Table(), ring.Level2):
 		state.Problem = "this node does not know yet whether every member supports the deletion"
 	case !discards(p, a.Step):
 		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept", pt.number, p.GetBackup())
@@ -241,7 +241,7 @@ func (m *master) proposeStep(pt *partition, a *Restore) {
 		m.reset() // actors in memory have the state from before the restore
 		m.mode.Set(mode.Restoring, true)
 	}
-	fault.Here(r.host.cfg.Faults, "replica.restoreStep")
+	r.env.At("replica.restoreStep")
 	b := &batch{entry: &messages.Entry{Term: m.term, Restore: a.Step}, bytes: len(a.Step.GetChunk())}
 	req := &call.Request{Call: &messages.Call{}, Done: func(reply *messages.Reply) {
 		state := &messages.RestoreState{Partition: pt.number, Progress: pt.restore}
@@ -253,7 +253,7 @@ func (m *master) proposeStep(pt *partition, a *Restore) {
 	m.started(req)
 	b.replies = append(b.replies, gated{req, &messages.Reply{Code: messages.Code_CODE_OK}})
 	m.queue = append(m.queue, b)
-	r.wake()
+	r.env.Wake()
 }
 
 // advanceRestore returns the progress after a step, and its chunk. It is the same on every
@@ -302,7 +302,7 @@ func (w *rowWriter) noteRestore(c *committed) {
 		return
 	}
 	e := c.effects()
-	offset := rows.RestoreOffset(e.GetRestore(), w.r.group)
+	offset := rows.RestoreOffset(e.GetRestore(), w.r.env.Group.First())
 	if e.GetRestore() == nil || !w.r.serves(offset) {
 		return
 	}
@@ -337,9 +337,9 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	number := uint32(0)
 	for _, row := range chunk.GetRows() {
 		parsed, err := rows.Parse(row)
-		invariant(err == nil, "parse a verified row: %v", err)
-		if parsed.Sort == "send" && fault.Planted(c.r.host.cfg.Faults, "restore-without-outbox") ||
-			parsed.Sort == "session" && fault.Planted(c.r.host.cfg.Faults, "restore-without-sessions") {
+		shared.Invariant(err == nil, "parse a verified row: %v", err)
+		if parsed.Sort == "send" && c.r.env.Planted("restore-without-outbox") ||
+			parsed.Sort == "session" && c.r.env.Planted("restore-without-sessions") {
 			continue
 		}
 		switch v := parsed.Value.(type) {

@@ -12,19 +12,19 @@ func (m *master) due() bool {
 	b, h := m.open, m.r.host
 	n := len(b.entry.GetTurns())
 	switch {
-	case len(m.inFlight) >= h.cfg.Limits.RoundsInFlight:
+	case len(m.inFlight) >= h.node.Cfg.Limits.RoundsInFlight:
 		return false
 	case m.mode.Is(mode.Paused):
 		return n > 0 // no other requests arrive
 	case n == 0:
 		return m.outbox.overdue()
-	case b.released, h.cfg.After == nil, h.cfg.Limits.GatherAbove < 0:
+	case b.released, h.node.Cfg.After == nil, h.node.Cfg.Limits.GatherAbove < 0:
 		return true
 	}
 	if b.collected == 0 {
 		h.waitingBatches = append(h.waitingBatches, waitingBatch{m.r, b})
 	}
-	h.rounds.collect(n-b.collected, b.urgent, h.cfg.Steady())
+	h.rounds.collect(n-b.collected, b.urgent, h.node.Cfg.Steady())
 	b.collected = n
 	h.checkRound()
 	return false
@@ -51,7 +51,7 @@ type (
 // turns wait for a round, which will carry it.
 func (r *Replica) commitTicks() uint64 {
 	if r.master != nil && r.master.open.collected > 0 {
-		return uint64(r.host.cfg.Limits.ElectionTicks)
+		return uint64(r.env.Cfg.Limits.ElectionTicks)
 	}
 	return 1
 }
@@ -61,7 +61,7 @@ func (r *Replica) commitTicks() uint64 {
 func (h *Host) checkRound() {
 	if !h.checksRound && len(h.waitingBatches) > 0 {
 		h.checksRound = true
-		h.cfg.System.Root.Send(h.inbox, &roundCheck{})
+		h.node.Cfg.System.Root.Send(h.node.Inbox, &roundCheck{})
 	}
 }
 
@@ -71,21 +71,21 @@ func (h *Host) startRound() {
 		return
 	}
 	backlog := 0
-	if h.cfg.Workers != nil {
-		backlog = h.cfg.Workers.Backlog()
+	if h.node.Cfg.Workers != nil {
+		backlog = h.node.Cfg.Workers.Backlog()
 	}
-	if at, now := h.rounds.startsAt(backlog), h.cfg.Steady(); at > now {
+	if at, now := h.rounds.startsAt(backlog), h.node.Cfg.Steady(); at > now {
 		if h.roundTimer == nil || at < h.roundTimer.at {
-			root, inbox, timer := h.cfg.System.Root, h.inbox, &roundTimer{at}
+			root, inbox, timer := h.node.Cfg.System.Root, h.node.Inbox, &roundTimer{at}
 			h.roundTimer = timer
-			h.cfg.After(max(time.Duration(at-now), time.Microsecond), func() { root.Send(inbox, timer) })
+			h.node.Cfg.After(max(time.Duration(at-now), time.Microsecond), func() { root.Send(inbox, timer) })
 		}
 		return
 	}
 	h.rounds.start()
 	for _, w := range h.waitingBatches {
 		w.b.released = true
-		w.r.wake()
+		w.r.env.Wake()
 	}
 	clear(h.waitingBatches)
 	h.waitingBatches = h.waitingBatches[:0]

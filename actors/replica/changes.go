@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -99,7 +99,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	if change.GetDeleted() {
 		c.states[id] = stateRow{gone: true}
 		from := rows.BucketPrefix(c.space, id)
-		if !fault.Planted(c.r.host.cfg.Faults, "buckets-left") {
+		if !c.r.env.Planted("buckets-left") {
 			c.forget(from, rows.PrefixEnd(from))
 		}
 		return
@@ -127,14 +127,14 @@ func (c *changes) before(id actors.ActorID) *messages.ActorRow {
 
 // changed applies a delta; the version proves that it belongs to this state.
 func (r *Replica) changed(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
-	invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
+	shared.Invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
 	state, err := rows.ApplyDelta(before.GetState(), d)
-	invariant(err == nil, "%s: %v", id, err)
+	shared.Invariant(err == nil, "%s: %v", id, err)
 	return state
 }
 
 func (c *changes) session(t *messages.Turn, time int64, index uint64) {
-	limit := c.r.host.cfg.Limits.StoredReplyBytes
+	limit := c.r.env.Cfg.Limits.StoredReplyBytes
 	if s := c.of; s != nil && s.client == string(t.GetRequest().GetClient()) && !s.old(c.r, time) {
 		s.add(t, time, index, limit)
 		return

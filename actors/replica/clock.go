@@ -54,17 +54,9 @@ func (t *partitionTime) read(clock, steady int64) int64 {
 	return t.shown
 }
 
-// clusterTime is the cluster's time; 0, which is before every log, while it is unknown.
-func (h *Host) clusterTime() int64 {
-	if now, known := h.cfg.ClusterTime(); known {
-		return now
-	}
-	return 0
-}
-
 // now is the partition's time on its master.
 func (k *clock) now() int64 {
-	return max(k.last, k.partition.read(k.m.r.host.clusterTime(), k.m.r.host.cfg.Steady()))
+	return max(k.last, k.partition.read(k.m.r.env.ClusterTime(), k.m.r.env.Cfg.Steady()))
 }
 
 // now is the partition's time as any replica knows it.
@@ -73,7 +65,7 @@ func (r *Replica) now() int64 {
 		return r.master.clock.now()
 	}
 	t := partitionTime{shown: r.rows.newestTime(), at: r.effectsAt}
-	return t.read(r.host.clusterTime(), r.host.cfg.Steady())
+	return t.read(r.env.ClusterTime(), r.env.Cfg.Steady())
 }
 
 // newestTime is the time of the newest entry that is applied. It decodes no turns.
@@ -109,8 +101,8 @@ func (k *clock) start() {
 	k.sessions.time, k.sessions.at = k.sessionTime(), m.r.effectsAt
 	k.partition = partitionTime{shown: k.last, at: m.r.effectsAt}
 	if k.last == 0 { // the log has no entry yet: its time starts now
-		k.sessions.time, _ = m.r.host.cfg.ClusterTime()
-		k.sessions.at = m.r.host.cfg.Steady()
+		k.sessions.time, _ = m.r.env.Cfg.ClusterTime()
+		k.sessions.at = m.r.env.Cfg.Steady()
 		k.partition = partitionTime{shown: k.sessions.time, at: k.sessions.at}
 	}
 }
@@ -119,9 +111,9 @@ func (k *clock) start() {
 func (k *clock) stamp(e *messages.Entry) {
 	k.last = max(k.last+1, k.now())
 	e.Time = k.last
-	leap := k.sessionTime() - (k.sessions.time + k.m.r.host.cfg.Steady() - k.sessions.at)
+	leap := k.sessionTime() - (k.sessions.time + k.m.r.env.Cfg.Steady() - k.sessions.at)
 	if leap > leapMin || leap < -leapMin {
-		k.m.r.reached("the time of a log leapt")
+		k.m.r.env.Reached("the time of a log leapt")
 		e.Leap = leap
 		k.sessions.leaps += leap
 	}

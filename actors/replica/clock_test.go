@@ -30,7 +30,7 @@ func clockBehavior() *actors.Behavior {
 }
 
 // ask calls a method of the actor x and decodes the reply.
-func ask[R proto.Message](g *group, kind, method string, request proto.Message, reply R) R {
+func ask[R proto.Message](g *testGroup, kind, method string, request proto.Message, reply R) R {
 	g.t.Helper()
 	payload, err := proto.Marshal(request)
 	if err != nil {
@@ -44,7 +44,7 @@ func ask[R proto.Message](g *group, kind, method string, request proto.Message, 
 }
 
 // timeOf is the time that a turn sees.
-func timeOf(g *group) int64 {
+func timeOf(g *testGroup) int64 {
 	return ask(g, "clock", "Add", &counterpb.AddRequest{}, &counterpb.Count{}).GetValue()
 }
 
@@ -96,7 +96,7 @@ func TestClockThatWasAhead(t *testing.T) {
 }
 
 // checkLock takes a lock for a second and wants it free after that second, and not before.
-func (g *group) checkLock(when string) {
+func (g *testGroup) checkLock(when string) {
 	g.t.Helper()
 	acquire := func(owner string) bool {
 		return ask(g, "lock", "Acquire", &lockpb.AcquireRequest{Owner: owner, TtlMs: 1000}, &lockpb.AcquireReply{}).GetGranted()
@@ -116,7 +116,7 @@ func (g *group) checkLock(when string) {
 }
 
 // checkLimiter empties a bucket of one token a second and wants the next token in time.
-func (g *group) checkLimiter(when string) {
+func (g *testGroup) checkLimiter(when string) {
 	g.t.Helper()
 	ask(g, "limiter", "Configure", &limiterpb.ConfigureRequest{Rate: 1, Burst: 1}, &limiterpb.ConfigureReply{})
 	allow := func() bool {
@@ -212,7 +212,7 @@ func TestMasterWithAnUncheckedClock(t *testing.T) {
 }
 
 // slaveNode is a node that does not master the partition.
-func (g *group) slaveNode() string {
+func (g *testGroup) slaveNode() string {
 	for _, id := range g.order {
 		if id != g.masterNode() {
 			return id
@@ -222,10 +222,10 @@ func (g *group) slaveNode() string {
 }
 
 // readOn asks one replica for the actor x as it was at most so long ago.
-func (g *group) readOn(node, kind string, lag time.Duration) *messages.Reply {
+func (g *testGroup) readOn(node, kind string, lag time.Duration) *messages.Reply {
 	n := g.nodes[node]
 	var got *messages.Reply
-	n.system.Root.Send(n.host.replicas[groupPartition].pid, &call.Request{
+	n.system.Root.Send(n.host.replicas[groupPartition].env.PID, &call.Request{
 		Call: &messages.Call{Kind: kind, Key: "x", Method: "Get", Query: true, MaxLagMs: uint32(lag.Milliseconds()), TimeoutMs: 1000},
 		Done: func(m *messages.Reply) { got = m },
 	})

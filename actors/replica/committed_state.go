@@ -104,7 +104,7 @@ func (pt *partition) timers(id actors.ActorID) ([]*messages.TimerChange, error) 
 	r := pt.r
 	timers := map[string]*messages.TimerChange{}
 	from := rows.TimerPrefix(pt.space(), id)
-	err := r.host.cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
+	err := r.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
 		timer := &messages.TimerChange{}
 		if err := proto.Unmarshal(value, timer); err != nil {
 			return rows.Corrupt("timer", key, err)
@@ -143,5 +143,5 @@ func (pt *partition) buckets(id actors.ActorID) *rows.Buckets {
 		}
 		over.Add(t.GetBuckets(), &index)
 	})
-	return rows.NewBuckets(pt.r.host.cfg.Store, pt.space(), id, over)
+	return rows.NewBuckets(pt.r.env.Cfg.Store, pt.space(), id, over)
 }

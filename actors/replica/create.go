@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,7 +26,7 @@ func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 // creation returns the rows of a new replica whose log starts after the applied entry.
 func creation(row *messages.ReplicaRow, term uint64, applied *messages.AppliedRow) []rows.Op {
 	p := row.GetPartition()
-	invariant(p < 1<<rows.PartitionBits, "partition %d: partition numbers must be below 2^%d", p, rows.PartitionBits)
+	shared.Invariant(p < 1<<rows.PartitionBits, "partition %d: partition numbers must be below 2^%d", p, rows.PartitionBits)
 	return []rows.Op{
 		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), row),
 		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(term, 0, applied.GetIndex())),

@@ -73,7 +73,7 @@ func (pt *partition) scanActors(ask *messages.ListActors, visit func(key string,
 	if string(from) >= string(to) {
 		return nil
 	}
-	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return pt.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		return visit(string(key[len(base):]), value)
 	})
 }

@@ -28,31 +28,31 @@ const partingSlowness = 4
 func (e *election) ticked() {
 	r := e.r
 	if e.heardAt == 0 {
-		e.heardAt = r.tick
+		e.heardAt = r.env.Tick
 	}
 	if r.role == raft.StateLeader {
 		// All masters of a node send heartbeats at the same tick, so that they and their
 		// answers share frames, which are most of what idle partitions cost. On an idle
 		// node raft's clock is slower for masters.
-		if r.tick%r.host.heartbeatTicks() == 0 {
-			for range r.host.cfg.Limits.HeartbeatTicks {
+		if r.env.Tick%r.host.heartbeatTicks() == 0 {
+			for range r.env.Cfg.Limits.HeartbeatTicks {
 				r.rn.Tick()
 			}
 		}
 		return
 	}
-	if r.tick <= e.heardAt {
+	if r.env.Tick <= e.heardAt {
 		return
 	}
-	silent := r.tick - e.heardAt
-	if !r.transfers.leaving || silent+1 < uint64(r.host.cfg.Limits.ElectionTicks) {
+	silent := r.env.Tick - e.heardAt
+	if !r.transfers.leaving || silent+1 < uint64(r.env.Cfg.Limits.ElectionTicks) {
 		r.rn.Tick()
 		return
 	}
 	if r.lead != 0 {
 		// Others may be elected from now on.
 		if err := r.rn.ForgetLeader(); err != nil {
-			r.logger.Debug("raft did not forget its leader", "error", err)
+			r.env.Logger.Debug("raft did not forget its leader", "error", err)
 		}
 	}
 	if silent%partingSlowness == 0 {
@@ -64,8 +64,8 @@ func (e *election) ticked() {
 // together: the ticks before it do not count against the master.
 func (e *election) adjustHeard(t *call.Tick) {
 	took, heard := t.Now-e.tickedTime, e.heardTime-e.tickedTime
-	if e.heardAt == e.r.tick && heard > 0 && heard <= took {
-		e.heardAt += uint64(heard) * (t.Number - e.r.tick) / uint64(took)
+	if e.heardAt == e.r.env.Tick && heard > 0 && heard <= took {
+		e.heardAt += uint64(heard) * (t.Number - e.r.env.Tick) / uint64(took)
 	}
 }
 
@@ -73,17 +73,17 @@ func (e *election) adjustHeard(t *call.Tick) {
 // ids.
 func (e *election) plan(dead uint64) {
 	r := e.r
-	if !r.conf.isVoter(r.id) {
+	if !r.conf.isVoter(r.env.ID) {
 		return
 	}
 	rank := uint64(0)
 	for _, id := range r.conf.voters() {
-		if id < r.id && id != dead {
+		if id < r.env.ID && id != dead {
 			rank++
 		}
 	}
-	e.standAt = r.tick + 1 + 3*rank
-	r.reached("a slave planned an election because a link broke")
+	e.standAt = r.env.Tick + 1 + 3*rank
+	r.env.Reached("a slave planned an election because a link broke")
 	if rank == 0 && !r.transfers.leaving {
 		e.standAt = 0
 		r.ready()
@@ -104,11 +104,11 @@ func (e *election) campaign() {
 
 func (e *election) stand() {
 	r := e.r
-	if !r.conf.isVoter(r.id) {
+	if !r.conf.isVoter(r.env.ID) {
 		return
 	}
-	r.at("replica.campaign")
+	r.env.At("replica.campaign")
 	if err := r.rn.Campaign(); err != nil {
-		r.logger.Debug("raft did not start an election", "error", err)
+		r.env.Logger.Debug("raft did not start an election", "error", err)
 	}
 }

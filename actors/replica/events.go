@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -91,7 +90,7 @@ func (w *eventLog) read(pt *partition, ask *messages.WatchEvents) (*messages.Eve
 	// to another cluster's log, so the watch starts over.
 	elsewhere := r.master != nil && g.at.index > r.applied
 	if elsewhere || cut.behind(g.at) {
-		g.at, g.list.Gap = cut, !fault.Planted(r.host.cfg.Faults, "gap-untold")
+		g.at, g.list.Gap = cut, !r.env.Planted("gap-untold")
 	}
 	err := pt.scanEvents(g.at, g.stored)
 	if err == nil {
@@ -111,7 +110,7 @@ func (w *eventLog) read(pt *partition, ask *messages.WatchEvents) (*messages.Eve
 
 func (w *eventLog) newAnswer(ask *messages.WatchEvents, after position) *eventAnswer {
 	g := &eventAnswer{
-		ask: ask, limit: eventsMax, bytes: w.r.host.cfg.Limits.AnswerBytes, budget: w.r.budget(),
+		ask: ask, limit: eventsMax, bytes: w.r.env.Cfg.Limits.AnswerBytes, budget: w.r.budget(),
 		list: &messages.EventList{}, at: after,
 	}
 	if n := int(ask.GetLimit()); n > 0 {
@@ -131,7 +130,7 @@ func (pt *partition) scanEvents(after position, visit func(p position, value []b
 	if string(from) >= string(to) {
 		return nil
 	}
-	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return pt.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		at := key[len(key)-12:]
 		return visit(position{binary.BigEndian.Uint64(at), binary.BigEndian.Uint32(at[8:])}, value)
 	})
@@ -261,7 +260,7 @@ func (b eventBounds) old(time, measured int64) bool {
 // moments, but must have the same rows at the same entry. So the result depends on the log
 // alone: on the number of its events and on its times.
 func (w *rowWriter) expireEvents(c *changes) {
-	limits, next, added := &w.r.host.cfg.Limits, c.next, uint64(len(c.emitted))
+	limits, next, added := &w.r.env.Cfg.Limits, c.next, uint64(len(c.emitted))
 	next.Events += added
 	if next.GetEvents() == 0 {
 		return
@@ -275,9 +274,9 @@ func (w *rowWriter) expireEvents(c *changes) {
 	if gone == 0 {
 		return
 	}
-	w.r.reached("events were removed")
+	w.r.env.Reached("events were removed")
 	if n := len(w.waiting); n > 0 && cut.index >= w.waiting[0].entry.GetIndex() {
-		w.r.reached("events were removed before they were written")
+		w.r.env.Reached("events were removed before they were written")
 	}
 	next.Events -= gone
 	next.EventsCutIndex, next.EventsCutNumber = cut.index, cut.number
@@ -306,7 +305,7 @@ func (pt *partition) expiredEvents(added []emitted, over uint64, before eventBou
 		}
 		return next(p, time, measured)
 	})
-	if err == nil && !fault.Planted(r.host.cfg.Faults, "events-by-flush") {
+	if err == nil && !r.env.Planted("events-by-flush") {
 		for i := 0; i < len(added) && err == nil; i++ {
 			err = next(added[i].at, added[i].time, added[i].measured)
 		}

@@ -121,12 +121,12 @@ func (fw *failingWork) failed(f *failure, reply *messages.Reply) {
 		if fw.byID[f.offset] == nil {
 			fw.byID[f.offset] = map[string]*failure{}
 		}
-		fw.byID[f.offset][w.GetId()], w.Since = f, r.host.cfg.Clock()
+		fw.byID[f.offset][w.GetId()], w.Since = f, r.env.Cfg.Clock()
 	}
 	w.Reason, w.NeedsProgram = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes), reply.GetNeedsProgram()
 	if !w.GetNeedsProgram() {
-		if f.failures++; f.failures == r.host.cfg.Limits.SendFailures {
-			r.logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
+		if f.failures++; f.failures == r.env.Cfg.Limits.SendFailures {
+			r.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
 				"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
 		}
 	}
@@ -144,14 +144,14 @@ func (fw *failingWork) retryLater(f *failure, reply *messages.Reply, attempt fun
 		fw.failed(f, reply)
 		pause = f.pause()
 	}
-	next := m.retries.add(m.r.tick, pause, attempt)
+	next := m.retries.add(m.r.env.Tick, pause, attempt)
 	if f == nil {
 		return
 	}
 	f.retryNow = func() {
 		if next.run != nil {
 			next.run = nil
-			next = m.retries.add(m.r.tick, 1, attempt)
+			next = m.retries.add(m.r.env.Tick, 1, attempt)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func (fw *failingWork) ended(f *failure, wasDiscarded bool) {
 	w := f.work
 	delete(fw.byID[f.offset], w.GetId())
 	if wasDiscarded {
-		fw.m.r.logger.Warn("an operator discarded a timer, send or task", "id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())
+		fw.m.r.env.Logger.Warn("an operator discarded a timer, send or task", "id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())
 		fw.report(f, func(result *messages.FailingList) { result.Discarded++ })
 	} else {
 		fw.report(f, func(result *messages.FailingList) { result.Succeeded++ })
@@ -199,7 +199,7 @@ func (fw *failingWork) selected(req *call.Request) []*failure {
 // operate handles the request of an operator, once a majority has confirmed the master.
 func (fw *failingWork) operate(req *call.Request) {
 	r, ask := fw.m.r, req.Call.GetQuestion().GetFailing()
-	op := &operation{req: req, result: &messages.FailingList{}, until: r.tick + uint64(operationTime/r.host.cfg.Limits.Tick)}
+	op := &operation{req: req, result: &messages.FailingList{}, until: r.env.Tick + uint64(operationTime/r.env.Cfg.Limits.Tick)}
 	if ask.GetAction() != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED {
 		fw.begin(op, ask)
 	}
@@ -247,7 +247,7 @@ func (fw *failingWork) answer(op *operation) {
 // or a split.
 func (fw *failingWork) ticked() {
 	fw.operations = slices.DeleteFunc(fw.operations, func(op *operation) bool {
-		done := op.result.GetPending() == 0 || fw.m.r.tick >= op.until || !fw.m.mode.Allows(mode.StartWork)
+		done := op.result.GetPending() == 0 || fw.m.r.env.Tick >= op.until || !fw.m.mode.Allows(mode.StartWork)
 		if done {
 			fw.answer(op)
 		}

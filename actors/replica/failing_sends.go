@@ -14,7 +14,7 @@ const sendPauseMax = 512
 // counts as failing; the others wait behind it.
 func (o *outbox) failed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	r := o.m.r
-	r.wake()
+	r.env.Wake()
 	if s.after != nil && !s.after.delivered {
 		s.waits = true
 		return
@@ -28,7 +28,7 @@ func (o *outbox) failed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	if s.send.GetIfRejected() != nil || s.unknown || reply.GetNeedsProgram() {
 		pause = min(pause, sendPauseMax)
 	}
-	s.retryAt = r.tick + pause
+	s.retryAt = r.env.Tick + pause
 }
 
 // failureOf returns the record of a send's failures, which it creates if necessary.
@@ -74,6 +74,6 @@ func (o *outbox) logUnknown(s *outgoingSend, reply *messages.Reply) {
 		o.unknown = map[string]bool{}
 	}
 	o.unknown[command] = true
-	o.m.r.logger.Warn("sends blocked: the receiver's master does not support the command; upgrade it",
+	o.m.r.env.Logger.Warn("sends blocked: the receiver's master does not support the command; upgrade it",
 		"command", command, "from", s.pair().from.String(), "to", s.pair().to.String(), "node", reply.GetMasterNode(), "reason", reply.GetMessage())
 }

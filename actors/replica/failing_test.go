@@ -34,13 +34,13 @@ var (
 // jobs is a group whose actors run timers, sends and task results through one command, which
 // fails for the keys in broken.
 type jobs struct {
-	*group
+	*testGroup
 	broken map[string]bool
 }
 
 func newJobs(t *testing.T, nodes int, version uint64) *jobs {
 	t.Helper()
-	j := &jobs{group: newGroup(t, nodes, nodes, Limits{SendFailures: 3, SendWindow: 4}), broken: map[string]bool{}}
+	j := &jobs{testGroup: newGroup(t, nodes, nodes, Limits{SendFailures: 3, SendWindow: 4}), broken: map[string]bool{}}
 	for _, id := range j.order {
 		j.deploy(id, version)
 	}
@@ -75,14 +75,14 @@ func (j *jobs) behavior(version uint64) *actors.Behavior {
 
 // deploy gives a running node a version of the behavior; 0 removes it.
 func (j *jobs) deploy(id string, version uint64) {
-	cfg := &j.nodes[id].host.cfg
+	cfg := &j.nodes[id].host.node.Cfg
 	if delete(cfg.Behaviors, "job"); version > 0 {
 		cfg.Behaviors["job"] = j.behavior(version)
 	}
 	cfg.Work = func(run func()) { run() }
-	cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(j.nodes[node].host.cfg.Behaviors)) }
+	cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(j.nodes[node].host.node.Cfg.Behaviors)) }
 	cfg.VersionOf = func(node, kind string) uint64 {
-		if b := j.nodes[node].host.cfg.Behaviors[kind]; b != nil {
+		if b := j.nodes[node].host.node.Cfg.Behaviors[kind]; b != nil {
 			return b.Version()
 		}
 		return 0
@@ -241,7 +241,7 @@ func TestRollbackRefusesOnlyNewerActors(t *testing.T) {
 	j.add("other")
 	j.do(jobCall("old", "Run", 1))
 	for _, c := range []*messages.Call{jobCall("new", "Run", 1), jobCall("timed", "Run", 1), jobCall("new", "OnlyInVersion2", 1)} {
-		got := askMaster(j.group, c)
+		got := askMaster(j.testGroup, c)
 		if text := got.GetMessage(); got.GetCode() != messages.Code_CODE_FAILED || !strings.Contains(text, "version 2") || !strings.Contains(text, "version 1") {
 			t.Errorf("%s of %s: %v", c.GetMethod(), c.GetKey(), got)
 		}
@@ -299,10 +299,10 @@ func TestActorThatCannotBeActivatedCanBeDeleted(t *testing.T) {
 	j := newJobs(t, 1, 1)
 	j.do(jobCall("x", "Run", 1))
 	j.restart("A", 1)
-	j.nodes["A"].host.cfg.Behaviors["job"] = actors.Define("job", actors.Version(2),
+	j.nodes["A"].host.node.Cfg.Behaviors["job"] = actors.Define("job", actors.Version(2),
 		actors.Upgrade(2, func(*counterpb.Counter) error { return errors.New("no way") }),
 		actors.On(jobRun, func(jobTx, delta) (*counterpb.Count, error) { return &counterpb.Count{}, nil }))
-	if got := askMaster(j.group, jobCall("x", "Run", 1)); !strings.Contains(got.GetMessage(), "no way") {
+	if got := askMaster(j.testGroup, jobCall("x", "Run", 1)); !strings.Contains(got.GetMessage(), "no way") {
 		t.Fatalf("got %v", got)
 	}
 	j.do(&messages.Call{Kind: "job", Key: "x", Delete: true})

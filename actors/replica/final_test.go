@@ -15,7 +15,7 @@ import (
 
 // define gives all nodes of a group another counter: Add, and Take, which fails while
 // there is nothing to take: with an error, or a panic above 100.
-func (g *group) define(options ...actors.Option) {
+func (g *testGroup) define(options ...actors.Option) {
 	add := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Add")
 	take := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Take")
 	get := actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("counter", "Get")
@@ -39,7 +39,7 @@ func (g *group) define(options ...actors.Option) {
 			return &counterpb.Count{Value: v.State.GetValue()}, nil
 		}))...)
 	for _, n := range g.nodes {
-		n.host.cfg.Behaviors["counter"] = b
+		n.host.node.Cfg.Behaviors["counter"] = b
 	}
 }
 
@@ -58,12 +58,12 @@ func command(t *testing.T, key, method string, delta int64, sequence uint64) *me
 // request gives a call to a replica.
 func request(r *Replica, c *messages.Call) (reply func() *messages.Reply) {
 	var got *messages.Reply
-	r.host.cfg.System.Root.Send(r.pid, &call.Request{Call: proto.CloneOf(c), Done: func(m *messages.Reply) { got = m }})
+	r.env.Cfg.System.Root.Send(r.env.PID, &call.Request{Call: proto.CloneOf(c), Done: func(m *messages.Reply) { got = m }})
 	return func() *messages.Reply { return got }
 }
 
 // passes delivers all pending messages, without a tick.
-func (g *group) passes() {
+func (g *testGroup) passes() {
 	for g.pass() {
 	}
 	g.pass()
@@ -93,7 +93,7 @@ func TestErrorsOfAMasterThatWasCutOff(t *testing.T) {
 			}
 
 			old := g.master()
-			name := old.host.cfg.NodeID
+			name := old.host.node.Cfg.NodeID
 			for _, other := range g.order {
 				g.cut(name, other, false)
 				g.cut(other, name, false)
@@ -140,7 +140,7 @@ func TestRepeatedRequestAtAnOlderProgram(t *testing.T) {
 		}
 	}
 	plain := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Add")
-	g.nodes["A"].host.cfg.Behaviors["counter"] = actors.Define("counter",
+	g.nodes["A"].host.node.Cfg.Behaviors["counter"] = actors.Define("counter",
 		actors.On(plain, func(*actors.Tx[*counterpb.Counter], *counterpb.AddRequest) (*counterpb.Count, error) { return nil, nil }))
 	if got := askMaster(g, take); got.GetCode() != messages.Code_CODE_OK || !got.GetReplayed() {
 		t.Errorf("the repeated request: %v, want its first answer", got)
@@ -148,7 +148,7 @@ func TestRepeatedRequestAtAnOlderProgram(t *testing.T) {
 }
 
 // askMaster gives a call to the master and waits for the answer.
-func askMaster(g *group, c *messages.Call) *messages.Reply {
+func askMaster(g *testGroup, c *messages.Call) *messages.Reply {
 	g.t.Helper()
 	reply := request(g.master(), c)
 	g.until("an answer to "+c.GetMethod(), func() bool { return reply() != nil })

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -92,11 +92,11 @@ func newFiring(m *master) firing {
 // becameDue takes a hint whose time has come.
 func (f *firing) becameDue(h hint) {
 	if d := f.due[h]; d != nil {
-		f.master.r.reached("a timer was set again while it fired")
-		d.again = !fault.Planted(f.master.r.host.cfg.Faults, "timer-hint-dropped")
+		f.master.r.env.Reached("a timer was set again while it fired")
+		d.again = !f.master.r.env.Planted("timer-hint-dropped")
 		return
 	}
-	d := &dueTimer{hint: h, since: f.master.r.tick}
+	d := &dueTimer{hint: h, since: f.master.r.env.Tick}
 	f.due[h] = d
 	f.enqueue(d)
 }
@@ -130,10 +130,10 @@ func (f *firing) fireReady() {
 // fire puts a timer's turn into its actor's queue.
 func (f *firing) fire(d *dueTimer) {
 	m := f.master
-	fault.Here(m.r.host.cfg.Faults, "replica.fire")
+	m.r.env.At("replica.fire")
 	d.again = false
 	fired := &messages.Fired{Name: d.name, Due: d.due, GiveUp: d.failure.discarding()}
-	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
+	root, self, generation := m.r.env.Cfg.System.Root, m.r.env.PID, m.generation
 	pt := m.parts[d.offset].partition
 	req := &call.Request{
 		Partition: pt.number,
@@ -149,7 +149,7 @@ func (f *firing) fire(d *dueTimer) {
 		m.abandon(t, refusal)
 		return
 	}
-	b := m.r.host.cfg.Behaviors[d.id.Kind]
+	b := m.r.env.Cfg.Behaviors[d.id.Kind]
 	if b == nil {
 		f.fireWithoutKind(d, t)
 		return
@@ -169,9 +169,9 @@ func (f *firing) fireWithoutKind(d *dueTimer, t *turn) {
 		e := &messages.Turn{Kind: d.id.Kind, Key: d.id.Key, Timers: []*messages.TimerChange{{Name: d.name, WasDue: d.due}}}
 		m.timers.sets[d.id] = &timerSet{list: applyTimers(list, e.GetTimers()), batch: m.open}
 		m.seal(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
-		m.r.wake()
+		m.r.env.Wake()
 	default:
-		m.abandon(t, waitForProgram(noBehavior(d.id.Kind)))
+		m.abandon(t, waitForProgram(shared.NoBehavior(d.id.Kind)))
 	}
 }
 
@@ -183,7 +183,7 @@ func (f *firing) timersOf(d *dueTimer) []*messages.TimerChange {
 	}
 	list, err := m.timers.of(m.parts[d.offset].partition, d.id, true)
 	if err != nil {
-		panic(fmt.Errorf("partition %d: read the timers of %s: %w", m.r.group, d.id, err))
+		panic(fmt.Errorf("group %d: read the timers of %s: %w", m.r.env.Group, d.id, err))
 	}
 	return list
 }
@@ -199,9 +199,9 @@ type timerEnded struct {
 
 func (r *Replica) timerEnded(e *timerEnded) {
 	m := r.master
-	r.at("replica.timerEnded")
+	r.env.At("replica.timerEnded")
 	if m == nil || m != e.master || m.generation != e.generation {
-		r.reached("a timer's turn ended after its mastership")
+		r.env.Reached("a timer's turn ended after its mastership")
 		return
 	}
 	f, d := &m.timers.firing, e.timer

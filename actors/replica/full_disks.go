@@ -20,8 +20,6 @@ import (
 // fullRetryMs is how long callers and timers wait before they try a full disk again.
 const fullRetryMs = 1000
 
-func (h *Host) diskFull() bool { return h.cfg.DiskFull != nil && h.cfg.DiskFull() }
-
 // noteDisk records what a frame reports about its sender's disk.
 func (h *Host) noteDisk(node string, full bool) {
 	if full {
@@ -33,14 +31,14 @@ func (h *Host) noteDisk(node string, full bool) {
 
 // diskFull reports whether a replica of the group is on a full disk.
 func (r *Replica) diskFull(id uint64) bool {
-	if id == r.id {
-		return r.host.diskFull()
+	if id == r.env.ID {
+		return r.env.DiskFull()
 	}
 	return len(r.host.fullPeers) > 0 && r.host.fullPeers[r.peers.node[id]]
 }
 
 // answers reports whether a replica works, as far as this master knows.
-func (r *Replica) answers(id uint64) bool { return id == r.id || r.active(id) }
+func (r *Replica) answers(id uint64) bool { return id == r.env.ID || r.active(id) }
 
 // majorityHasSpace reports whether entries can commit without a full disk.
 func (r *Replica) majorityHasSpace() bool {
@@ -55,27 +53,24 @@ func (r *Replica) spares(id uint64) bool {
 
 // leaveFullDisk transfers the mastership of a full node if the group can do without it.
 func (r *Replica) leaveFullDisk() {
-	if r.role == raft.StateLeader && r.tick >= r.transfers.handOnAt && r.spares(r.id) {
-		r.reached("a master left a full disk")
-		r.transfers.handOnAt = r.tick + r.host.cfg.Limits.TransferPauseTicks
+	if r.role == raft.StateLeader && r.env.Tick >= r.transfers.handOnAt && r.spares(r.env.ID) {
+		r.env.Reached("a master left a full disk")
+		r.transfers.handOnAt = r.env.Tick + r.env.Cfg.Limits.TransferPauseTicks
 		r.transfers.start(0)
 	}
 }
 
 // blockingDisks names the nodes whose full disks make this master reject writes.
 func (r *Replica) blockingDisks() []string {
-	if len(r.host.fullPeers) == 0 && !r.host.diskFull() || r.master == nil || r.majorityHasSpace() {
+	if len(r.host.fullPeers) == 0 && !r.env.DiskFull() || r.master == nil || r.majorityHasSpace() {
 		return nil
 	}
-	var table *messages.Table
-	if r.host.cfg.Table != nil {
-		table = r.host.cfg.Table()
-	}
+	table := r.env.Table()
 	var names []string
 	for _, id := range r.conf.voters() {
 		node := r.peers.node[id]
-		if id == r.id {
-			node = r.host.cfg.NodeID
+		if id == r.env.ID {
+			node = r.env.Cfg.NodeID
 		}
 		if r.answers(id) && r.diskFull(id) {
 			names = append(names, ring.NameOf(table, node))
@@ -88,8 +83,8 @@ func (r *Replica) blockingDisks() []string {
 // BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 func (h *Host) BlockingDisks() []string {
 	var names []string
-	for _, group := range slices.Sorted(maps.Keys(h.replicas)) {
-		names = append(names, h.replicas[group].blockingDisks()...)
+	for _, g := range slices.Sorted(maps.Keys(h.replicas)) {
+		names = append(names, h.replicas[g].blockingDisks()...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -115,7 +110,7 @@ func (m *master) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
 	if why == "" {
 		return nil
 	}
-	m.r.reached("a write was refused for a full disk")
+	m.r.env.Reached("a write was refused for a full disk")
 	return &messages.Reply{
 		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: fullRetryMs,
 		Message: "the command did not run: " + why + "; free space there or delete actors, then retry",

@@ -13,13 +13,13 @@ import (
 )
 
 func (j *jobs) setDiskFull(full bool) {
-	j.nodes["A"].host.cfg.DiskFull = func() bool { return full }
+	j.nodes["A"].host.node.Cfg.DiskFull = func() bool { return full }
 }
 
 func TestWorkWaitsForSpace(t *testing.T) {
 	j := newJobs(t, 1, 1)
 	var tasks []func()
-	j.nodes["A"].host.cfg.Work = func(run func()) { tasks = append(tasks, run) }
+	j.nodes["A"].host.node.Cfg.Work = func(run func()) { tasks = append(tasks, run) }
 	j.do(jobCall("x", "Timer", 1))
 	j.do(jobCall("x", "Start", 100))
 
@@ -66,7 +66,7 @@ func TestIndexBuildWaitsForSpace(t *testing.T) {
 	j.change(func(*messages.Assignment) {})
 	j.kill("A")
 	j.start("A")
-	j.nodes["A"].host.cfg.Behaviors["job"] = actors.Define("job", actors.Index("value"),
+	j.nodes["A"].host.node.Cfg.Behaviors["job"] = actors.Define("job", actors.Index("value"),
 		actors.On(jobRun, func(jobTx, delta) (*counterpb.Count, error) { return &counterpb.Count{}, nil }))
 	j.setDiskFull(true)
 	j.until("the index exists", func() bool { return j.master() != nil && len(j.master().master.parts[0].indexes.all) == 1 })

@@ -63,7 +63,7 @@ func (g *groupChanges) add(e *messages.Entry, index uint64) {
 		}
 	}
 	if s := e.GetRestore(); s != nil {
-		if c := g.of(rows.RestoreOffset(s, g.w.r.group)); c != nil {
+		if c := g.of(rows.RestoreOffset(s, g.w.r.env.Group.First())); c != nil {
 			c.restore(s, index)
 		}
 	}

@@ -12,14 +12,14 @@ import (
 )
 
 // try sends a call to the master once; nil: no answer yet.
-func (g *group) try(c *messages.Call) (reply func() *messages.Reply) {
+func (g *testGroup) try(c *messages.Call) (reply func() *messages.Reply) {
 	var got *messages.Reply
 	r := g.master()
 	if r == nil {
 		return func() *messages.Reply { return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER} }
 	}
-	n := g.nodes[r.host.cfg.NodeID]
-	r.host.cfg.System.Root.Send(r.pid, &call.Request{Call: c, Done: func(m *messages.Reply) {
+	n := g.nodes[r.env.Cfg.NodeID]
+	r.env.Cfg.System.Root.Send(r.env.PID, &call.Request{Call: c, Done: func(m *messages.Reply) {
 		if n.up {
 			got = m
 		}
@@ -28,7 +28,7 @@ func (g *group) try(c *messages.Call) (reply func() *messages.Reply) {
 }
 
 // do repeats a call until it took effect.
-func (g *group) do(c *messages.Call) *messages.Reply {
+func (g *testGroup) do(c *messages.Call) *messages.Reply {
 	g.t.Helper()
 	for range 200 {
 		reply := g.try(proto.CloneOf(c))
@@ -52,7 +52,7 @@ func (g *group) do(c *messages.Call) *messages.Reply {
 }
 
 // add adds one to a counter, exactly once.
-func (g *group) add(key string) {
+func (g *testGroup) add(key string) {
 	g.t.Helper()
 	g.sequence++
 	payload, err := proto.Marshal(&counterpb.AddRequest{Delta: 1})
@@ -66,7 +66,7 @@ func (g *group) add(key string) {
 }
 
 // verify reads every counter.
-func (g *group) verify() {
+func (g *testGroup) verify() {
 	g.t.Helper()
 	for _, key := range slices.Sorted(maps.Keys(g.added)) {
 		m := g.do(&messages.Call{Kind: "counter", Key: key, Method: "Get", Query: true})

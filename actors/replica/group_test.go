@@ -24,9 +24,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// group is one partition on a few nodes, without anything else: a parent for each
+// testGroup is one partition on a few nodes, without anything else: a parent for each
 // replica does what the root of a node does for it.
-type group struct {
+type testGroup struct {
 	t      rapid.TB
 	now    int64
 	tick   uint64
@@ -63,7 +63,7 @@ type group struct {
 }
 
 type groupNode struct {
-	g    *group
+	g    *testGroup
 	id   string
 	life int
 	up   bool
@@ -93,9 +93,9 @@ func seedRaft(seed uint64) {
 	crand.Reader = rand.NewChaCha8(key)
 }
 
-func newGroup(t rapid.TB, nodes, voters int, limits Limits) *group {
+func newGroup(t rapid.TB, nodes, voters int, limits Limits) *testGroup {
 	seedRaft(uint64(nodes))
-	g := &group{
+	g := &testGroup{
 		t: t, now: 1e18, nodes: map[string]*groupNode{}, limits: limits, masters: map[uint64]string{},
 		steps: map[string]int{}, cuts: map[string]bool{}, added: map[string]int64{}, ahead: map[string]int64{}, unchecked: map[string]bool{}, homes: map[string]string{},
 	}
@@ -121,7 +121,7 @@ func newGroup(t rapid.TB, nodes, voters int, limits Limits) *group {
 }
 
 // addresses are replicas 1, 2, ... on the first nodes.
-func (g *group) addresses(n int) []*messages.ReplicaAddress {
+func (g *testGroup) addresses(n int) []*messages.ReplicaAddress {
 	var list []*messages.ReplicaAddress
 	for i := range n {
 		list = append(list, &messages.ReplicaAddress{ReplicaId: uint64(i + 1), NodeId: g.order[i]})
@@ -129,10 +129,12 @@ func (g *group) addresses(n int) []*messages.ReplicaAddress {
 	return list
 }
 
-func (g *group) assignment() *messages.Assignment { return g.table.GetAssignments()[groupPartition] }
+func (g *testGroup) assignment() *messages.Assignment {
+	return g.table.GetAssignments()[groupPartition]
+}
 
 // change makes a new table.
-func (g *group) change(edit func(*messages.Assignment)) {
+func (g *testGroup) change(edit func(*messages.Assignment)) {
 	g.table = proto.CloneOf(g.table)
 	g.table.Epoch++
 	edit(g.assignment())
@@ -143,7 +145,7 @@ func (g *group) change(edit func(*messages.Assignment)) {
 }
 
 // move wants the partition on other nodes. Replicas that stay keep their id.
-func (g *group) move(nodes ...string) {
+func (g *testGroup) move(nodes ...string) {
 	g.change(func(a *messages.Assignment) {
 		a.Target = nil
 		for _, node := range nodes {
@@ -163,11 +165,11 @@ func (g *group) move(nodes ...string) {
 }
 
 // callOff gives a move up.
-func (g *group) callOff() { g.change(func(a *messages.Assignment) { a.Target = nil }) }
+func (g *testGroup) callOff() { g.change(func(a *messages.Assignment) { a.Target = nil }) }
 
 // settleTable does what the owner of the ring does when a master reports that its
 // group is where it should be.
-func (g *group) settleTable() {
+func (g *testGroup) settleTable() {
 	r := g.master()
 	if r == nil {
 		return
@@ -232,7 +234,7 @@ func (link) SendSystemMessage(*actor.PID, any) {}
 func (link) Stop(*actor.PID)                   {}
 
 // start gives a node a new process.
-func (g *group) start(id string) {
+func (g *testGroup) start(id string) {
 	n := g.nodes[id]
 	n.life++
 	n.disk.Crash(0)
@@ -293,7 +295,7 @@ func (g *group) start(id string) {
 }
 
 // cut breaks the link from one node to another, one way; told says that both notice.
-func (g *group) cut(from, to string, told bool) {
+func (g *testGroup) cut(from, to string, told bool) {
 	if from == to {
 		return
 	}
@@ -306,7 +308,7 @@ func (g *group) cut(from, to string, told bool) {
 }
 
 // heal repairs all links.
-func (g *group) heal() {
+func (g *testGroup) heal() {
 	for cut := range g.cuts {
 		from, to := cut[:1], cut[2:]
 		delete(g.cuts, cut)
@@ -314,21 +316,21 @@ func (g *group) heal() {
 	}
 }
 
-func (g *group) tellLink(at, node string, up bool) {
+func (g *testGroup) tellLink(at, node string, up bool) {
 	if n := g.nodes[at]; n.up && n.pid != nil {
 		n.system.Root.Send(n.pid, &call.PeerChanged{Node: node, Up: up})
 	}
 }
 
 // kill ends a node's process; what was not written is lost.
-func (g *group) kill(id string) {
+func (g *testGroup) kill(id string) {
 	n := g.nodes[id]
 	n.up = false
 	n.disk.Crash(0)
 	g.linkChanged(id, false)
 }
 
-func (g *group) linkChanged(id string, up bool) {
+func (g *testGroup) linkChanged(id string, up bool) {
 	for _, other := range g.order {
 		if other != id {
 			g.tellLink(other, id, up)
@@ -354,7 +356,7 @@ func (n *groupNode) spawn(row *messages.ReplicaRow) {
 }
 
 // inform gives a node the newest table.
-func (g *group) inform(id string) {
+func (g *testGroup) inform(id string) {
 	n := g.nodes[id]
 	if !n.up {
 		return
@@ -417,7 +419,7 @@ func (n *groupNode) receive(ctx actor.Context) {
 }
 
 // observe checks what must hold at each step.
-func (g *group) observe(n *groupNode, e Event) {
+func (g *testGroup) observe(n *groupNode, e Event) {
 	if !n.up {
 		return
 	}
@@ -443,22 +445,22 @@ func (g *group) observe(n *groupNode, e Event) {
 }
 
 // checkJoin looks at who is about to get a vote.
-func (g *group) checkJoin(r *Replica) {
+func (g *testGroup) checkJoin(r *Replica) {
 	for id, p := range r.rn.Status().Progress {
-		if p.IsLearner && p.Match+r.host.cfg.Limits.PromoteLag < r.master.moves.commitBefore {
+		if p.IsLearner && p.Match+r.env.Cfg.Limits.PromoteLag < r.master.moves.commitBefore {
 			g.violate("replica %d gets a vote with %d of %d entries", id, p.Match, r.master.moves.commitBefore)
 		}
 	}
 }
 
-func (g *group) violate(format string, args ...any) {
+func (g *testGroup) violate(format string, args ...any) {
 	if g.violated == "" {
 		g.violated = fmt.Sprintf(format, args...)
 	}
 }
 
 // pass gives every node one pass and one write.
-func (g *group) pass() (busy bool) {
+func (g *testGroup) pass() (busy bool) {
 	for _, id := range g.order {
 		if n := g.nodes[id]; n.up {
 			n.loop.Drain(nil)
@@ -481,7 +483,7 @@ func (g *group) pass() (busy bool) {
 	return busy
 }
 
-func (g *group) ticks(count int) {
+func (g *testGroup) ticks(count int) {
 	for range count {
 		g.now += 50e6
 		g.tick++
@@ -497,7 +499,7 @@ func (g *group) ticks(count int) {
 }
 
 // until ticks until the condition holds.
-func (g *group) until(what string, holds func() bool) {
+func (g *testGroup) until(what string, holds func() bool) {
 	g.t.Helper()
 	for i := range 1200 {
 		if holds() {
@@ -513,7 +515,7 @@ func (g *group) until(what string, holds func() bool) {
 }
 
 // reviveAll is for worlds in which nothing stays broken for long.
-func (g *group) reviveAll() {
+func (g *testGroup) reviveAll() {
 	if g.revive {
 		g.heal()
 	}
@@ -524,20 +526,20 @@ func (g *group) reviveAll() {
 	}
 }
 
-func (g *group) check() {
+func (g *testGroup) check() {
 	g.t.Helper()
 	if g.violated != "" {
 		g.t.Fatalf("%s; %s", g.violated, g.describe())
 	}
 }
 
-func (g *group) describe() string {
+func (g *testGroup) describe() string {
 	s := fmt.Sprintf("table %v", g.assignment())
 	for _, id := range g.order {
 		n := g.nodes[id]
 		s += fmt.Sprintf("\n  %s up=%v row=%d", id, n.up, n.row.GetReplicaId())
 		if r := n.host.replicas[groupPartition]; r != nil && n.up {
-			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.term, r.lead, r.applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
+			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.env.Term, r.lead, r.applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
 			if r.master != nil {
 				s += fmt.Sprintf(" step %v %v", r.master.moves.progress.step.kind, r.master.moves.progress.step.why)
 			}
@@ -547,27 +549,27 @@ func (g *group) describe() string {
 }
 
 // master is the ready master of the newest term among the living.
-func (g *group) master() *Replica {
+func (g *testGroup) master() *Replica {
 	var newest *Replica
 	for _, id := range g.order {
 		n := g.nodes[id]
-		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.master != nil && !r.master.mode.Is(mode.Loading) && (newest == nil || r.term > newest.term) {
+		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.master != nil && !r.master.mode.Is(mode.Loading) && (newest == nil || r.env.Term > newest.env.Term) {
 			newest = r
 		}
 	}
 	return newest
 }
 
-func (g *group) masterNode() string {
+func (g *testGroup) masterNode() string {
 	if r := g.master(); r != nil {
-		return r.host.cfg.NodeID
+		return r.env.Cfg.NodeID
 	}
 	return ""
 }
 
 // arrived waits until the group is at rest where the table wants it, and nobody else
 // has anything of it.
-func (g *group) arrived() {
+func (g *testGroup) arrived() {
 	g.t.Helper()
 	g.until("a group at rest where the table wants it", func() bool {
 		a := g.assignment()

@@ -7,8 +7,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -23,9 +24,8 @@ const (
 // Host batches what the replicas of a node's loop send out: one write to the store and one
 // frame for each peer at the end of each pass. It is used on the loop only.
 type Host struct {
-	cfg      Config
-	replicas map[uint64]*Replica
-	inbox    *actor.PID
+	node     *shared.Node
+	replicas map[group.ID]*Replica
 
 	peers []*peer
 	write *rows.Write
@@ -37,8 +37,8 @@ type Host struct {
 	failed           bool
 	// present are the replicas whose actors run, loaded or not; ended has the applied
 	// rows of those that ended, which the store may not show yet.
-	present map[uint64]*Replica
-	ended   map[uint64]*messages.AppliedRow
+	present map[group.ID]*Replica
+	ended   map[group.ID]*messages.AppliedRow
 	// turns is what activations share, activeBytes about the memory that they take.
 	turns       turns.Config
 	activeBytes int
@@ -99,20 +99,14 @@ type passDone struct {
 // NewHost returns the host of a node's replicas; the node then spawns Inbox under
 // InboxName and hooks EndOfPass to the loop.
 func NewHost(cfg Config) *Host {
-	cfg.Limits = cfg.Limits.withDefaults()
-	if cfg.Steady == nil {
-		cfg.Steady = cfg.Clock
-	}
-	if cfg.ClusterTime == nil {
-		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
-	}
-	h := &Host{cfg: cfg, replicas: map[uint64]*Replica{}, present: map[uint64]*Replica{}, ended: map[uint64]*messages.AppliedRow{}}
+	node := shared.NewNode(cfg)
+	h := &Host{node: node, replicas: map[group.ID]*Replica{}, present: map[group.ID]*Replica{}, ended: map[group.ID]*messages.AppliedRow{}}
 	h.fullPeers = map[string]bool{}
-	h.rounds.limits = &h.cfg.Limits
+	h.rounds.limits = &h.node.Cfg.Limits
 	h.turns = turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(h.nodesWith(kind)) > 0 }, Replies: h.replies,
-		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,
+		Costs: turns.NewCosts(cfg.Behaviors, node.Cfg.Steady), Workers: cfg.Workers,
 	}
 	return h
 }
@@ -120,7 +114,7 @@ func NewHost(cfg Config) *Host {
 // Inbox returns the props of the actor that serves other nodes' replicas and the
 // store.
 func (h *Host) Inbox() *actor.Props {
-	return actor.PropsFromFunc(h.receive, call.OnLoop(h.cfg.Loop))
+	return actor.PropsFromFunc(h.receive, call.OnLoop(h.node.Cfg.Loop))
 }
 
 // Costs returns the measured times of the node's handlers.
@@ -129,7 +123,7 @@ func (h *Host) Costs() *turns.Costs { return h.turns.Costs }
 func (h *Host) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		h.inbox, h.checksRound, h.roundTimer = ctx.Self(), false, nil
+		h.node.Inbox, h.checksRound, h.roundTimer = ctx.Self(), false, nil
 		h.checkRound() // a predecessor may have lost the message
 	case *messages.RaftBatch:
 		if !h.stale(ctx.Sender(), m) {
@@ -146,9 +140,9 @@ func (h *Host) receive(ctx actor.Context) {
 	case *passDone:
 		h.durable(m)
 	case *messages.SnapshotChunk:
-		if r := h.replicas[m.GetPartition()]; r != nil && m.GetToReplica() == r.id {
+		if r := h.replicas[group.ID(m.GetPartition())]; r != nil && m.GetToReplica() == r.env.ID {
 			r.peers.learn(m.GetFromReplica(), senderOf(ctx))
-			ctx.Send(r.pid, m)
+			ctx.Send(r.env.PID, m)
 		}
 	case *messages.SnapshotAck:
 		h.toReplica(m.GetPartition(), m)
@@ -162,34 +156,28 @@ func (h *Host) receive(ctx actor.Context) {
 // stale reports that a frame comes from a node whose disk is an older copy of itself, and
 // must be dropped.
 func (h *Host) stale(from *actor.PID, m *messages.RaftBatch) bool {
-	return h.cfg.Heard != nil && from != nil && h.cfg.Heard(from.GetAddress(), m)
+	return h.node.Cfg.Heard != nil && from != nil && h.node.Cfg.Heard(from.GetAddress(), m)
 }
 
 func (h *Host) toReplica(partition uint64, m any) {
-	if r := h.replicas[partition]; r != nil && r.pid != nil {
-		h.cfg.System.Root.Send(r.pid, m)
+	if r := h.replicas[group.ID(partition)]; r != nil && r.env.PID != nil {
+		h.node.Cfg.System.Root.Send(r.env.PID, m)
 	}
 }
 
 // mayRemove forwards the answer that a replica may be removed. Where its actor does not
 // run, the node had asked.
 func (h *Host) mayRemove(m *messages.ReplicaGone) {
-	if h.present[m.GetPartition()] != nil {
+	if h.present[group.ID(m.GetPartition())] != nil {
 		h.toReplica(m.GetPartition(), m)
 	} else {
-		h.toParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
-	}
-}
-
-func (h *Host) toParent(m any) {
-	if p := h.cfg.Parent; p != nil {
-		h.cfg.System.Root.Send(p, m)
+		h.node.ToParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
 	}
 }
 
 // sendTo sends a message to the inbox of another node, with this node as sender.
 func (h *Host) sendTo(node string, m any) {
-	h.cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, InboxName), m, h.inbox)
+	h.node.Cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, InboxName), m, h.node.Inbox)
 }
 
 // senderOf is the node that sent a message; empty if unknown.
@@ -203,23 +191,23 @@ func senderOf(ctx actor.Context) string {
 // batch hands each message of a frame to its replica. A frame that cannot be read
 // to its end is dropped from there on: raft repeats what was lost.
 func (h *Host) batch(m *messages.RaftBatch, from string) {
-	h.heardAt = h.cfg.Steady()
+	h.heardAt = h.node.Cfg.Steady()
 	h.noteDisk(from, m.GetDiskFull())
 	err := decodeMessages(m.GetFrames(), func(partition uint64, rm *pb.Message) {
-		r := h.replicas[partition]
-		if r == nil || r.pid == nil || r.removal.muted {
+		r := h.replicas[group.ID(partition)]
+		if r == nil || r.env.PID == nil || r.removal.muted {
 			return
 		}
 		// A message for another replica on this node, past or future, still shows where the
 		// group is. This replica may have to ask there whether it can be removed.
-		if r.peers.learn(rm.GetFrom(), from); rm.GetTo() != r.id || r.peers.node[rm.GetFrom()] == "" {
+		if r.peers.learn(rm.GetFrom(), from); rm.GetTo() != r.env.ID || r.peers.node[rm.GetFrom()] == "" {
 			return // an unknown sender cannot be answered
 		}
 		r.inbox.messages = append(r.inbox.messages, rm)
-		r.wake()
+		r.env.Wake()
 	})
 	if err != nil {
-		h.cfg.Logger.Warn("malformed raft frame; dropped the rest", "error", err)
+		h.node.Cfg.Logger.Warn("malformed raft frame; dropped the rest", "error", err)
 	}
 }
 
@@ -234,9 +222,9 @@ func (h *Host) durable(d *passDone) {
 	if h.failed {
 		return
 	}
-	if d.err != nil && !fault.Planted(h.cfg.Faults, "fsync-retried") {
+	if d.err != nil && !h.node.Planted("fsync-retried") {
 		h.failed = true
-		h.cfg.Fatal(d.err)
+		h.node.Cfg.Fatal(d.err)
 		return
 	}
 	for _, a := range d.dones {
@@ -244,14 +232,14 @@ func (h *Host) durable(d *passDone) {
 			a.then()
 			continue
 		}
-		if a.r.stopped {
+		if a.r.env.Stopped {
 			continue
 		}
 		a.r.inbox.written = append(a.r.inbox.written, a)
-		a.r.wake()
+		a.r.env.Wake()
 	}
 	for _, r := range h.waiting {
-		h.cfg.System.Root.Send(r.pid, &mayLoad{})
+		h.node.Cfg.System.Root.Send(r.env.PID, &mayLoad{})
 	}
 	h.waiting = nil
 }
@@ -319,7 +307,7 @@ func (h *Host) add(ops []rows.Op, sync bool, done *appended) {
 
 // EndOfPass submits the pass's write and sends its frames.
 func (h *Host) EndOfPass() {
-	fault.Here(h.cfg.Faults, "replica.endOfPass")
+	h.node.At("replica.endOfPass")
 	h.submit()
 	for _, p := range h.peers {
 		if len(p.frame) > 0 && (p.due || h.ticked) {
@@ -330,17 +318,17 @@ func (h *Host) EndOfPass() {
 }
 
 func (h *Host) sendFrame(p *peer) {
-	fault.Here(h.cfg.Faults, "replica.beforeSend")
+	h.node.At("replica.beforeSend")
 	p.due = false
-	if fault.Fails(h.cfg.Faults, "replica.loseFrame") {
+	if h.node.Fails("replica.loseFrame") {
 		p.frame = p.frame[:0]
 		return
 	}
-	m := &messages.RaftBatch{Frames: p.frame, DiskFull: h.diskFull()}
-	if h.cfg.Mark != nil {
-		h.cfg.Mark(m)
+	m := &messages.RaftBatch{Frames: p.frame, DiskFull: h.node.DiskFull()}
+	if h.node.Cfg.Mark != nil {
+		h.node.Cfg.Mark(m)
 	}
-	h.cfg.System.Root.RequestWithCustomSender(p.pid, m, h.inbox)
+	h.node.Cfg.System.Root.RequestWithCustomSender(p.pid, m, h.node.Inbox)
 	p.frame = make([]byte, 0, 256) // most frames have only acknowledgements
 }
 
@@ -350,22 +338,22 @@ func (h *Host) submit() {
 	}
 	w, d := h.write, &passDone{dones: h.dones}
 	h.write, h.dones = nil, nil
-	if fault.Planted(h.cfg.Faults, "ack-before-fsync") {
+	if h.node.Planted("ack-before-fsync") {
 		w.Sync = false
-		h.cfg.System.Root.Send(h.inbox, &passDone{dones: d.dones})
+		h.node.Cfg.System.Root.Send(h.node.Inbox, &passDone{dones: d.dones})
 		d = &passDone{}
 	}
 	w.Done = h.notify(d)
 	h.submitted++
 	d.number = h.submitted
-	fault.Here(h.cfg.Faults, "replica.beforeSubmit")
-	h.cfg.Store.Submit(w)
-	fault.Here(h.cfg.Faults, "replica.afterSubmit")
+	h.node.At("replica.beforeSubmit")
+	h.node.Cfg.Store.Submit(w)
+	h.node.At("replica.afterSubmit")
 }
 
 // notify returns the Done of a write, which sends d to the inbox.
 func (h *Host) notify(d *passDone) func(error) {
-	system, inbox := h.cfg.System, h.inbox
+	system, inbox := h.node.Cfg.System, h.node.Inbox
 	return func(err error) {
 		d.err = err
 		system.Root.Send(inbox, d)
@@ -376,7 +364,7 @@ func (h *Host) notify(d *passDone) func(error) {
 // replica that asked has stopped.
 func (h *Host) background(read, then func()) {
 	done := h.notify(&passDone{dones: []*appended{{then: then}}})
-	h.cfg.Background(func() {
+	h.node.Cfg.Background(func() {
 		read()
 		done(nil)
 	})

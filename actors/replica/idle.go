@@ -32,13 +32,13 @@ func (h *Host) Rest(is bool) { h.idle, h.ticked = is, true }
 
 func (h *Host) endIdle() {
 	h.idle = false
-	h.toParent(&Roused{})
+	h.node.ToParent(&Roused{})
 }
 
 // RestTicks is the number of ticks between two heartbeats of the masters on an idle node,
 // and the most that it gets at once: half an election timeout.
 func (h *Host) RestTicks() uint64 {
-	beat, election := h.cfg.Limits.HeartbeatTicks, h.cfg.Limits.ElectionTicks
+	beat, election := h.node.Cfg.Limits.HeartbeatTicks, h.node.Cfg.Limits.ElectionTicks
 	return uint64(max(beat, min(2*beat, election/2)))
 }
 
@@ -47,7 +47,7 @@ func (h *Host) heartbeatTicks() uint64 {
 	if h.idle {
 		return h.RestTicks()
 	}
-	return uint64(h.cfg.Limits.HeartbeatTicks)
+	return uint64(h.node.Cfg.Limits.HeartbeatTicks)
 }
 
 func (r *Replica) idle() bool {
@@ -61,7 +61,7 @@ func (r *Replica) idle() bool {
 	case r.role == raft.StateLeader:
 		return r.master != nil && r.master.quiet()
 	}
-	return r.tick-r.election.heardAt <= r.host.RestTicks()+uint64(r.host.cfg.Limits.HeartbeatTicks) && len(r.stale.waiting) == 0 && r.stale.asked == 0
+	return r.env.Tick-r.election.heardAt <= r.host.RestTicks()+uint64(r.env.Cfg.Limits.HeartbeatTicks) && len(r.stale.waiting) == 0 && r.stale.asked == 0
 }
 
 func (m *master) quiet() bool {

@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -35,7 +34,7 @@ func (ix *indexes) build(x *liveIndex) {
 	row, b := x.row, ix.queueBatch()
 	states, complete := ix.statesAfter(row.GetKind(), row.GetBuiltTo(), ix.stepBudget(1))
 	for _, key := range slices.Sorted(maps.Keys(states)) {
-		if b.bytes > ix.m.r.host.cfg.Limits.EntryBytes {
+		if b.bytes > ix.m.r.env.Cfg.Limits.EntryBytes {
 			complete = false
 			break
 		}
@@ -68,7 +67,7 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 		last, states[key] = key, &messages.ActorRow{}
 		return proto.Unmarshal(value, states[key])
 	})
-	if fault.Planted(ix.m.r.host.cfg.Faults, "index-built-from-rows") {
+	if ix.m.r.env.Planted("index-built-from-rows") {
 		return states, complete
 	}
 	for id, live := range ix.m.rows.all() {

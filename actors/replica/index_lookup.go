@@ -15,7 +15,7 @@ import (
 // findActors lists or counts the actors that match a filter. If the index is not ready, the
 // answer has only its status.
 func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors, error) {
-	b := pt.r.host.cfg.Behaviors[ask.GetKind()]
+	b := pt.r.env.Cfg.Behaviors[ask.GetKind()]
 	if b == nil {
 		return nil, &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
 			"no behavior of kind %q on the node that serves partition %d; run the same program on every node", ask.GetKind(), pt.number)}
@@ -24,7 +24,7 @@ func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors
 	if err != nil {
 		return nil, err
 	}
-	left := &lookupBudget{entries: pt.r.budget(), states: pt.r.budget(), bytes: pt.r.host.cfg.Limits.AnswerBytes}
+	left := &lookupBudget{entries: pt.r.budget(), states: pt.r.budget(), bytes: pt.r.env.Cfg.Limits.AnswerBytes}
 	found, err := pt.findIn(ask, matching, left)
 	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
@@ -117,7 +117,7 @@ func (pt *partition) declaredIndex(kind string, x *index.Index) (*messages.Index
 	// A kind without actors has no IndexRows, and nothing to build.
 	first, err := pt.listActors(&messages.ListActors{Kind: kind, Limit: 1})
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
-	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !pt.r.writesLevel2()}, err
+	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !pt.r.env.WritesLevel2()}, err
 }
 
 // indexRow returns the committed row of an index; nil: there is none.
@@ -149,7 +149,7 @@ func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {
 // listIndexes returns the status of the declared and the stored indexes of a kind.
 func (pt *partition) listIndexes(kind string) (*messages.IndexList, error) {
 	list := &messages.IndexList{}
-	if b := pt.r.host.cfg.Behaviors[kind]; b != nil {
+	if b := pt.r.env.Cfg.Behaviors[kind]; b != nil {
 		for _, x := range b.Indexes() {
 			status, err := pt.declaredIndex(kind, x)
 			if err != nil {

@@ -65,7 +65,7 @@ func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) er
 		return visitWaiting(to)
 	}
 	space := pt.space()
-	err := pt.r.host.cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
+	err := pt.r.env.Cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
 		key = rows.RelativeKey(key)
 		if err := visitWaiting(key); err != nil || waiting[string(key)] != nil {
 			return err

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -48,8 +47,8 @@ func (ix *indexes) load() error {
 	if err != nil {
 		return err
 	}
-	*ix = indexes{m: ix.m, pt: ix.pt, missing: map[string][]*index.Index{}, loadedAt: r.tick}
-	for kind, b := range r.host.cfg.Behaviors {
+	*ix = indexes{m: ix.m, pt: ix.pt, missing: map[string][]*index.Index{}, loadedAt: r.env.Tick}
+	for kind, b := range r.env.Cfg.Behaviors {
 		ix.missing[kind] = b.Indexes()
 	}
 	for _, row := range stored {
@@ -58,7 +57,7 @@ func (ix *indexes) load() error {
 			others := slices.DeleteFunc(declared, func(d *index.Index) bool { return d.ID == x.id })
 			ix.missing[row.GetKind()], x.unused = others, len(others) == len(declared)
 		}
-		if x.unused && fault.Planted(r.host.cfg.Faults, "index-unmaintained") {
+		if x.unused && r.env.Planted("index-unmaintained") {
 			continue
 		}
 		ix.all = append(ix.all, x)
@@ -72,7 +71,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	if len(ix.all)+len(ix.missing) == 0 || !done.Deleted && !writesState(a, done) {
 		return
 	}
-	if !done.Deleted && ix.checked != a.Behavior && ix.m.r.writesLevel2() {
+	if !done.Deleted && ix.checked != a.Behavior && ix.m.r.env.WritesLevel2() {
 		ix.create(a.ID.Kind)
 		ix.checked = a.Behavior
 	}
@@ -82,7 +81,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 			existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State) {
 			continue
 		}
-		if existed && !fault.Planted(ix.m.r.host.cfg.Faults, "index-entry-left") {
+		if existed && !ix.m.r.env.Planted("index-entry-left") {
 			ix.changeEntry(x, ix.m.open, indexDelete, a.ID.Key, a.state)
 		}
 		if exists {
@@ -106,10 +105,10 @@ func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, valu
 // ticked creates, builds or drops indexes, one step at a time.
 func (ix *indexes) ticked() {
 	r := ix.m.r
-	if len(ix.all)+len(ix.missing) == 0 || (r.tick+ix.pt.number)%buildTicks != 0 {
+	if len(ix.all)+len(ix.missing) == 0 || (r.env.Tick+ix.pt.number)%buildTicks != 0 {
 		return
 	}
-	if !ix.searched && r.writesLevel2() {
+	if !ix.searched && r.env.WritesLevel2() {
 		ix.searched = true
 		for _, kind := range slices.Sorted(maps.Keys(ix.missing)) {
 			if states, complete := ix.statesAfter(kind, "", &budget{rows: 1, bytes: 1}); len(states) > 0 || !complete {
@@ -120,7 +119,7 @@ func (ix *indexes) ticked() {
 	}
 	for i, x := range ix.all {
 		switch {
-		case x.unused && r.tick-ix.loadedAt >= r.host.cfg.Limits.UnusedIndexTicks:
+		case x.unused && r.env.Tick-ix.loadedAt >= r.env.Cfg.Limits.UnusedIndexTicks:
 			ix.all = slices.Delete(ix.all, i, i+1)
 			ix.drop(x)
 			return
@@ -145,7 +144,7 @@ func (ix *indexes) drop(x *liveIndex) {
 	b, kind := ix.queueBatch(), x.row.GetKind()
 	ix.change(b, indexDelete, rows.IndexKey(kind, x.id), nil)
 	ix.change(b, indexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
-	ix.m.r.logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
+	ix.m.r.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
 }
 
 // queueBatch returns a batch without turns that follows all turns recorded so far.
@@ -157,12 +156,12 @@ func (ix *indexes) queueBatch() *batch {
 	}
 	if n := len(m.queue); n > 0 {
 		// The steps of several partitions share an entry.
-		if b := m.queue[n-1]; len(b.entry.GetTurns()) == 0 && b.bytes < m.r.host.cfg.Limits.EntryBytes/2 {
+		if b := m.queue[n-1]; len(b.entry.GetTurns()) == 0 && b.bytes < m.r.env.Cfg.Limits.EntryBytes/2 {
 			return b
 		}
 	}
 	b := &batch{entry: &messages.Entry{Term: m.term}}
 	m.queue = append(m.queue, b)
-	m.r.wake()
+	m.r.env.Wake()
 	return b
 }

@@ -24,19 +24,16 @@ const transferForKindTicks = 20
 
 // kindsOf are the kinds that another node serves; empty: unknown.
 func (h *Host) kindsOf(node string) []string {
-	if h.cfg.KindsOf == nil || node == h.cfg.NodeID {
+	if h.node.Cfg.KindsOf == nil || node == h.node.Cfg.NodeID {
 		return nil
 	}
-	return h.cfg.KindsOf(node)
+	return h.node.Cfg.KindsOf(node)
 }
 
 // replies returns why a turn cannot ask for replies to its sends; nil: it can. Programs of
 // the first level would lose them.
 func (h *Host) replies() *actors.Error {
-	var table *messages.Table
-	if h.cfg.Table != nil {
-		table = h.cfg.Table()
-	}
+	table := h.node.Table()
 	switch {
 	case ring.Allows(table, ring.Level2):
 		return nil
@@ -54,28 +51,28 @@ func (h *Host) replies() *actors.Error {
 
 // versionOf is the version of a behavior on another node; 0: unknown.
 func (h *Host) versionOf(node, kind string) uint64 {
-	if h.cfg.VersionOf == nil {
+	if h.node.Cfg.VersionOf == nil {
 		return 0
 	}
-	return h.cfg.VersionOf(node, kind)
+	return h.node.Cfg.VersionOf(node, kind)
 }
 
 // lacks reports whether another node lacks a kind of this one, or has an older version of it.
 func (h *Host) lacks(node string, kinds []string, kind string) bool {
 	version := h.versionOf(node, kind)
-	return !actors.ReservedKind(kind) && (!slices.Contains(kinds, kind) || version > 0 && version < h.cfg.Behaviors[kind].Version())
+	return !actors.ReservedKind(kind) && (!slices.Contains(kinds, kind) || version > 0 && version < h.node.Cfg.Behaviors[kind].Version())
 }
 
 // servesMore reports whether a node has a kind or a version of it that this one lacks, and all
 // of its own.
 func (h *Host) servesMore(node, kind string) bool {
 	kinds := h.kindsOf(node)
-	for own := range h.cfg.Behaviors {
+	for own := range h.node.Cfg.Behaviors {
 		if h.lacks(node, kinds, own) {
 			return false
 		}
 	}
-	if b := h.cfg.Behaviors[kind]; b != nil {
+	if b := h.node.Cfg.Behaviors[kind]; b != nil {
 		return h.versionOf(node, kind) > b.Version()
 	}
 	return slices.Contains(kinds, kind)
@@ -83,11 +80,11 @@ func (h *Host) servesMore(node, kind string) bool {
 
 // nodesWith names the members that serve a kind.
 func (h *Host) nodesWith(kind string) []string {
-	if h.cfg.Table == nil {
+	if h.node.Cfg.Table == nil {
 		return nil
 	}
 	var names []string
-	for _, m := range h.cfg.Table().GetMembers() {
+	for _, m := range h.node.Cfg.Table().GetMembers() {
 		if slices.Contains(h.kindsOf(m.GetNodeId()), kind) {
 			names = append(names, m.GetName())
 		}
@@ -101,7 +98,7 @@ func (m *master) successorFor(kind string) uint64 {
 	r, ids := m.r, m.r.conf.voters()
 	for i := range ids {
 		id := ids[(m.transferTries+i)%len(ids)]
-		if node := r.peers.node[id]; id != r.id && r.active(id) && !r.nodes.stopping[node] && !r.nodes.drained[node] && r.host.servesMore(node, kind) {
+		if node := r.peers.node[id]; id != r.env.ID && r.active(id) && !r.nodes.stopping[node] && !r.nodes.drained[node] && r.host.servesMore(node, kind) {
 			return id
 		}
 	}
@@ -112,14 +109,14 @@ func (m *master) successorFor(kind string) uint64 {
 // the partition has actors of, or a kind that was called.
 func (m *master) transferForKind() {
 	r := m.r
-	if !m.mode.Allows(mode.HandOn) || r.tick < r.transfers.handOnAt {
+	if !m.mode.Allows(mode.HandOn) || r.env.Tick < r.transfers.handOnAt {
 		return
 	}
 	needed := slices.Sorted(maps.Keys(m.wanted))
 	for _, k := range r.rows.base.GetKinds() {
 		needed = append(needed, k.GetKind())
 	}
-	needed = slices.DeleteFunc(needed, func(kind string) bool { return r.host.cfg.Behaviors[kind] != nil })
+	needed = slices.DeleteFunc(needed, func(kind string) bool { return r.env.Cfg.Behaviors[kind] != nil })
 	for _, k := range m.newer.kinds {
 		needed = append(needed, k.name)
 	}
@@ -129,10 +126,10 @@ func (m *master) transferForKind() {
 			continue
 		}
 		m.transferTries++
-		r.transfers.handOnAt = r.tick + transferForKindTicks
+		r.transfers.handOnAt = r.env.Tick + transferForKindTicks
 		if r.transfers.start(id); r.transfers.current != nil {
-			r.logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", r.peers.node[id])
-			r.wake()
+			r.env.Logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", r.peers.node[id])
+			r.env.Wake()
 			return
 		}
 	}
@@ -144,7 +141,7 @@ func (r *Replica) keepsFrom(id uint64) bool {
 	node := r.peers.node[id]
 	kinds := r.host.kindsOf(node)
 	return len(kinds) > 0 && slices.ContainsFunc(r.rows.base.GetKinds(), func(k *messages.KindVersion) bool {
-		return r.host.cfg.Behaviors[k.GetKind()] != nil && r.host.lacks(node, kinds, k.GetKind()) && r.host.versionOf(node, k.GetKind()) < max(k.GetVersion(), 1)
+		return r.env.Cfg.Behaviors[k.GetKind()] != nil && r.host.lacks(node, kinds, k.GetKind()) && r.host.versionOf(node, k.GetKind()) < max(k.GetVersion(), 1)
 	})
 }
 
@@ -167,7 +164,7 @@ func (m *master) serveElsewhere(t *turn) bool {
 		return true
 	}
 	if first {
-		m.r.logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
+		m.r.env.Logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
 		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.number, haveIt(nodes))}
@@ -191,10 +188,4 @@ func haveIt(nodes []string) string {
 		return nodes[0] + " has it"
 	}
 	return strings.Join(nodes, ", ") + " have it"
-}
-
-// writesLevel2 reports whether entries may have fields that older programs do not know.
-func (r *Replica) writesLevel2() bool {
-	table := r.host.cfg.Table
-	return table != nil && ring.Allows(table(), ring.Level2)
 }

@@ -41,13 +41,13 @@ func coupon() *actors.Behavior {
 }
 
 // upgrade gives a node a program that has the coupons too; work runs their works.
-func (g *group) upgrade(upgraded string, work func(func())) {
+func (g *testGroup) upgrade(upgraded string, work func(func())) {
 	for _, id := range g.order {
-		cfg := &g.nodes[id].host.cfg
+		cfg := &g.nodes[id].host.node.Cfg
 		if id == upgraded {
 			cfg.Behaviors["coupon"], cfg.Work = coupon(), work
 		}
-		cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(g.nodes[node].host.cfg.Behaviors)) }
+		cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(g.nodes[node].host.node.Cfg.Behaviors)) }
 	}
 	g.table.Members = nil
 	for _, id := range g.order {
@@ -78,7 +78,7 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 	// Balance does not take the mastership from the only node that can serve.
 	r := g.master()
 	for _, id := range r.conf.voters() {
-		r.host.cfg.System.Root.Send(r.pid, &messages.TransferMastership{Partition: groupPartition, ToReplica: id})
+		r.env.Cfg.System.Root.Send(r.env.PID, &messages.TransferMastership{Partition: groupPartition, ToReplica: id})
 	}
 	g.ticks(10)
 	if got := g.masterNode(); got != newer {

@@ -27,7 +27,7 @@ func TestTurnsAreNotLargerThanALinkCarries(t *testing.T) {
 		}))
 	g := newGroup(t, 4, 3, Limits{LogBytes: 1, LogBytesMax: 1, FlushTicks: 2, BusyFlushTicks: 2})
 	for _, n := range g.nodes {
-		n.host.cfg.Behaviors["blob"] = blob
+		n.host.node.Cfg.Behaviors["blob"] = blob
 	}
 	g.lost = func(_, _ string, m any) bool {
 		_, m, _ = actor.UnwrapEnvelope(m)

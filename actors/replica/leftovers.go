@@ -19,13 +19,13 @@ import (
 func (r *Replica) unservedKinds() []string {
 	var kinds []string
 	for _, k := range r.rows.base.GetKinds() {
-		if r.host.cfg.Behaviors[k.GetKind()] == nil && r.stores(k.GetKind()) {
+		if r.env.Cfg.Behaviors[k.GetKind()] == nil && r.stores(k.GetKind()) {
 			kinds = append(kinds, k.GetKind())
 		}
 	}
 	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			if t.GetVersion() > 0 && r.host.cfg.Behaviors[t.GetKind()] == nil && !slices.Contains(kinds, t.GetKind()) {
+			if t.GetVersion() > 0 && r.env.Cfg.Behaviors[t.GetKind()] == nil && !slices.Contains(kinds, t.GetKind()) {
 				kinds = append(kinds, t.GetKind())
 			}
 		}

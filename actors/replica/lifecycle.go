@@ -6,7 +6,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -65,15 +66,15 @@ func (h *Host) Submit(w *rows.Write) {
 // when that is durable. On the loop only.
 func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	p := row.GetPartition()
-	invariant(h.present[p] == nil, "partition %d: cannot remove a running replica", p)
-	before, err := Tombstone(h.cfg.Store, p)
+	shared.Invariant(h.present[group.ID(p)] == nil, "partition %d: cannot remove a running replica", p)
+	before, err := Tombstone(h.node.Cfg.Store, p)
 	if err != nil {
 		return err
 	}
-	applied := h.ended[p]
+	applied := h.ended[group.ID(p)]
 	if applied == nil {
 		applied = &messages.AppliedRow{}
-		if err := rows.ReadMeta(h.cfg.Store, p, rows.MetaApplied, applied); err != nil {
+		if err := rows.ReadMeta(h.node.Cfg.Store, p, rows.MetaApplied, applied); err != nil {
 			return err
 		}
 	}
@@ -86,12 +87,12 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	away(rows.LogSpan(p))
 	away(rows.MetaSpan(p))
 	w.Ops = append(w.Ops, rows.PutMessage(rows.MetaKey(p, rows.MetaTombstone), &messages.TombstoneRow{ReplicaId: max(before, row.GetReplicaId())}))
-	if fault.Planted(h.cfg.Faults, "no-tombstone") {
+	if h.node.Planted("no-tombstone") {
 		w.Ops = w.Ops[:len(w.Ops)-1]
 	}
-	delete(h.ended, p)
-	fault.Here(h.cfg.Faults, "replica.beforeRemove")
+	delete(h.ended, group.ID(p))
+	h.node.At("replica.beforeRemove")
 	h.Submit(w)
-	fault.Here(h.cfg.Faults, "replica.afterRemove")
+	h.node.At("replica.afterRemove")
 	return nil
 }

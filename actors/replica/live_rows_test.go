@@ -14,7 +14,7 @@ func TestActorsReturnWithTheirNewestState(t *testing.T) {
 		g.until("a master", func() bool { return g.master() != nil })
 		for _, step := range rapid.SliceOfN(rapid.IntRange(0, 4), 1, 40).Draw(t, "steps") {
 			if r := g.master(); step == 0 {
-				r.host.cfg.System.Root.Send(r.pid, &Flush{})
+				r.env.Cfg.System.Root.Send(r.env.PID, &Flush{})
 			} else {
 				g.add(fmt.Sprint("k", step))
 			}

@@ -7,7 +7,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -15,7 +14,7 @@ import (
 // load restores the replica from the store.
 func (r *Replica) load() error {
 	applied, truncated, hs := &messages.AppliedRow{}, &messages.TruncatedRow{}, &pb.HardState{}
-	if err := readAll(r.host.cfg.Store, r.group, applied, truncated, hs); err != nil {
+	if err := readAll(r.env.Cfg.Store, r.env.Group.First(), applied, truncated, hs); err != nil {
 		return err
 	}
 	r.log = &logTail{MemoryStorage: raft.NewMemoryStorage(), term: hs.GetTerm(), vote: hs.GetVote(), kept: truncated.GetKept()}
@@ -26,20 +25,20 @@ func (r *Replica) load() error {
 	}
 	// The commit index is not written on its own; applied entries were committed.
 	commit := max(hs.GetCommit(), applied.GetIndex())
-	if fault.Planted(r.host.cfg.Faults, "commit-not-raised") {
+	if r.env.Planted("commit-not-raised") {
 		commit = hs.GetCommit()
 	}
 	if applied.GetIndex() > hs.GetCommit() {
-		r.reached("a replica started that had applied more than it knew to be committed")
+		r.env.Reached("a replica started that had applied more than it knew to be committed")
 	}
 	if r.lastIndex > applied.GetIndex() {
-		r.reached("a replica started with entries that were not in the rows")
+		r.env.Reached("a replica started with entries that were not in the rows")
 	}
 	commit = min(commit, r.lastIndex)
 	if err := r.log.SetHardState(hardState(hs.GetTerm(), hs.GetVote(), commit)); err != nil {
-		return fmt.Errorf("partition %d: %w", r.group, err)
+		return fmt.Errorf("group %d: %w", r.env.Group, err)
 	}
-	r.term, r.applied, r.effectsAt = hs.GetTerm(), applied.GetIndex(), r.host.cfg.Steady()
+	r.env.Term, r.applied, r.effectsAt = hs.GetTerm(), applied.GetIndex(), r.env.Cfg.Steady()
 	r.rows = newRowWriter(r, applied)
 	r.conf.changes = slices.DeleteFunc(r.conf.changes, func(index uint64) bool { return index <= commit })
 	if err := r.snapshots.resumeIncoming(); err != nil {
@@ -53,21 +52,21 @@ func (r *Replica) load() error {
 const inFlightBytes = 2 << 20
 
 func (r *Replica) startRaft() error {
-	limits := r.host.cfg.Limits
+	limits := r.env.Cfg.Limits
 	rn, err := raft.NewRawNode(&raft.Config{
-		ID: r.id, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
+		ID: r.env.ID, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
 		Storage: storedLog{r.log, r}, Applied: r.applied, AsyncStorageWrites: true,
 		MaxSizePerMsg: inFlightBytes / 8, MaxCommittedSizePerReady: 4 << 20,
 		MaxInflightMsgs: 256, MaxInflightBytes: inFlightBytes,
 		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
-		DisableConfChangeValidation: fault.Planted(r.host.cfg.Faults, "single-step-change"),
+		DisableConfChangeValidation: r.env.Planted("single-step-change"),
 		// Effects may be proposed only where they were computed.
 		DisableProposalForwarding: true,
 		ReadOnlyOption:            raft.ReadOnlySafe,
-		Logger:                    raftLogger{r.logger},
+		Logger:                    raftLogger{r.env.Logger},
 	})
 	if err != nil {
-		return fmt.Errorf("partition %d: start raft: %w", r.group, err)
+		return fmt.Errorf("group %d: start raft: %w", r.env.Group, err)
 	}
 	r.rn = rn
 	return nil
@@ -79,12 +78,12 @@ func (r *Replica) loadLog(truncated *messages.TruncatedRow) error {
 		Index: &truncated.Index, Term: &truncated.Term, ConfState: r.conf.state,
 	}})
 	if err != nil {
-		return fmt.Errorf("partition %d: %w", r.group, err)
+		return fmt.Errorf("group %d: %w", r.env.Group, err)
 	}
 	r.lastIndex = truncated.GetIndex()
 	var entries []*pb.Entry
-	_, end := rows.LogSpan(r.group)
-	err = r.host.cfg.Store.Scan(rows.LogKey(r.group, truncated.GetIndex()+1), end, func(key, value []byte) error {
+	_, end := rows.LogSpan(r.env.Group.First())
+	err = r.env.Cfg.Store.Scan(rows.LogKey(r.env.Group.First(), truncated.GetIndex()+1), end, func(key, value []byte) error {
 		index := rows.LogIndex(key)
 		if index != r.lastIndex+1 {
 			return rows.Corrupt("log", key, fmt.Errorf("entry %d follows entry %d", index, r.lastIndex))
@@ -98,7 +97,7 @@ func (r *Replica) loadLog(truncated *messages.TruncatedRow) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("partition %d: read the log: %w", r.group, err)
+		return fmt.Errorf("group %d: read the log: %w", r.env.Group, err)
 	}
 	if len(entries) > 0 {
 		r.log.append(entries)

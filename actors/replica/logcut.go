@@ -5,6 +5,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -15,7 +16,7 @@ const logSharesMax = 16
 // cutLog removes old entries whose rows are written from memory, and from the store unless a
 // lagging member or an audit needs them.
 func (r *Replica) cutLog() {
-	limits := &r.host.cfg.Limits
+	limits := &r.env.Cfg.Limits
 	if r.log.bytes <= limits.LogBytes {
 		return
 	}
@@ -36,20 +37,20 @@ func (r *Replica) cutLog() {
 	before := r.log.bytes
 	r.log.cut(cut)
 	from, gone := r.log.keep(keep, first, cut, before-r.log.bytes)
-	ops := []rows.Op{rows.PutMessage(rows.MetaKey(r.group, rows.MetaTruncated), &messages.TruncatedRow{Index: cut, Term: r.termOf(cut), Kept: r.log.kept})}
+	ops := []rows.Op{rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaTruncated), &messages.TruncatedRow{Index: cut, Term: r.termOf(cut), Kept: r.log.kept})}
 	if gone >= from {
-		r.reachedIf(r.role == raft.StateLeader && r.memberLacks(gone), "a log was cut that a slave still needed")
+		r.env.ReachedIf(r.role == raft.StateLeader && r.memberLacks(gone), "a log was cut that a slave still needed")
 		r.log.floor = entryID{gone, r.termOf(gone)}
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.group, from), Value: rows.LogKey(r.group, gone+1)})
+		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.env.Group.First(), from), Value: rows.LogKey(r.env.Group.First(), gone+1)})
 	}
 	r.host.add(ops, false, nil)
-	r.at("replica.logCut")
+	r.env.At("replica.logCut")
 }
 
 // termOf returns the term of an entry that the log has.
 func (r *Replica) termOf(index uint64) uint64 {
 	term, err := storedLog{r.log, r}.Term(index)
-	invariant(err == nil, "term of entry %d: %v", index, err)
+	shared.Invariant(err == nil, "term of entry %d: %v", index, err)
 	return term
 }
 
@@ -60,7 +61,7 @@ func (r *Replica) memberLacks(index uint64) bool {
 		return slices.ContainsFunc(r.conf.voters(), r.unreachable)
 	}
 	for id, p := range r.rn.Status().Progress {
-		if id != r.id && p.Match < index {
+		if id != r.env.ID && p.Match < index {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,13 +40,13 @@ func (l *logTail) append(entries []*pb.Entry) {
 		l.bytes += entrySize(e)
 	}
 	err := l.Append(entries)
-	invariant(err == nil, "append to the tail of the log: %v", err)
+	shared.Invariant(err == nil, "append to the tail of the log: %v", err)
 }
 
 // cut removes the entries up to and including index.
 func (l *logTail) cut(index uint64) {
 	err := l.Compact(index)
-	invariant(err == nil || errors.Is(err, raft.ErrCompacted), "cut the log at %d: %v", index, err)
+	shared.Invariant(err == nil || errors.Is(err, raft.ErrCompacted), "cut the log at %d: %v", index, err)
 	l.measure()
 }
 
@@ -86,7 +87,7 @@ func (l *logTail) measure() {
 		return
 	}
 	entries, err := l.Entries(first, last+1, 1<<62)
-	invariant(err == nil, "read the tail of the log: %v", err)
+	shared.Invariant(err == nil, "read the tail of the log: %v", err)
 	for _, e := range entries {
 		l.bytes += entrySize(e)
 	}
@@ -102,7 +103,7 @@ func (l *logTail) cutFor(keep int, limit uint64) uint64 {
 		return 0
 	}
 	entries, err := l.Entries(first, limit+1, 1<<62)
-	invariant(err == nil, "read the tail of the log: %v", err)
+	shared.Invariant(err == nil, "read the tail of the log: %v", err)
 	over, cut := l.bytes-keep, uint64(0)
 	for _, e := range entries {
 		if over <= 0 {

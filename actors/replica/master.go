@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -89,7 +89,9 @@ type masterPart struct {
 	active, turns, queries uint64
 }
 
-func (m *master) partOf(req *call.Request) *masterPart { return &m.parts[m.r.numberOf(req)-m.r.group] }
+func (m *master) partOf(req *call.Request) *masterPart {
+	return &m.parts[m.r.env.PartitionOf(req)-m.r.env.Group.First()]
+}
 
 // batch is the effects of many turns that become one entry.
 type batch struct {
@@ -116,19 +118,19 @@ type gated struct {
 
 func newMaster(r *Replica) *master {
 	m := &master{
-		r: r, term: r.term, mode: mode.New(r.majority),
-		failures: turns.Failures{Tick: r.host.cfg.Limits.Tick, QuarantineAfter: r.host.cfg.Limits.PoisonAfter},
+		r: r, term: r.env.Term, mode: mode.New(r.majority),
+		failures: turns.Failures{Tick: r.env.Cfg.Limits.Tick, QuarantineAfter: r.env.Cfg.Limits.PoisonAfter},
 		sessions: map[sessionID]*session{},
-		open:     &batch{entry: &messages.Entry{Term: r.term}},
+		open:     &batch{entry: &messages.Entry{Term: r.env.Term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
 	m.mode.Set(mode.Leaving, r.transfers.leaving)
-	m.servedAt = r.host.cfg.Steady()
+	m.servedAt = r.env.Cfg.Steady()
 	for _, pt := range r.partitions() {
 		m.parts = append(m.parts, masterPart{partition: pt})
 	}
 	m.forget()
-	if fault.Planted(r.host.cfg.Faults, "early-exec") {
+	if r.env.Planted("early-exec") {
 		m.becomeReady()
 	}
 	return m
@@ -153,13 +155,13 @@ func (m *master) becomeReady() {
 	// and they would count twice: see written.
 	m.mode.Set(mode.Loading, true)
 	if m.mode.Set(mode.Flushing, r.rows.writing > 0); m.mode.Is(mode.Flushing) {
-		r.reached("a new master waited for a write of rows")
+		r.env.Reached("a new master waited for a write of rows")
 		return
 	}
-	if m.newer = findNewer(m); len(m.newer.kinds) > 0 && fault.Planted(r.host.cfg.Faults, "rollback-stops-group") {
+	if m.newer = findNewer(m); len(m.newer.kinds) > 0 && r.env.Planted("rollback-stops-group") {
 		return
 	}
-	r.at("replica.becomeMaster")
+	r.env.At("replica.becomeMaster")
 	m.mode.Set(mode.Loading, false)
 	if m.mode.Set(mode.Restoring, r.waitsForRestore() != ""); m.mode.Is(mode.Restoring) {
 		m.shutTime()
@@ -167,13 +169,13 @@ func (m *master) becomeReady() {
 		return
 	}
 	if err := m.recallAll(); err != nil {
-		panic(fmt.Errorf("partition %d: load pending work: %w", r.group, err))
+		panic(fmt.Errorf("group %d: load pending work: %w", r.env.Group, err))
 	}
 	m.clock.start()
 	m.noteInherited()
 	m.tasks.start()
 	m.announceSubscriptions()
-	r.observeEach(r.partitions(), EventMaster, r.applied, "")
+	r.env.ObserveEach(0, r.rows.served, EventMaster, r.applied, "")
 	r.announce()
 }
 
@@ -225,7 +227,7 @@ func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
 		}
 	}
 	if t.GetRequest() != nil {
-		m.session(pt, t.GetRequest().GetClient()).add(t, time, index, m.r.host.cfg.Limits.StoredReplyBytes)
+		m.session(pt, t.GetRequest().GetClient()).add(t, time, index, m.r.env.Cfg.Limits.StoredReplyBytes)
 	}
 	if len(t.GetBuckets()) > 0 {
 		m.unwrittenBuckets(id).Add(t.GetBuckets(), &index)
@@ -243,8 +245,8 @@ func (r *Replica) dropMaster() {
 	r.master = nil
 	m.mode.Set(mode.Ended, true)
 	m.noteEnded()
-	r.at("replica.stepDown")
-	r.observeEach(r.partitions(), EventSlave, r.applied, "")
+	r.env.At("replica.stepDown")
+	r.env.ObserveEach(0, r.rows.served, EventSlave, r.applied, "")
 	m.reset()
 	r.events.drop(false)
 	r.transfers.current = nil
@@ -279,7 +281,7 @@ func (m *master) reset() {
 	m.dropOutcomes(unrun)
 	m.failing.dropOperations(unrun)
 	m.open, m.queue, m.inFlight = &batch{entry: &messages.Entry{Term: m.term}}, nil, nil
-	if !fault.Planted(m.r.host.cfg.Faults, "keep-speculation") {
+	if !m.r.env.Planted("keep-speculation") {
 		m.rows = liveRows{}
 	}
 	m.sessions, m.active = map[sessionID]*session{}, turns.Pool[*activation]{}
@@ -289,7 +291,7 @@ func (m *master) reset() {
 }
 
 func (m *master) hint() string {
-	if m.r.lead != 0 && m.r.lead != m.r.id {
+	if m.r.lead != 0 && m.r.lead != m.r.env.ID {
 		return m.r.peers.node[m.r.lead]
 	}
 	return ""
@@ -299,7 +301,7 @@ func (m *master) hint() string {
 func (r *Replica) request(req *call.Request) {
 	m := r.master
 	if r.partitionOf(req) == nil {
-		r.reached("a request came for a partition that was split off")
+		r.env.Reached("a request came for a partition that was split off")
 		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
 		return
 	}
@@ -314,7 +316,7 @@ func (r *Replica) request(req *call.Request) {
 		if r.stale.take(req) {
 			return
 		}
-		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.numberOf(req), Term: r.term}
+		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.env.PartitionOf(req), Term: r.env.Term}
 		if m == nil && r.lead != 0 {
 			reply.MasterNode = r.peers.node[r.lead]
 		}
@@ -331,14 +333,14 @@ func (r *Replica) request(req *call.Request) {
 // answer ends a request.
 func (m *master) answer(req *call.Request, reply *messages.Reply) {
 	m.finished(req)
-	reply.Partition, reply.Term = m.r.numberOf(req), m.term
+	reply.Partition, reply.Term = m.r.env.PartitionOf(req), m.term
 	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER && reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
-		reply.MasterNode = m.r.host.cfg.NodeID
+		reply.MasterNode = m.r.env.Cfg.NodeID
 	}
-	if m.r.observed() {
-		m.r.observeAt(reply.GetPartition(), EventReply, reply.GetIndex(), "", reply.GetCode().String())
+	if m.r.env.Observed() {
+		m.r.env.ObserveAt(reply.GetPartition(), EventReply, reply.GetIndex(), "", reply.GetCode().String())
 	}
-	endTrace(req, reply)
+	shared.EndTrace(req, reply)
 	req.Answer(reply)
 }
 
@@ -355,7 +357,7 @@ func (r *Replica) propose() {
 		m.queue = append(m.queue, m.open)
 		m.open = &batch{entry: &messages.Entry{Term: m.term}}
 	}
-	for len(m.queue) > 0 && len(m.inFlight) < r.host.cfg.Limits.RoundsInFlight {
+	for len(m.queue) > 0 && len(m.inFlight) < r.env.Cfg.Limits.RoundsInFlight {
 		b := m.queue[0]
 		m.queue = m.queue[1:]
 		if !m.proposeBatch(b) {
@@ -380,17 +382,17 @@ func (m *master) proposeBatch(b *batch) bool {
 	}
 	m.outbox.reportDelivered(b.entry)
 	m.clock.stamp(b.entry)
-	b.began = r.host.cfg.Steady()
+	b.began = r.env.Cfg.Steady()
 	data, err := proto.Marshal(b.entry)
-	invariant(err == nil, "marshal an entry: %v", err)
-	fault.Here(r.host.cfg.Faults, "replica.propose")
+	shared.Invariant(err == nil, "marshal an entry: %v", err)
+	r.env.At("replica.propose")
 	err = raft.ErrProposalDropped
-	if !r.fails("replica.refuseProposal") {
+	if !r.env.Fails("replica.refuseProposal") {
 		err = r.rn.Propose(data)
 	}
 	if err != nil {
-		r.reached("raft refused a proposal")
-		r.logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
+		r.env.Reached("raft refused a proposal")
+		r.env.Logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.queue = append([]*batch{b}, m.queue...)
 		m.resumeAt = r.lastIndex
 		m.mode.Set(mode.Resetting, true)
@@ -407,9 +409,9 @@ func (m *master) proposeBatch(b *batch) bool {
 	}
 	m.inFlight = append(m.inFlight, b)
 	r.host.rounds.inFlight += len(b.entry.GetTurns())
-	r.observe(EventPropose, b.index, "", "")
+	r.env.Observe(EventPropose, b.index, "", "")
 	r.ready()
-	invariant(r.master != m || r.lastIndex >= b.index, "entry %d was proposed, but the log ends at %d", b.index, r.lastIndex)
+	shared.Invariant(r.master != m || r.lastIndex >= b.index, "entry %d was proposed, but the log ends at %d", b.index, r.lastIndex)
 	return r.master == m
 }
 
@@ -417,7 +419,7 @@ func (m *master) proposeBatch(b *batch) bool {
 func (m *master) resume() {
 	if m.mode.Is(mode.Resetting) && m.r.applied >= m.resumeAt {
 		m.mode.Set(mode.Resetting, false)
-		m.r.reached("a refused proposal was got over")
+		m.r.env.Reached("a refused proposal was got over")
 		m.becomeReady()
 	}
 }
@@ -440,8 +442,8 @@ func (m *master) committed(index, term uint64) {
 }
 
 func (m *master) settle(b *batch) {
-	m.r.observe(EventCommit, b.index, "", "")
-	fault.Here(m.r.host.cfg.Faults, "replica.committed")
+	m.r.env.Observe(EventCommit, b.index, "", "")
+	m.r.env.At("replica.committed")
 	for _, t := range b.entry.GetTurns() {
 		part := &m.parts[t.GetOffset()]
 		if part.turns++; part.newest == b {
@@ -457,11 +459,11 @@ func (m *master) settle(b *batch) {
 		m.answer(g.req, g.reply)
 	}
 	b.replies, b.answers = nil, nil
-	m.r.at("replica.answered")
+	m.r.env.At("replica.answered")
 	if b.more {
 		m.begin(b)
 	}
-	m.r.host.rounds.committed(len(b.entry.GetTurns()), m.r.host.cfg.Steady()-b.began)
+	m.r.host.rounds.committed(len(b.entry.GetTurns()), m.r.env.Cfg.Steady()-b.began)
 	b.entry = nil // rows, timers and buckets refer to the batch until they are written
 	m.r.host.checkRound()
 }
@@ -469,7 +471,7 @@ func (m *master) settle(b *batch) {
 // begin starts the sends, timers and tasks of a committed entry.
 func (m *master) begin(b *batch) {
 	for _, t := range b.entry.GetTurns() {
-		if len(t.GetSends()) > 0 && !fault.Planted(m.r.host.cfg.Faults, "send-ungated") {
+		if len(t.GetSends()) > 0 && !m.r.env.Planted("send-ungated") {
 			for _, s := range t.GetSends() {
 				m.outbox.add(t.GetOffset(), sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 			}
@@ -485,7 +487,7 @@ func (m *master) begin(b *batch) {
 func (m *master) written(index uint64) {
 	if m.mode.Is(mode.Flushing) {
 		m.becomeReady()
-		m.r.wake()
+		m.r.env.Wake()
 	}
 	m.rows.written(index)
 	maps.DeleteFunc(m.unwritten, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
@@ -515,7 +517,7 @@ func (m *master) ticked() {
 	m.moves.ticked()
 	m.failing.ticked()
 	if m.obstacle() == "" {
-		m.servedAt = m.r.host.cfg.Steady()
+		m.servedAt = m.r.env.Cfg.Steady()
 	}
 	if !m.mode.Allows(mode.StartWork) {
 		return
@@ -528,11 +530,11 @@ func (m *master) ticked() {
 		}
 	}
 	if err := m.timers.ticked(); err != nil {
-		panic(fmt.Errorf("partition %d: read the timers: %w", m.r.group, err))
+		panic(fmt.Errorf("group %d: read the timers: %w", m.r.env.Group, err))
 	}
-	m.retries.run(m.r.tick)
+	m.retries.run(m.r.env.Tick)
 	m.timers.fireReady()
-	if m.r.tick%20 == 0 {
+	if m.r.env.Tick%20 == 0 {
 		m.passivateExpired()
 	}
 }

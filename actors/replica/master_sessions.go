@@ -1,9 +1,6 @@
 package replica
 
-import (
-	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
-)
+import "github.com/ringmaster/ringmaster/actors/replica/rows"
 
 // sessionID identifies a session in a group. Clients number their requests per partition.
 type sessionID struct {
@@ -14,13 +11,13 @@ type sessionID struct {
 // session returns the session of a client, which may be new.
 func (m *master) session(pt *partition, client []byte) *session {
 	offset := pt.offset
-	if fault.Planted(m.r.host.cfg.Faults, "session-shared") {
+	if m.r.env.Planted("session-shared") {
 		offset = 0
 	}
 	s := m.sessions[sessionID{offset, string(client)}]
 	if s == nil {
 		s = pt.storedSession(string(client))
-		if s == nil || !rows.IsSendSession(s.client) && m.clock.sessionTime()-s.touched > m.r.host.cfg.Limits.SessionTTL {
+		if s == nil || !rows.IsSendSession(s.client) && m.clock.sessionTime()-s.touched > m.r.env.Cfg.Limits.SessionTTL {
 			s = newSession(string(client))
 		}
 		m.sessions[sessionID{offset, s.client}] = s

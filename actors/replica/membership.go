@@ -8,8 +8,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -93,7 +93,7 @@ func (n *nodeStates) linkChanged(p *call.PeerChanged) {
 // idle node answers less often.
 func (r *Replica) active(id uint64) bool {
 	at, ever := r.peers.repliedAt[id]
-	return ever && r.tick-at < uint64(r.host.cfg.Limits.ElectionTicks)+r.host.RestTicks() && !r.unreachable(id)
+	return ever && r.env.Tick-at < uint64(r.env.Cfg.Limits.ElectionTicks)+r.host.RestTicks() && !r.unreachable(id)
 }
 
 // members are all replicas of a configuration, sorted.
@@ -120,7 +120,7 @@ func (c *configuration) isJoint() bool { return len(c.state.GetVotersOutgoing())
 // there are two. The links notice a failure sooner than raft. A master without a majority
 // takes no requests, so that callers learn at once that theirs did not run.
 func (r *Replica) majority() bool {
-	reached := func(id uint64) bool { return id == r.id || !r.unreachable(id) }
+	reached := func(id uint64) bool { return id == r.env.ID || !r.unreachable(id) }
 	return most(r.conf.state.GetVoters(), reached) && most(r.conf.state.GetVotersOutgoing(), reached)
 }
 
@@ -140,18 +140,18 @@ func most(half []uint64, holds func(id uint64) bool) bool {
 // same index; an entry that cannot be read means a broken log.
 func (r *Replica) applyConfChange(e *pb.Entry) {
 	cc, err := decodeConfChange(e)
-	invariant(err == nil, "configuration change at %d: %v", e.GetIndex(), err)
+	shared.Invariant(err == nil, "configuration change at %d: %v", e.GetIndex(), err)
 	context := &messages.ChangeContext{}
 	if err := proto.Unmarshal(cc.AsV2().GetContext(), context); err != nil {
-		invariant(false, "decode the context of the configuration change at %d: %v", e.GetIndex(), err)
+		shared.Invariant(false, "decode the context of the configuration change at %d: %v", e.GetIndex(), err)
 	}
 	r.peers.learnAll(context.GetAdded())
 	r.conf.state = r.rn.ApplyConfChange(cc)
 	r.conf.epoch = max(r.conf.epoch, context.GetEpoch())
 	r.rows.urgent = e.GetIndex()
 	r.configured()
-	r.observeEach(r.partitions(), EventConfiguration, e.GetIndex(), describe(r.conf.state))
-	fault.Here(r.host.cfg.Faults, "replica.configurationApplied")
+	r.env.ObserveEach(0, r.rows.served, EventConfiguration, e.GetIndex(), describe(r.conf.state))
+	r.env.At("replica.configurationApplied")
 }
 
 // configured forgets the replicas that are no longer in the configuration.
@@ -163,7 +163,7 @@ func (r *Replica) configured() {
 		}
 	}
 	for _, id := range sortedKeys(r.peers.node) {
-		if !slices.Contains(ids, id) && !r.placement.wanted(id) && id != r.id {
+		if !slices.Contains(ids, id) && !r.placement.wanted(id) && id != r.env.ID {
 			delete(r.peers.node, id)
 			delete(r.snapshots.trailing, id)
 			delete(r.peers.sentEmpty, id)
@@ -196,11 +196,11 @@ func (r *Replica) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
 
 // tableChanged takes the newest table, which says where the partition should be.
 func (r *Replica) tableChanged(t *messages.Table) {
-	a := ring.AssignmentOf(t, r.group)
+	a := ring.AssignmentOf(t, r.env.Group.First())
 	if a == nil || a.GetShared() || t.GetEpoch() <= r.placement.epoch {
 		return
 	}
-	r.placement = placement{assignment: a, epoch: t.GetEpoch(), table: t, partitions: len(ring.Group(t, r.group))}
+	r.placement = placement{assignment: a, epoch: t.GetEpoch(), table: t, partitions: len(ring.Group(t, r.env.Group.First()))}
 	clear(r.nodes.drained)
 	for _, s := range t.GetStandings() {
 		switch s.GetState() {
@@ -210,9 +210,9 @@ func (r *Replica) tableChanged(t *messages.Table) {
 	}
 	r.peers.learnAll(a.GetReplicas())
 	r.peers.learnAll(a.GetTarget())
-	if r.placement.wanted(r.id) && r.removal.muted {
+	if r.placement.wanted(r.env.ID) && r.removal.muted {
 		r.removal.muted = false
-		r.wake()
+		r.env.Wake()
 	}
 }
 
@@ -278,11 +278,11 @@ func (r *Replica) committedChange(ops []rows.Op, commit uint64) []rows.Op {
 	for passed < len(r.conf.changes) && r.conf.changes[passed] <= commit {
 		passed++
 	}
-	if passed == 0 || fault.Planted(r.host.cfg.Faults, "change-forgotten") {
+	if passed == 0 || r.env.Planted("change-forgotten") {
 		return ops
 	}
 	r.conf.changes = slices.Delete(r.conf.changes, 0, passed)
-	return append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaHardState), hardState(r.log.term, r.log.vote, commit)))
+	return append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaHardState), hardState(r.log.term, r.log.vote, commit)))
 }
 
 // noteChanges tracks the changes of the configuration that are in the log and not yet
@@ -307,7 +307,7 @@ func (c *configuration) noteChanges(entries []*pb.Entry) {
 // the commit index that covers the change.
 func (r *Replica) mayKnow(m *pb.Message) bool {
 	if !slices.Contains(r.conf.state.GetLearners(), m.GetTo()) || len(m.GetEntries()) == 0 ||
-		fault.Planted(r.host.cfg.Faults, "learner-ahead") {
+		r.env.Planted("learner-ahead") {
 		return true
 	}
 	change := uint64(0) // the first one that the message does not report as committed

@@ -36,7 +36,7 @@ func newKeeper(t *testing.T, limits Limits) *keeper {
 		Logger: slog.New(slog.DiscardHandler), Limits: limits,
 	})
 	k.Replica = newReplica(h, &messages.ReplicaRow{Partition: 7, ReplicaId: 1, Peers: []*messages.ReplicaAddress{{ReplicaId: 1, NodeId: "N1"}}})
-	k.term, k.applied, k.inbox.woken = 2, originIndex, true
+	k.env.Term, k.applied, k.env.Woken = 2, originIndex, true
 	k.rows = newRowWriter(k.Replica, &messages.AppliedRow{Index: originIndex, Term: originTerm})
 	return k
 }
@@ -45,12 +45,12 @@ func newKeeper(t *testing.T, limits Limits) *keeper {
 func (k *keeper) commit(turns ...*messages.Turn) {
 	k.t.Helper()
 	k.applied++
-	data, err := proto.Marshal(&messages.Entry{Term: k.term, Time: k.now, Leap: k.leap, Turns: turns})
+	data, err := proto.Marshal(&messages.Entry{Term: k.env.Term, Time: k.now, Leap: k.leap, Turns: turns})
 	if err != nil {
 		k.t.Fatal(err)
 	}
 	k.leap = 0
-	k.rows.add(&pb.Entry{Term: new(k.term), Index: new(k.applied), Type: pb.EntryNormal.Enum(), Data: data}, nil)
+	k.rows.add(&pb.Entry{Term: new(k.env.Term), Index: new(k.applied), Type: pb.EntryNormal.Enum(), Data: data}, nil)
 	k.rows.fold()
 	k.stale.applied()
 	k.events.applied()
@@ -70,7 +70,7 @@ func (k *keeper) step() {
 	case k.applied > w.base.GetIndex():
 		next, ops := w.build()
 		k.submitted = append(ops, rows.Op{Kind: rows.Delete, Key: []byte{0}})
-		next.Index, next.Term = k.applied, k.term
+		next.Index, next.Term = k.applied, k.env.Term
 		w.base, w.writing, k.heard = next, len(w.waiting), false
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -107,7 +107,7 @@ func (mv *groupMoves) done() bool {
 func (mv *groupMoves) groupState() *groupState {
 	r := mv.m.r
 	s := &groupState{
-		self: r.id, incoming: r.conf.state.GetVoters(), outgoing: r.conf.state.GetVotersOutgoing(), learners: r.conf.state.GetLearners(),
+		self: r.env.ID, incoming: r.conf.state.GetVoters(), outgoing: r.conf.state.GetVotersOutgoing(), learners: r.conf.state.GetLearners(),
 		node: r.peers.node, live: map[uint64]bool{}, caught: map[uint64]bool{},
 		reached: func(node string) bool { return !r.nodes.down[node] },
 	}
@@ -116,11 +116,11 @@ func (mv *groupMoves) groupState() *groupState {
 	}
 	steady := map[uint64]int{}
 	for id, p := range r.rn.Status().Progress {
-		s.live[id] = id == r.id || r.active(id)
+		s.live[id] = id == r.env.ID || r.active(id)
 		if s.live[id] && mv.caughtUp(&p) {
 			steady[id] = mv.progress.steady[id] + 1
 		}
-		s.caught[id] = steady[id] >= caughtUpTicks || p.IsLearner && fault.Planted(r.host.cfg.Faults, "promote-early")
+		s.caught[id] = steady[id] >= caughtUpTicks || p.IsLearner && r.env.Planted("promote-early")
 	}
 	mv.progress.steady = steady
 	return s
@@ -129,7 +129,7 @@ func (mv *groupMoves) groupState() *groupState {
 // caughtUp reports whether a replica has about everything that was committed a tick ago,
 // and receives new entries directly.
 func (mv *groupMoves) caughtUp(p *tracker.Progress) bool {
-	return p.State == tracker.StateReplicate && p.Match+mv.m.r.host.cfg.Limits.PromoteLag >= mv.commitBefore
+	return p.State == tracker.StateReplicate && p.Match+mv.m.r.env.Cfg.Limits.PromoteLag >= mv.commitBefore
 }
 
 func single(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
@@ -145,7 +145,7 @@ func (mv *groupMoves) join(st step) {
 	for _, id := range st.remove {
 		removes = append(removes, single(pb.ConfChangeRemoveNode, id))
 	}
-	if fault.Planted(mv.m.r.host.cfg.Faults, "single-step-change") {
+	if mv.m.r.env.Planted("single-step-change") {
 		for _, c := range slices.Concat(adds, removes) {
 			mv.change("join", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{c}})
 		}
@@ -164,28 +164,28 @@ func (mv *groupMoves) change(name string, cc *pb.ConfChangeV2, added ...uint64) 
 		context.Added = append(context.Added, &messages.ReplicaAddress{ReplicaId: id, NodeId: r.peers.node[id]})
 	}
 	b, err := proto.Marshal(context)
-	invariant(err == nil, "marshal the context of a change: %v", err)
+	shared.Invariant(err == nil, "marshal the context of a change: %v", err)
 	cc.Context = b
 	r.ready() // lastIndex is exact only when raft has nothing pending
 	if r.master != mv.m {
 		return
 	}
-	fault.Here(r.host.cfg.Faults, "replica.before-"+name)
+	r.env.At("replica.before-" + name)
 	if err := r.rn.ProposeConfChange(cc); err != nil {
-		r.logger.Info("raft dropped a configuration change; retrying", "change", name, "error", err)
+		r.env.Logger.Info("raft dropped a configuration change; retrying", "change", name, "error", err)
 		return
 	}
 	mv.changeAt = r.lastIndex + 1
-	r.observe(EventMove, mv.changeAt, "", name)
+	r.env.Observe(EventMove, mv.changeAt, "", name)
 	r.ready()
-	fault.Here(r.host.cfg.Faults, "replica.after-"+name)
+	r.env.At("replica.after-" + name)
 }
 
 // transfer moves the mastership to one of the candidates. They must know that they have a
 // vote, or they would not stand for election.
 func (mv *groupMoves) transfer(candidates []uint64) {
 	r := mv.m.r
-	if r.tick < mv.transferAt {
+	if r.env.Tick < mv.transferAt {
 		return
 	}
 	if mv.progress.witness == 0 {
@@ -199,11 +199,11 @@ func (mv *groupMoves) transfer(candidates []uint64) {
 		if progress[id].Match < mv.progress.witness {
 			continue
 		}
-		mv.transferAt = r.tick + r.host.cfg.Limits.TransferPauseTicks
-		fault.Here(r.host.cfg.Faults, "replica.before-transfer")
+		mv.transferAt = r.env.Tick + r.env.Cfg.Limits.TransferPauseTicks
+		r.env.At("replica.before-transfer")
 		if r.transfers.start(id); r.transfers.current != nil {
-			r.observe(EventMove, r.lastIndex, "", "transfer")
-			r.wake()
+			r.env.Observe(EventMove, r.lastIndex, "", "transfer")
+			r.env.Wake()
 		}
 		return
 	}

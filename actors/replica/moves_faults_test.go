@@ -183,7 +183,7 @@ func TestNewerTermOutside(t *testing.T) {
 		g.kill("C")
 		g.move(to...)
 		g.arrived()
-		g.nodes["C"].disk.Edit(rows.PutMessage(rows.MetaKey(groupPartition, rows.MetaHardState), hardState(g.master().term+1, 3, 0)))
+		g.nodes["C"].disk.Edit(rows.PutMessage(rows.MetaKey(groupPartition, rows.MetaHardState), hardState(g.master().env.Term+1, 3, 0)))
 		g.start("C")
 		g.arrived()
 		g.add("k")

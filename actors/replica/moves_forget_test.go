@@ -59,7 +59,7 @@ func hasEntries(t *testing.T, frames []byte) (has bool) {
 }
 
 // endsChange reports whether a node's disk holds the end of a change of the voters.
-func (g *group) endsChange(node string) bool {
+func (g *testGroup) endsChange(node string) bool {
 	from, to := rows.LogSpan(groupPartition)
 	found := false
 	err := g.nodes[node].disk.Scan(from, to, func(key, value []byte) error {

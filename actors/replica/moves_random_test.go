@@ -86,7 +86,7 @@ func randomMoves(t rapid.TB, d drawn, defect string) {
 	g.verify()
 }
 
-func (g *group) randomMove(d drawn) {
+func (g *testGroup) randomMove(d drawn) {
 	nodes := slices.Clone(g.order)
 	rand.New(rand.NewPCG(uint64(d.number("where", 0, 1000)), 0)).Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	if to := nodes[:d.number("copies", 1, min(4, len(nodes)))]; g.master() != nil {
@@ -95,7 +95,7 @@ func (g *group) randomMove(d drawn) {
 }
 
 // restart kills some nodes at the same time and starts them again.
-func (g *group) restart(d drawn) {
+func (g *testGroup) restart(d drawn) {
 	which := d.number("which", 1, 1<<len(g.order)-1)
 	for _, kill := range []bool{true, false} {
 		for i, id := range g.order {
@@ -111,7 +111,7 @@ func (g *group) restart(d drawn) {
 	}
 }
 
-func (g *group) startAll() {
+func (g *testGroup) startAll() {
 	for _, id := range g.order {
 		if !g.nodes[id].up {
 			g.start(id)

@@ -44,7 +44,7 @@ const newerPartitionsPerTick = 16
 func findNewer(m *master) newerActors {
 	r, kinds := m.r, map[string]bool{}
 	note := func(kind string, version uint64) {
-		if b := r.host.cfg.Behaviors[kind]; b != nil && version > b.Version() {
+		if b := r.env.Cfg.Behaviors[kind]; b != nil && version > b.Version() {
 			kinds[kind] = true
 		}
 	}
@@ -79,7 +79,7 @@ func (n *newerActors) versionOf(pt *partition, id actors.ActorID) uint64 {
 	if err != nil {
 		panic(fmt.Errorf("partition %d: read %s: %w", pt.number, id, err))
 	}
-	if version := row.GetBehaviorVersion(); version > n.m.r.host.cfg.Behaviors[id.Kind].Version() {
+	if version := row.GetBehaviorVersion(); version > n.m.r.env.Cfg.Behaviors[id.Kind].Version() {
 		return version
 	}
 	return 0
@@ -99,7 +99,7 @@ func (n *newerActors) counting() bool {
 // ticked continues the scans.
 func (n *newerActors) ticked() {
 	for _, k := range n.kinds {
-		if k.scan == nil && k.changed && n.m.r.tick%20 == 0 {
+		if k.scan == nil && k.changed && n.m.r.env.Tick%20 == 0 {
 			k.scan, k.changed = &newerScan{}, false
 		}
 		for rows, partitions := 0, 0; k.scan != nil && rows < listMax && partitions < newerPartitionsPerTick; partitions++ {
@@ -116,7 +116,7 @@ func (n *newerActors) scanPage(k *newerKind) int {
 		panic(err)
 	}
 	for _, a := range list.GetActors() {
-		if a.GetBehaviorVersion() > r.host.cfg.Behaviors[k.name].Version() {
+		if a.GetBehaviorVersion() > r.env.Cfg.Behaviors[k.name].Version() {
 			s.count, s.version = s.count+1, max(s.version, a.GetBehaviorVersion())
 		}
 	}
@@ -135,7 +135,7 @@ func (n *newerActors) report() []*messages.NewerActors {
 	var list []*messages.NewerActors
 	for _, k := range n.kinds {
 		if k.count > 0 {
-			list = append(list, &messages.NewerActors{Kind: k.name, Written: k.version, Running: n.m.r.host.cfg.Behaviors[k.name].Version(), Count: k.count})
+			list = append(list, &messages.NewerActors{Kind: k.name, Written: k.version, Running: n.m.r.env.Cfg.Behaviors[k.name].Version(), Count: k.count})
 		}
 	}
 	return list
@@ -143,7 +143,7 @@ func (n *newerActors) report() []*messages.NewerActors {
 
 // refuseNewer answers a turn of an actor that a newer version wrote.
 func (m *master) refuseNewer(t *turn, id actors.ActorID, version uint64) {
-	m.r.reached("an actor of a newer behavior version was refused")
+	m.r.env.Reached("an actor of a newer behavior version was refused")
 	switch reply := m.newerReply(id, version); {
 	case m.successorFor(id.Kind) != 0:
 		m.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
@@ -160,5 +160,5 @@ func (m *master) newerReply(id actors.ActorID, version uint64) *messages.Reply {
 	}
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"version %d of its behavior wrote %s, but its master runs version %d; nothing was changed. Deploy a program with version %[1]d or later",
-		version, id, m.r.host.cfg.Behaviors[id.Kind].Version())}
+		version, id, m.r.env.Cfg.Behaviors[id.Kind].Version())}
 }

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -110,7 +109,7 @@ func newOutbox(m *master) outbox {
 // number assigns the sends of a turn to streams.
 func (o *outbox) number(from uint32, sends []*messages.Send) {
 	for _, s := range sends {
-		s.Partition = o.m.r.host.cfg.PartitionOf(s.GetKind(), s.GetKey())
+		s.Partition = o.m.r.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
 		id := streamID{from, s.GetPartition()}
 		o.next[id]++
 		s.Sequence = o.next[id]
@@ -123,7 +122,7 @@ func (o *outbox) load(pt *partition) error {
 		o.next[streamID{pt.offset, d.GetPartition()}] = d.GetSequence()
 	}
 	from, to := rows.SendSpan(pt.space())
-	return pt.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return pt.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		s := &messages.Send{}
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
@@ -179,7 +178,7 @@ func (o *outbox) add(from uint32, s *messages.Send) {
 		}
 		o.streams[id] = st
 	}
-	g := &outgoingSend{send: s, queued: o.m.r.tick}
+	g := &outgoingSend{send: s, queued: o.m.r.env.Tick}
 	p := g.pair()
 	g.after = st.last[p]
 	st.last[p] = g
@@ -192,7 +191,7 @@ func (o *outbox) add(from uint32, s *messages.Send) {
 // full reports whether an actor has so many undelivered sends that it takes no commands of
 // clients.
 func (o *outbox) full(id actors.ActorID) bool {
-	return o.waiting[id] >= o.m.r.host.cfg.Limits.SendsWaiting
+	return o.waiting[id] >= o.m.r.env.Cfg.Limits.SendsWaiting
 }
 
 // count is the number of undelivered sends.
@@ -206,8 +205,8 @@ func (o *outbox) count() int {
 
 // pump delivers the sends that are ready.
 func (o *outbox) pump() {
-	limits := &o.m.r.host.cfg.Limits
-	if o.m.r.host.cfg.Submit == nil {
+	limits := &o.m.r.env.Cfg.Limits
+	if o.m.r.env.Cfg.Submit == nil {
 		return
 	}
 	if len(o.ready) == 0 {
@@ -217,12 +216,12 @@ func (o *outbox) pump() {
 	clear(o.ready)
 	for _, p := range stirred {
 		st := o.streams[p]
-		if st == nil || st.paused > o.m.r.tick {
+		if st == nil || st.paused > o.m.r.env.Tick {
 			continue
 		}
 		inWindow := st.sends
 		if n := st.done + st.window(limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
-			o.m.r.reached("the window of a stream was full")
+			o.m.r.env.Reached("the window of a stream was full")
 			inWindow = inWindow[:n-st.done]
 		}
 		first, _ := slices.BinarySearchFunc(inWindow, st.turn+1, func(s *outgoingSend, n uint64) int { return cmp.Compare(s.send.GetSequence(), n) })
@@ -254,14 +253,14 @@ func (st *stream) window(l *Limits) uint64 {
 
 // mayGo reports whether a send may be tried now.
 func (o *outbox) mayGo(st *stream, s *outgoingSend) bool {
-	if s.flying || s.delivered || s.retryAt > o.m.r.tick || o.m.r.fails("replica.holdSend") {
+	if s.flying || s.delivered || s.retryAt > o.m.r.env.Tick || o.m.r.env.Fails("replica.holdSend") {
 		return false
 	}
 	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
 	}
-	to, limits := s.pair().to, &o.m.r.host.cfg.Limits
-	return st.pausedReceivers[to] <= o.m.r.tick && st.flying[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
+	to, limits := s.pair().to, &o.m.r.env.Cfg.Limits
+	return st.pausedReceivers[to] <= o.m.r.env.Tick && st.flying[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
 }
 
 // ticked checks all streams again: a pause may have ended.
@@ -275,12 +274,12 @@ func (o *outbox) ticked() {
 
 // deliver makes one attempt.
 func (o *outbox) deliver(st *stream, s *outgoingSend) {
-	m, source := o.m, o.m.r.group+uint64(st.id.from)
+	m, source := o.m, o.m.r.env.Group.First()+uint64(st.id.from)
 	s.flying, st.turn = true, s.send.GetSequence()
 	s.attempts++
 	st.inFlight++
 	st.flying[s.pair().to]++
-	fault.Here(m.r.host.cfg.Faults, "replica.deliver")
+	m.r.env.At("replica.deliver")
 	d := &messages.Delivery{
 		Source: source, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
 		FromKind: s.send.GetFromKind(), FromKey: s.send.GetFromKey(), IfRejected: s.send.GetIfRejected(),
@@ -291,7 +290,7 @@ func (o *outbox) deliver(st *stream, s *outgoingSend) {
 	}
 	if s.discard = s.failure.discarding(); s.discard {
 		d.GiveUp = discarded
-	} else if s.givesUp(&m.r.host.cfg.Limits) {
+	} else if s.givesUp(&m.r.env.Cfg.Limits) {
 		d.GiveUp = s.failure.reason()
 	}
 	c := &messages.Call{
@@ -300,12 +299,12 @@ func (o *outbox) deliver(st *stream, s *outgoingSend) {
 		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
 		Trace:   s.send.GetTrace(),
 	}
-	if fault.Planted(m.r.host.cfg.Faults, "outbox-dropped") {
+	if m.r.env.Planted("outbox-dropped") {
 		o.markDelivered(st, s)
 		o.noteDelivered(st.id)
 	}
-	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
-	m.r.host.cfg.Submit(c, func(reply *messages.Reply) {
+	root, self, generation := m.r.env.Cfg.System.Root, m.r.env.PID, m.generation
+	m.r.env.Cfg.Submit(c, func(reply *messages.Reply) {
 		root.Send(self, &sendEnded{master: m, generation: generation, stream: st, send: s, reply: reply})
 	})
 }
@@ -321,9 +320,9 @@ type sendEnded struct {
 
 func (r *Replica) sendEnded(e *sendEnded) {
 	m := r.master
-	r.at("replica.sendEnded")
+	r.env.At("replica.sendEnded")
 	if m == nil || m != e.master || m.generation != e.generation {
-		r.reached("a delivery ended after its mastership")
+		r.env.Reached("a delivery ended after its mastership")
 		return
 	}
 	m.outbox.ended(e.stream, e.send, e.reply)
@@ -346,8 +345,8 @@ func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
 		// This partition itself reported an expired number as delivered.
-		if r.observed() {
-			r.observe(EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
+		if r.env.Observed() {
+			r.env.Observe(EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
 		}
 		s.rejected = len(reply.GetRejection().GetMessage())
 		st.rejected += s.rejected
@@ -356,24 +355,24 @@ func (o *outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 		st.trim()
 		o.noteDelivered(st.id)
 	case messages.Code_CODE_TOO_EARLY:
-		r.reached("a send came before one that has to be first")
+		r.env.Reached("a send came before one that has to be first")
 		s.waits = true
 	case messages.Code_CODE_OVERLOADED:
 		if reply.GetTerm() == 0 {
-			st.paused = r.tick + 2 // it did not reach the receiver's master
+			st.paused = r.env.Tick + 2 // it did not reach the receiver's master
 			break
 		}
-		r.reached("the receiver of a send was busy")
-		st.pausedReceivers[to] = r.tick + r.pauseOf(reply, 2)
+		r.env.Reached("the receiver of a send was busy")
+		st.pausedReceivers[to] = r.env.Tick + r.pauseOf(reply, 2)
 	default:
-		s.retryAt = r.tick + 4
+		s.retryAt = r.env.Tick + 4
 	}
-	r.wake()
+	r.env.Wake()
 }
 
 // pauseOf is how many ticks to wait after a refusal, at least so many.
 func (r *Replica) pauseOf(reply *messages.Reply, least uint64) uint64 {
-	return max(least, uint64(reply.GetRetryAfterMs())/uint64(r.host.cfg.Limits.Tick/time.Millisecond))
+	return max(least, uint64(reply.GetRetryAfterMs())/uint64(r.env.Cfg.Limits.Tick/time.Millisecond))
 }
 
 // markDelivered records that a send took effect.
@@ -405,7 +404,7 @@ func (st *stream) trim() {
 // noteDelivered records that the next entry must report the progress of a stream.
 func (o *outbox) noteDelivered(id streamID) {
 	if len(o.delivered) == 0 {
-		o.since = o.m.r.tick
+		o.since = o.m.r.env.Tick
 	}
 	o.delivered[id] = true
 }
@@ -424,13 +423,13 @@ func (o *outbox) reportDelivered(e *messages.Entry) {
 // overdue reports whether deliveries have waited so long to be logged that they need an
 // entry of their own.
 func (o *outbox) overdue() bool {
-	return len(o.delivered) > 0 && o.m.r.tick-o.since >= o.m.r.host.cfg.Limits.TellTicks
+	return len(o.delivered) > 0 && o.m.r.env.Tick-o.since >= o.m.r.env.Cfg.Limits.TellTicks
 }
 
 // admitDelivery checks an incoming send. False means that it was answered.
 func (m *master) admitDelivery(t *turn, d *messages.Delivery) bool {
 	after := d.GetAfter()
-	if after == 0 || fault.Planted(m.r.host.cfg.Faults, "sends-overtake") {
+	if after == 0 || m.r.env.Planted("sends-overtake") {
 		return true
 	}
 	s := m.session(t.pt, t.req.Call.GetRequest().GetClient())

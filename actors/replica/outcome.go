@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -70,12 +69,12 @@ func (m *master) tryOutcome(req *call.Request) bool {
 		return a.batch == nil
 	}
 	if s.running.get(id.GetSequence()) != nil {
-		m.r.reached("an outcome was asked for while the request ran")
+		m.r.env.Reached("an outcome was asked for while the request ran")
 		return false
 	}
 	unknown := s.touched == 0 && !s.seen
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.lowWater, id.GetLowWater())
-	tooOld := ask.GetAgeMs() > uint64(m.r.host.cfg.Limits.SessionTTL)/1e6
+	tooOld := ask.GetAgeMs() > uint64(m.r.env.Cfg.Limits.SessionTTL)/1e6
 	if passed || unknown && id.GetLowWater() > 1 || tooOld {
 		if unknown && s.running.count == 0 {
 			delete(m.sessions, sessionID{pt.offset, s.client}) // nothing to remember
@@ -86,7 +85,7 @@ func (m *master) tryOutcome(req *call.Request) bool {
 		})
 		return true
 	}
-	if fault.Planted(m.r.host.cfg.Faults, "fence-forgotten") {
+	if m.r.env.Planted("fence-forgotten") {
 		m.answer(req, m.r.answered(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED}))
 		return true
 	}
@@ -126,17 +125,17 @@ func (m *master) sendOutcome(req *call.Request, a *answer) {
 
 // fence takes a request's number, so that the request can never run.
 func (m *master) fence(pt *partition, s *session, id *messages.RequestID) {
-	m.r.at("replica.fence")
-	m.r.observeAt(pt.number, EventFence, 0, "", "")
+	m.r.env.At("replica.fence")
+	m.r.env.ObserveAt(pt.number, EventFence, 0, "", "")
 	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.offset}
 	b := m.open
 	s.seen = true
-	a := s.add(e, m.clock.sessionTime(), 0, m.r.host.cfg.Limits.StoredReplyBytes)
+	a := s.add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
 	a.batch = b
 	b.answers = append(b.answers, a)
 	m.addTurn(e)
 	b.bytes += 96
-	m.r.wake()
+	m.r.env.Wake()
 }
 
 // fencedReply answers a request that arrives after its fence.

@@ -31,17 +31,16 @@ func (r *Replica) partitions() []*partition { return r.rows.partitions[:r.rows.s
 
 // partitionAt returns a partition by its number; nil if it is in another group.
 func (r *Replica) partitionAt(number uint64) *partition {
-	if all := r.partitions(); number >= r.group && number-r.group < uint64(len(all)) {
-		return all[number-r.group]
+	if all := r.partitions(); number >= r.env.Group.First() && number-r.env.Group.First() < uint64(len(all)) {
+		return all[number-r.env.Group.First()]
 	}
 	return nil
 }
 
 // partitionOf returns the partition of a request; nil if a split has moved it.
-func (r *Replica) partitionOf(req *call.Request) *partition { return r.partitionAt(r.numberOf(req)) }
-
-// numberOf returns the number of a request's partition. The default is the group's first.
-func (r *Replica) numberOf(req *call.Request) uint64 { return max(req.Partition, r.group) }
+func (r *Replica) partitionOf(req *call.Request) *partition {
+	return r.partitionAt(r.env.PartitionOf(req))
+}
 
 // serves reports whether the partition at an offset is still in the group.
 func (r *Replica) serves(offset uint32) bool { return int(offset) < r.rows.served }

@@ -29,10 +29,10 @@ func (o *outbox) pendingOf(pt *partition, id actors.ActorID) *messages.PendingSe
 			if s.delivered || s.pair().from != id {
 				continue
 			}
-			waited := time.Duration(r.tick-s.queued) * r.host.cfg.Limits.Tick
+			waited := time.Duration(r.env.Tick-s.queued) * r.env.Cfg.Limits.Tick
 			pending.Sends = append(pending.Sends, &messages.PendingSend{
 				Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(),
-				Since: r.host.cfg.Clock() - int64(waited), Attempts: s.attempts, Reason: s.failure.reason(),
+				Since: r.env.Cfg.Clock() - int64(waited), Attempts: s.attempts, Reason: s.failure.reason(),
 			})
 		}
 	}

@@ -28,7 +28,7 @@ import (
 func (m *master) question(req *call.Request) {
 	m.started(req)
 	q := req.Call.GetQuestion()
-	m.r.observeAt(m.r.numberOf(req), EventRequest, 0, "", questionName(q))
+	m.r.env.ObserveAt(m.r.env.PartitionOf(req), EventRequest, 0, "", questionName(q))
 	if err := checkQuestion(q); err != nil {
 		m.answer(req, actors.ToReply(err))
 		return
@@ -108,7 +108,7 @@ func (r *Replica) answered(answer proto.Message) *messages.Reply {
 type budget struct{ rows, bytes int }
 
 func (r *Replica) budget() *budget {
-	return &budget{rows: r.host.cfg.Limits.ScanRows, bytes: r.host.cfg.Limits.ScanBytes}
+	return &budget{rows: r.env.Cfg.Limits.ScanRows, bytes: r.env.Cfg.Limits.ScanBytes}
 }
 
 // spend counts a row of so many bytes.

@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -52,7 +51,7 @@ type read struct {
 func (rs *reads) arrive() *read {
 	rd := &read{}
 	rs.arrived = append(rs.arrived, rd)
-	rs.m.r.wake()
+	rs.m.r.env.Wake()
 	return rd
 }
 
@@ -69,10 +68,10 @@ func (rs *reads) executed(rd *read, g gated) {
 	if rd.saw != nil {
 		rd.saw.urgent = true
 	}
-	if fault.Planted(rs.m.r.host.cfg.Faults, "stale-read") {
+	if rs.m.r.env.Planted("stale-read") {
 		rd.confirmed, rd.saw = true, nil
 	}
-	if fault.Planted(rs.m.r.host.cfg.Faults, "dirty-read") {
+	if rs.m.r.env.Planted("dirty-read") {
 		rd.saw = nil
 	}
 	rs.tryAnswer(rd)
@@ -89,8 +88,8 @@ func (rs *reads) ask() {
 
 func (rs *reads) question() {
 	rs.context++
-	rs.askedAt, rs.askedTime = rs.m.r.tick, rs.m.r.stale.now()
-	if !rs.m.r.fails("replica.loseQuestion") {
+	rs.askedAt, rs.askedTime = rs.m.r.env.Tick, rs.m.r.stale.now()
+	if !rs.m.r.env.Fails("replica.loseQuestion") {
 		name := rs.name()
 		rs.m.r.onceSettled(func() { rs.m.r.rn.ReadIndex(name) })
 	}
@@ -101,7 +100,7 @@ func (rs *reads) question() {
 // restart that voter would report the commit index on its disk, which may be old.
 func (r *Replica) onceSettled(ask func()) {
 	if st := r.rn.BasicStatus(); st.RaftState == raft.StateLeader && r.appliedTerm != st.HardState.GetTerm() {
-		r.reached("a new master was asked what is committed before it knew")
+		r.env.Reached("a new master was asked what is committed before it knew")
 		r.unsettled = append(r.unsettled, ask)
 		return
 	}
@@ -133,14 +132,14 @@ func (m *master) readConfirmed(context string, index uint64) {
 		rd.confirmed, rd.index = true, index
 		rs.tryAnswer(rd)
 		if !rd.answered && rd.saw != nil {
-			m.r.reached("a query was confirmed before what it saw was committed")
+			m.r.env.Reached("a query was confirmed before what it saw was committed")
 		}
 		if !rd.answered {
 			rs.confirmed = append(rs.confirmed, rd)
 		}
 	}
 	rs.asked = nil
-	m.r.at("replica.readConfirmed")
+	m.r.env.At("replica.readConfirmed")
 }
 
 // advance answers the queries whose wait for a commit is over.
@@ -201,8 +200,8 @@ func (m *master) conclude(t *turn, reply *messages.Reply) {
 // ticked repeats a check whose answer is late: messages get lost.
 func (rs *reads) ticked() {
 	rs.advance() // without commits nothing else removes answered reads
-	if len(rs.asked) > 0 && rs.m.r.tick-rs.askedAt > 10 {
-		rs.m.r.reached("a majority was asked again")
+	if len(rs.asked) > 0 && rs.m.r.env.Tick-rs.askedAt > 10 {
+		rs.m.r.env.Reached("a majority was asked again")
 		rs.question()
 	}
 }

@@ -16,7 +16,7 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 	withoutMastersDisk := func() {
 		for range 20 {
 			for _, id := range g.order {
-				if g.nodes[id].loop.Drain(nil); id != master.host.cfg.NodeID {
+				if g.nodes[id].loop.Drain(nil); id != master.host.node.Cfg.NodeID {
 					g.nodes[id].disk.Sync()
 				}
 			}
@@ -25,7 +25,7 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 	if err := master.rn.Propose(nil); err != nil {
 		t.Fatal(err)
 	}
-	master.wake()
+	master.env.Wake()
 	withoutMastersDisk()
 	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.applied})
 	withoutMastersDisk()

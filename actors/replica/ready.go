@@ -4,9 +4,9 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -47,7 +47,7 @@ func (r *Replica) ready() {
 				r.send(m)
 			}
 		}
-		invariant(len(asked) == 0, "votes are requested in term %d, which is not written", r.term)
+		shared.Invariant(len(asked) == 0, "votes are requested in term %d, which is not written", r.env.Term)
 	}
 }
 
@@ -61,10 +61,10 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 		r.lead, r.role = soft.Lead, soft.RaftState
 	}
 	if hard != nil {
-		r.term = hard.GetTerm()
+		r.env.Term = hard.GetTerm()
 	}
 	for _, id := range sortedKeys(r.snapshots.outgoing) {
-		if r.role != raft.StateLeader || r.snapshots.outgoing[id].message.GetTerm() != r.term {
+		if r.role != raft.StateLeader || r.snapshots.outgoing[id].message.GetTerm() != r.env.Term {
 			r.snapshots.dropOutgoing(id) // raft dropped it too
 		}
 	}
@@ -72,11 +72,11 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 		clear(r.snapshots.trailing)
 		r.unsettled = nil // their senders repeat them
 	}
-	if m := r.master; m != nil && (r.role != raft.StateLeader || m.term != r.term) {
+	if m := r.master; m != nil && (r.role != raft.StateLeader || m.term != r.env.Term) {
 		r.dropMaster()
 	}
 	if r.role == raft.StateLeader && r.master == nil {
-		r.at("replica.elected")
+		r.env.At("replica.elected")
 		r.master = newMaster(r)
 		r.election.standAt = 0
 	}
@@ -87,15 +87,15 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 
 // announce reports the master to the node. A new master is announced once it can serve.
 func (r *Replica) announce() {
-	m := &call.MasterChanged{Partition: r.group, Others: r.rows.served - 1, Term: r.term}
+	m := &call.MasterChanged{Partition: r.env.Group.First(), Others: r.rows.served - 1, Term: r.env.Term}
 	if r.role == raft.StateLeader {
 		if r.master != nil && !r.master.mode.Is(mode.Loading) {
-			m.Node = r.host.cfg.NodeID
+			m.Node = r.env.Cfg.NodeID
 		}
 	} else if r.lead != 0 {
 		m.Node = r.peers.node[r.lead]
 	}
-	r.host.toParent(m)
+	r.env.ToParent(m)
 }
 
 // send sends a message to the replica it is for.
@@ -113,12 +113,12 @@ func (r *Replica) send(m *pb.Message) {
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next
 		// append carry too; a few are enough. But new groups wait for the commit of a split.
-		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && r.tick-last < r.commitTicks() && !r.splitDue() {
+		if last, sent := r.peers.sentEmpty[m.GetTo()]; sent && r.env.Tick-last < r.commitTicks() && !r.splitDue() {
 			return
 		}
-		r.peers.sentEmpty[m.GetTo()] = r.tick
+		r.peers.sentEmpty[m.GetTo()] = r.env.Tick
 	}
-	r.host.send(r.group, node, m)
+	r.host.send(r.env.Group.First(), node, m)
 }
 
 // append writes entries, votes and snapshots, and records what to deliver when they are
@@ -133,8 +133,8 @@ func (r *Replica) append(m *pb.Message) {
 	}
 	if m.Term != nil && (m.GetTerm() != r.log.term || m.GetVote() != r.log.vote) {
 		r.log.term, r.log.vote = m.GetTerm(), m.GetVote()
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaHardState), hardState(m.GetTerm(), m.GetVote(), m.GetCommit())))
-		sync = sync || !fault.Planted(r.host.cfg.Faults, "vote-unsynced")
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaHardState), hardState(m.GetTerm(), m.GetVote(), m.GetCommit())))
+		sync = sync || !r.env.Planted("vote-unsynced")
 	}
 	if entries := m.GetEntries(); len(entries) > 0 {
 		ops, sync = r.appendEntries(ops, entries), true
@@ -143,14 +143,14 @@ func (r *Replica) append(m *pb.Message) {
 	if m.Term != nil {
 		ops = r.committedChange(ops, m.GetCommit())
 	}
-	fault.Here(r.host.cfg.Faults, "replica.append")
-	if fault.Planted(r.host.cfg.Faults, "send-before-persist") {
+	r.env.At("replica.append")
+	if r.env.Planted("send-before-persist") {
 		for _, resp := range done.responses {
-			if resp.GetTo() != r.id {
+			if resp.GetTo() != r.env.ID {
 				r.send(resp)
 			}
 		}
-		done.responses = localOnly(done.responses, r.id)
+		done.responses = localOnly(done.responses, r.env.ID)
 	}
 	if len(ops) == 0 && len(done.responses) == 0 {
 		return // a new commit index alone need not be written
@@ -161,39 +161,39 @@ func (r *Replica) append(m *pb.Message) {
 func (r *Replica) appendEntries(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 	last := entries[len(entries)-1].GetIndex()
 	if last < r.lastIndex {
-		r.reached("entries of a dead term were removed")
+		r.env.Reached("entries of a dead term were removed")
 		// Entries of an earlier term remain after the new ones. Remove them, or a restart
 		// would load them.
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.group, last+1), Value: rows.LogKey(r.group, r.lastIndex+1)})
+		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(r.env.Group.First(), last+1), Value: rows.LogKey(r.env.Group.First(), r.lastIndex+1)})
 	}
 	for _, e := range entries {
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.LogKey(r.group, e.GetIndex()), Value: encodeEntry(e)})
+		ops = append(ops, rows.Op{Kind: rows.Put, Key: rows.LogKey(r.env.Group.First(), e.GetIndex()), Value: encodeEntry(e)})
 	}
 	r.log.append(entries)
 	r.conf.noteChanges(entries)
 	r.lastIndex = last
-	r.observe(EventAppend, last, "", "")
+	r.env.Observe(EventAppend, last, "", "")
 	return ops
 }
 
 // apply applies committed entries. Their rows are written later; see rowWriter.
 func (r *Replica) apply(entries []*pb.Entry) {
 	for _, e := range entries {
-		invariant(e.GetIndex() == r.applied+1, "entry %d applied after %d", e.GetIndex(), r.applied)
+		shared.Invariant(e.GetIndex() == r.applied+1, "entry %d applied after %d", e.GetIndex(), r.applied)
 		r.applied, r.appliedTerm = e.GetIndex(), e.GetTerm()
 		r.observeApplied(e)
 		switch e.GetType() {
 		case pb.EntryNormal:
 			if len(e.GetData()) > 0 {
 				r.rows.add(e, r.decodedOf(e))
-				r.effectsAt = r.host.cfg.Steady()
+				r.effectsAt = r.env.Cfg.Steady()
 			}
 		case pb.EntryConfChange, pb.EntryConfChangeV2:
 			r.applyConfChange(e)
 		}
 	}
-	fault.Here(r.host.cfg.Faults, "replica.applied")
-	if r.appliedTerm == r.term {
+	r.env.At("replica.applied")
+	if r.appliedTerm == r.env.Term {
 		r.settled()
 	}
 	if m := r.master; m != nil && len(entries) > 0 {
@@ -204,7 +204,7 @@ func (r *Replica) apply(entries []*pb.Entry) {
 }
 
 func (r *Replica) observeApplied(e *pb.Entry) {
-	if r.host.cfg.Applied == nil {
+	if r.env.Cfg.Applied == nil {
 		return
 	}
 	var data []byte
@@ -214,14 +214,14 @@ func (r *Replica) observeApplied(e *pb.Entry) {
 	var separate []*messages.Entry
 	if len(data) > 0 && r.rows.served > 1 {
 		effects, err := rows.DecodeEffects(data)
-		invariant(err == nil, "entry %d cannot be read: %v", e.GetIndex(), err)
-		separate = rows.SeparateEffects(effects, r.group, r.rows.served)
+		shared.Invariant(err == nil, "entry %d cannot be read: %v", e.GetIndex(), err)
+		separate = rows.SeparateEffects(effects, r.env.Group.First(), r.rows.served)
 	}
 	for _, pt := range r.partitions() {
 		if separate != nil {
 			data = rows.PutMessage(nil, separate[pt.offset]).Value
 		}
-		r.host.cfg.Applied(pt.number, e.GetIndex(), e.GetTerm(), data)
+		r.env.Cfg.Applied(pt.number, e.GetIndex(), e.GetTerm(), data)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,7 +24,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 	}
 	if len(done.Timers) > 0 {
 		e.Timers = done.Timers
-		if t.Fired != nil && fault.Planted(m.r.host.cfg.Faults, "timer-twice") {
+		if t.Fired != nil && m.r.env.Planted("timer-twice") {
 			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool { return c.GetName() == t.Fired.GetName() })
 		}
 		m.timers.plantDefects(t.Fired, e.GetTimers())
@@ -36,7 +35,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 	if a.ID.Kind == actors.SubscriptionKind {
 		m.r.subscriptionChanged(e)
 	}
-	if m.r.writesLevel2() {
+	if m.r.env.WritesLevel2() {
 		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
 	}
 	m.seal(t, e, reply, size)
@@ -77,7 +76,7 @@ func (m *master) warnLargeState(a *activation) {
 		return
 	}
 	a.warned = true
-	m.r.logger.Warn("large actor state; move growing data to buckets",
+	m.r.env.Logger.Warn("large actor state; move growing data to buckets",
 		"actor", a.ID.String(), "bytes", len(a.state))
 }
 
@@ -108,7 +107,7 @@ func (m *master) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 func (m *master) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) {
 	e := &messages.Turn{Kind: id.Kind, Key: id.Key, Rejection: why}
 	m.seal(t, e, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}, 0)
-	m.r.wake()
+	m.r.env.Wake()
 }
 
 // seal numbers the sends and tasks of a turn, adds its cause and its answer, and puts all
@@ -121,7 +120,7 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 	}
 	if len(e.GetSends()) > 0 {
 		m.outbox.number(t.pt.offset, e.GetSends())
-		if fault.Planted(m.r.host.cfg.Faults, "send-ungated") {
+		if m.r.env.Planted("send-ungated") {
 			m.outbox.recall(&messages.Entry{Turns: []*messages.Turn{e}})
 		}
 	}
@@ -138,14 +137,14 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 		}
 		s := t.session
 		m.endRunning(t)
-		stored := s.add(e, m.clock.sessionTime(), 0, m.r.host.cfg.Limits.StoredReplyBytes)
+		stored := s.add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
 		stored.batch = b
 		b.answers = append(b.answers, stored)
 	}
 	m.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + 96 + moreBytes(e)
 	b.more, b.urgent = b.more || hasMore(e), b.urgent || !t.slow
-	if fault.Planted(m.r.host.cfg.Faults, "ungated-reply") {
+	if m.r.env.Planted("ungated-reply") {
 		m.answer(t.req, reply)
 	} else {
 		b.replies = append(b.replies, gated{t.req, reply})
@@ -153,8 +152,8 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 	for _, again := range t.again {
 		b.replies = append(b.replies, gated{again, cloneReply(reply)})
 	}
-	if b.bytes > m.r.host.cfg.Limits.EntryBytes {
-		m.r.reached("an entry was full")
+	if b.bytes > m.r.env.Cfg.Limits.EntryBytes {
+		m.r.env.Reached("an entry was full")
 		m.queue = append(m.queue, b)
 		m.open = &batch{entry: &messages.Entry{Term: m.term}}
 	}
@@ -168,10 +167,10 @@ func (m *master) sealCause(e *messages.Turn, cause *messages.Cause) int {
 	if d == nil {
 		return 32
 	}
-	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !fault.Planted(m.r.host.cfg.Faults, "compensation-lost") {
+	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !m.r.env.Planted("compensation-lost") {
 		e.Sends = append(e.Sends, answerTo(d, c.GetMethod(), c.GetPayload()))
 	}
-	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !fault.Planted(m.r.host.cfg.Faults, "reply-lost") {
+	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !m.r.env.Planted("reply-lost") {
 		// The reply moves into the send: it would be in the entry twice, and only the sender reads it.
 		e.Sends, e.Reply = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply())), nil
 	}
@@ -203,3 +202,6 @@ func moreBytes(e *messages.Turn) int {
 	}
 	return n
 }
+
+// stateWarn is the size in bytes from which a state is logged as large.
+const stateWarn = 64 << 10

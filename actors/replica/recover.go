@@ -5,7 +5,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -37,7 +38,7 @@ const timeSearch = 256
 // copyReport reports the progress of this replica.
 func (r *Replica) copyReport() *messages.CopyReport {
 	c := &messages.CopyReport{
-		Partition: r.group, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Role: r.roleName(), Term: r.term,
+		Partition: r.env.Group.First(), ReplicaId: r.env.ID, NodeId: r.env.Cfg.NodeID, Role: r.roleName(), Term: r.env.Term,
 		LastIndex: r.lastIndex, Commit: r.rn.BasicStatus().GetCommit(), Applied: r.applied, Master: r.lead,
 		LastTime: r.rows.base.GetTime(), Learners: r.conf.state.GetLearners(), TableEpoch: r.conf.epoch, Others: uint32(len(r.rows.base.GetOthers())),
 	}
@@ -136,7 +137,7 @@ func eachEntry(s rows.Store, partition, from uint64, visit func(*pb.Entry) error
 // error. On the loop only.
 func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done func(*messages.ReplicaRow, error)) {
 	p := row.GetPartition()
-	invariant(h.present[p] == nil, "partition %d: cannot recover a running replica", p)
+	shared.Invariant(h.present[group.ID(p)] == nil, "partition %d: cannot recover a running replica", p)
 	// Its actor's last writes come before this one.
 	h.Submit(&rows.Write{Sync: true, Done: func(error) {
 		alone, w, err := h.recovery(row, m)
@@ -145,9 +146,9 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 			return
 		}
 		w.Done = func(error) { done(alone, nil) }
-		fault.Here(h.cfg.Faults, "replica.beforeRecover")
+		h.node.At("replica.beforeRecover")
 		h.Submit(w)
-		fault.Here(h.cfg.Faults, "replica.afterRecover")
+		h.node.At("replica.afterRecover")
 	}})
 }
 
@@ -155,12 +156,12 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
 	p, id := row.GetPartition(), row.GetReplicaId()
 	applied, truncated, hs := &messages.AppliedRow{}, &messages.TruncatedRow{}, &pb.HardState{}
-	if err := readAll(h.cfg.Store, p, applied, truncated, hs); err != nil {
+	if err := readAll(h.node.Cfg.Store, p, applied, truncated, hs); err != nil {
 		return nil, nil, err
 	}
 	w := &rows.Write{Sync: true}
 	lastIndex, lastTerm := truncated.GetIndex(), truncated.GetTerm()
-	err := eachEntry(h.cfg.Store, p, truncated.GetIndex()+1, func(e *pb.Entry) error {
+	err := eachEntry(h.node.Cfg.Store, p, truncated.GetIndex()+1, func(e *pb.Entry) error {
 		lastIndex, lastTerm = e.GetIndex(), e.GetTerm()
 		if e.GetType() != pb.EntryNormal && e.GetIndex() > applied.GetIndex() {
 			void := &pb.Entry{Index: new(e.GetIndex()), Term: new(e.GetTerm()), Type: pb.EntryNormal.Enum()}
@@ -176,7 +177,7 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	case applied.GetIndex() == 0:
 		return nil, nil, fmt.Errorf("partition %d: the replica on this node never received data", p)
 	}
-	self := []*messages.ReplicaAddress{{ReplicaId: id, NodeId: h.cfg.NodeID}}
+	self := []*messages.ReplicaAddress{{ReplicaId: id, NodeId: h.node.Cfg.NodeID}}
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
 	withConfState(applied, &pb.ConfState{Voters: []uint64{id}})
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
@@ -186,11 +187,11 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 		from, to := rows.GroupSpan(applied.GetGeneration(), p+uint64(kept), rows.Count(applied)-kept)
 		w.Ops, applied.Others = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}), applied.GetOthers()[:kept-1]
 	}
-	if alone.Others = uint32(len(applied.GetOthers())); alone.GetOthers() > 0 && h.cfg.Table != nil {
+	if alone.Others = uint32(len(applied.GetOthers())); alone.GetOthers() > 0 && h.node.Cfg.Table != nil {
 		// Nodes may remember terms of groups whose split this replica has missed.
-		term += splitTerms * uint64(max(0, rows.Count(applied)-len(ring.Group(h.cfg.Table(), p))))
+		term += splitTerms * uint64(max(0, rows.Count(applied)-len(ring.Group(h.node.Cfg.Table(), p))))
 	}
-	delete(h.ended, p)
+	delete(h.ended, group.ID(p))
 	w.Ops = append(w.Ops,
 		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), alone),
 		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(term, 0, max(hs.GetCommit(), applied.GetIndex()))),

@@ -35,7 +35,7 @@ func (pt *partition) senders() (*messages.Senders, error) {
 	found := map[uint64]bool{}
 	from := rows.SessionKey(pt.space(), string(rows.SendSession(0)))
 	to := rows.SessionKey(pt.space(), string(rows.SendSession(1<<rows.PartitionBits)))
-	err := pt.r.host.cfg.Store.Scan(from, to, func(key, _ []byte) error {
+	err := pt.r.env.Cfg.Store.Scan(from, to, func(key, _ []byte) error {
 		if p, ok := rows.SenderOf(rows.RelativeKey(key)); ok {
 			found[p] = true
 		}

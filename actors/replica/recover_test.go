@@ -16,7 +16,7 @@ import (
 )
 
 // TestRecoveryMakesACopyAlone rewrites a copy that was in the middle of a change of
-// its group: it is the only voter, its log is what it was, and the changes in it that
+// its testGroup: it is the only voter, its log is what it was, and the changes in it that
 // were not applied are void.
 func TestRecoveryMakesACopyAlone(t *testing.T) {
 	row := &messages.ReplicaRow{Partition: 3, ReplicaId: 7, Peers: []*messages.ReplicaAddress{

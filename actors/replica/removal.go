@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,17 +33,17 @@ type removal struct {
 // due reports whether the newest table has the partition, but not this replica.
 func (rm *removal) due() bool {
 	r := rm.r
-	return r.placement.assignment != nil && !r.placement.wanted(r.id)
+	return r.placement.assignment != nil && !r.placement.wanted(r.env.ID)
 }
 
 // ticked asks every Limits.CheckTicks whether this replica may be removed.
 func (rm *removal) ticked() {
 	r := rm.r
-	every := r.host.cfg.Limits.CheckTicks
-	if !rm.due() || (r.tick+r.group)%every != 0 {
+	every := r.env.Cfg.Limits.CheckTicks
+	if !rm.due() || !r.env.Every(every) {
 		return
 	}
-	if rm.muted || fault.Planted(r.host.cfg.Faults, "remove-unasked") {
+	if rm.muted || r.env.Planted("remove-unasked") {
 		rm.announce()
 		return
 	}
@@ -54,11 +54,11 @@ func (rm *removal) ticked() {
 	for _, node := range r.peers.node {
 		nodes[node] = true
 	}
-	delete(nodes, r.host.cfg.NodeID)
-	fault.Here(r.host.cfg.Faults, "replica.beforeCheck")
+	delete(nodes, r.env.Cfg.NodeID)
+	r.env.At("replica.beforeCheck")
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
-		r.host.cfg.System.Root.Send(actor.NewPID(node, InboxName), &messages.ReplicaCheck{
-			Partition: r.group, ReplicaId: r.id, NodeId: r.host.cfg.NodeID, Term: r.term, TableEpoch: r.placement.epoch,
+		r.env.Cfg.System.Root.Send(actor.NewPID(node, InboxName), &messages.ReplicaCheck{
+			Partition: r.env.Group.First(), ReplicaId: r.env.ID, NodeId: r.env.Cfg.NodeID, Term: r.env.Term, TableEpoch: r.placement.epoch,
 		})
 	}
 }
@@ -68,16 +68,16 @@ func (rm *removal) ticked() {
 func (rm *removal) announce() {
 	r := rm.r
 	rm.muted = true
-	r.observe(EventGone, r.applied, "", "")
-	r.host.toParent(&Removable{Partition: r.group, ReplicaID: r.id})
-	fault.Here(r.host.cfg.Faults, "replica.mayGo")
+	r.env.Observe(EventGone, r.applied, "", "")
+	r.env.ToParent(&Removable{Partition: r.env.Group.First(), ReplicaID: r.env.ID})
+	r.env.At("replica.mayGo")
 }
 
 // answered handles a master's answer. One of an earlier term does not cover what this
 // replica did since.
 func (rm *removal) answered(m *messages.ReplicaGone) {
 	r := rm.r
-	if m.GetReplicaId() == r.id && rm.due() && r.master == nil && m.GetTerm() >= r.term {
+	if m.GetReplicaId() == r.env.ID && rm.due() && r.master == nil && m.GetTerm() >= r.env.Term {
 		rm.announce()
 	}
 }
@@ -93,10 +93,10 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 	if r.placement.wanted(id) || slices.Contains(members(r.conf.state), id) || !m.canReconfigure() {
 		return
 	}
-	if c.GetTableEpoch() > r.placement.epoch && !fault.Planted(r.host.cfg.Faults, "gone-by-old-table") {
+	if c.GetTableEpoch() > r.placement.epoch && !r.env.Planted("gone-by-old-table") {
 		return // this master may have to give the replica a vote, by a table in between
 	}
-	if c.GetTerm() > r.term {
+	if c.GetTerm() > r.env.Term {
 		rm.catchUpWith(c)
 		return
 	}
@@ -104,9 +104,9 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 		m.moves.addWitness()
 		return
 	}
-	fault.Here(r.host.cfg.Faults, "replica.beforeGone")
-	r.host.cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), InboxName), &messages.ReplicaGone{
-		Partition: r.group, ReplicaId: id, Term: r.term,
+	r.env.At("replica.beforeGone")
+	r.env.Cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), InboxName), &messages.ReplicaGone{
+		Partition: r.env.Group.First(), ReplicaId: id, Term: r.env.Term,
 	})
 }
 
@@ -115,7 +115,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
 	r := rm.r
 	if r.transfers.start(0); r.transfers.current != nil {
-		r.wake()
+		r.env.Wake()
 		return
 	}
 	if len(r.conf.voters()) > 1 {
@@ -124,12 +124,12 @@ func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
 	// A single voter handles this as a vote request, which it rejects: the sender's log is
 	// empty.
 	r.step(&pb.Message{
-		Type: pb.MsgVote.Enum(), From: new(c.GetReplicaId()), To: new(r.id), Term: new(c.GetTerm()),
+		Type: pb.MsgVote.Enum(), From: new(c.GetReplicaId()), To: new(r.env.ID), Term: new(c.GetTerm()),
 		Index: new(uint64(0)), LogTerm: new(uint64(0)), Context: []byte("CampaignTransfer"),
 	})
 	r.ready()
 	r.election.stand()
-	r.wake()
+	r.env.Wake()
 }
 
 // whileMuted handles messages to a replica that waits to be stopped; true lets the message
@@ -140,10 +140,10 @@ func (rm *removal) whileMuted(message any) bool {
 	switch m := message.(type) {
 	case *actor.Stopping, *actor.Restarting, *readRun:
 		return true
-	case *wakeup:
-		r.inbox.woken = false
+	case *shared.Wakeup:
+		r.env.Woken = false
 	case *call.Tick:
-		r.tick = m.Number
+		r.env.Tick = m.Number
 		rm.ticked()
 	default:
 		r.answerUnready(m, "leaving")

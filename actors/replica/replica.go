@@ -24,32 +24,27 @@ package replica
 
 import (
 	"fmt"
-	"log/slog"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Replica is the actor. Its zero value is not usable; see Host.Props.
 type Replica struct {
-	host    *Host
-	group   uint64
-	id      uint64
-	pid     *actor.PID
-	logger  *slog.Logger
-	tick    uint64
-	stopped bool
+	host *Host
+	env  *shared.Env
 	// loadAfter is the number of the write after which the replica may load.
 	loadAfter uint64
 
 	// rn is raft; term, lead and role are as it reported them last.
 	rn   *raft.RawNode
-	term uint64
 	lead uint64
 	role raft.StateType
 	log  *logTail
@@ -82,11 +77,7 @@ type Replica struct {
 type inbox struct {
 	messages []*pb.Message
 	written  []*appended
-	woken    bool // a wake-up is on its way
 }
-
-// wakeup makes a replica handle its inbox.
-type wakeup struct{}
 
 // Handover makes a master transfer its mastership to the most caught-up slave and not stand
 // for election again: the node is leaving. Off cancels that.
@@ -110,16 +101,15 @@ func Name(partition uint64) string { return fmt.Sprintf("replica/%d", partition)
 func (h *Host) Props(row *messages.ReplicaRow) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor {
 		return newReplica(h, row)
-	}, call.OnLoop(h.cfg.Loop))
+	}, call.OnLoop(h.node.Cfg.Loop))
 }
 
 func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 	r := &Replica{
-		host: h, group: row.GetPartition(), id: row.GetReplicaId(),
-		logger: h.cfg.Logger.With("partition", row.GetPartition()),
-		peers:  peers{node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}},
-		nodes:  nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
-		conf:   configuration{state: &pb.ConfState{}},
+		host: h, env: shared.NewEnv(h.node, group.ID(row.GetPartition()), row.GetReplicaId()),
+		peers: peers{node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}},
+		nodes: nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
+		conf:  configuration{state: &pb.ConfState{}},
 	}
 	r.own()
 	r.peers.learnAll(row.GetPeers())
@@ -145,23 +135,23 @@ func (r *Replica) Receive(ctx actor.Context) {
 		return
 	}
 	switch m := ctx.Message().(type) {
-	case *wakeup:
+	case *shared.Wakeup:
 		r.work()
 	case *call.Request:
 		r.request(m)
 	case *turnRun:
 		r.turnsDone(m)
-		r.wake()
+		r.env.Wake()
 	case *statesRead:
 		r.statesRead(m)
 	case *readRun:
 		r.readsDone(m)
-		r.wake()
+		r.env.Wake()
 	case *sendEnded:
 		r.sendEnded(m)
 	case *timerEnded:
 		r.timerEnded(m)
-		r.wake()
+		r.env.Wake()
 	case *taskEnded:
 		r.taskEnded(m)
 	case *resultTaken:
@@ -170,10 +160,10 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.ticked(m)
 	case *call.PeerChanged:
 		r.peerChanged(m)
-		r.wake()
+		r.env.Wake()
 	case *call.PeerEnds:
 		r.peerEnds(m.Node)
-		r.wake()
+		r.env.Wake()
 	case *call.TableChanged:
 		r.tableChanged(m.Table)
 	case *messages.ReplicaCheck:
@@ -186,7 +176,7 @@ func (r *Replica) Receive(ctx actor.Context) {
 		if len(r.snapshots.outgoing)+len(r.snapshots.trailing) == 0 && !r.keepsFrom(m.GetToReplica()) {
 			r.transfers.start(m.GetToReplica())
 		}
-		r.wake()
+		r.env.Wake()
 	case *Handover:
 		r.transfers.leaving = !m.Off
 		if r.master != nil {
@@ -195,14 +185,14 @@ func (r *Replica) Receive(ctx actor.Context) {
 		if r.transfers.leaving {
 			r.transfers.start(0)
 		}
-		r.wake()
+		r.env.Wake()
 	case *Campaign:
-		r.election.campaigns = r.host.cfg.Limits.ElectionTicks
+		r.election.campaigns = r.env.Cfg.Limits.ElectionTicks
 		r.election.campaign()
-		r.wake()
+		r.env.Wake()
 	case *Flush:
 		r.rows.flush()
-		r.wake()
+		r.env.Wake()
 	case *Report:
 		m.Reply(r.report(m.Totals))
 	case *Hold:
@@ -215,7 +205,7 @@ func (r *Replica) Receive(ctx actor.Context) {
 		m.Reply(r.copyReport())
 	case *messages.SnapshotChunk:
 		r.snapshots.receive(m)
-		r.wake()
+		r.env.Wake()
 	case *messages.SnapshotAck:
 		r.snapshots.acknowledged(m)
 	case *piecesRead:
@@ -246,19 +236,19 @@ func (r *Replica) beforeLoad(ctx actor.Context) bool {
 func (r *Replica) answerUnready(message any, state string) {
 	switch m := message.(type) {
 	case *call.Request:
-		m.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.numberOf(m)})
+		m.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.env.PartitionOf(m)})
 	case *Report:
-		m.Reply(&messages.ReplicaReport{Partition: r.group, Others: uint32(max(r.placement.partitions, 1) - 1), ReplicaId: r.id, Role: state})
+		m.Reply(&messages.ReplicaReport{Partition: r.env.Group.First(), Others: uint32(max(r.placement.partitions, 1) - 1), ReplicaId: r.env.ID, Role: state})
 	case *Hold:
-		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.group), Problem: "its replica here is " + state}, nil)
+		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state}, nil)
 	case *Release:
-		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.group), Problem: "its replica here is " + state})
+		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state})
 	case *Restore:
-		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.group), Elsewhere: true})
+		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.env.Group.First()), Elsewhere: true})
 	case *AskCopy:
 		m.Reply(nil)
 	case *Campaign:
-		r.election.campaigns = r.host.cfg.Limits.ElectionTicks
+		r.election.campaigns = r.env.Cfg.Limits.ElectionTicks
 	case *call.TableChanged:
 		r.tableChanged(m.Table)
 	case *call.PeerChanged:
@@ -269,45 +259,45 @@ func (r *Replica) answerUnready(message any, state string) {
 }
 
 func (r *Replica) start(ctx actor.Context) {
-	r.pid = ctx.Self()
-	r.host.present[r.group] = r
+	r.env.PID = ctx.Self()
+	r.host.present[r.env.Group] = r
 	r.loadAfter = r.host.newestWrite()
 	r.tryLoad()
 }
 
 // tryLoad loads the replica once the writes of its predecessor on this node are done.
 func (r *Replica) tryLoad() {
-	if r.rn != nil || r.stopped {
+	if r.rn != nil || r.env.Stopped {
 		return
 	}
 	if r.host.acked < r.loadAfter {
-		r.reached("a replica waited for the writes of its former life")
+		r.env.Reached("a replica waited for the writes of its former life")
 		r.host.waiting = append(r.host.waiting, r)
 		return
 	}
-	if tick := r.host.cfg.Tick; tick != nil {
-		r.tick, r.election.tickedTime = tick(), r.host.cfg.Steady()
+	if tick := r.env.Cfg.Tick; tick != nil {
+		r.env.Tick, r.election.tickedTime = tick(), r.env.Cfg.Steady()
 	}
 	if err := r.load(); err != nil {
 		panic(err)
 	}
-	r.host.replicas[r.group] = r
-	r.at("replica.loaded")
+	r.host.replicas[r.env.Group] = r
+	r.env.At("replica.loaded")
 	r.election.campaign()
-	r.wake()
+	r.env.Wake()
 }
 
 func (r *Replica) stop() {
-	if r.stopped {
+	if r.env.Stopped {
 		return
 	}
-	r.stopped = true
-	if r.host.replicas[r.group] == r {
-		delete(r.host.replicas, r.group)
-		r.host.ended[r.group] = r.rows.base
+	r.env.Stopped = true
+	if r.host.replicas[r.env.Group] == r {
+		delete(r.host.replicas, r.env.Group)
+		r.host.ended[r.env.Group] = r.rows.base
 	}
-	if r.host.present[r.group] == r {
-		delete(r.host.present, r.group)
+	if r.host.present[r.env.Group] == r {
+		delete(r.host.present, r.env.Group)
 	}
 	r.dropMaster()
 	r.stale.stop()
@@ -317,18 +307,10 @@ func (r *Replica) stop() {
 	}
 }
 
-// wake schedules a wake-up behind the messages that are queued now.
-func (r *Replica) wake() {
-	if !r.inbox.woken && !r.stopped {
-		r.inbox.woken = true
-		r.host.cfg.System.Root.Send(r.pid, &wakeup{})
-	}
-}
-
 // work handles the inbox, proposes what was executed, and carries out what raft requests.
 func (r *Replica) work() {
-	r.inbox.woken = false
-	if r.stopped || r.removal.muted {
+	r.env.Woken = false
+	if r.env.Stopped || r.removal.muted {
 		return
 	}
 	in, done := r.inbox.messages, r.inbox.written
@@ -357,15 +339,15 @@ func (r *Replica) work() {
 
 // step passes a message from another replica or from the store to raft.
 func (r *Replica) step(m *pb.Message) {
-	if m.GetType() == pb.MsgTimeoutNow && r.nodes.stopping[r.host.cfg.NodeID] {
+	if m.GetType() == pb.MsgTimeoutNow && r.nodes.stopping[r.env.Cfg.NodeID] {
 		return // too late to take over
 	}
 	// Raft rejects stale and unknown messages; losing them is safe.
 	switch m.GetType() {
 	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
-		r.election.heardAt, r.election.heardTime = r.tick, r.host.heardAt
+		r.election.heardAt, r.election.heardTime = r.env.Tick, r.host.heardAt
 	case pb.MsgAppResp, pb.MsgHeartbeatResp, pb.MsgVoteResp:
-		r.peers.repliedAt[m.GetFrom()] = r.tick
+		r.peers.repliedAt[m.GetFrom()] = r.env.Tick
 	}
 	if m.GetType() == pb.MsgHeartbeat && r.forgot(m) {
 		return
@@ -379,7 +361,7 @@ func (r *Replica) step(m *pb.Message) {
 
 func (r *Replica) stepNow(m *pb.Message) {
 	if err := r.rn.Step(m); err != nil {
-		r.logger.Debug("raft rejected a message", "type", m.GetType().String(), "error", err)
+		r.env.Logger.Debug("raft rejected a message", "type", m.GetType().String(), "error", err)
 	}
 }
 
@@ -387,14 +369,14 @@ func (r *Replica) stepNow(m *pb.Message) {
 // commit index covers only what this replica confirmed. A replica that lost such entries
 // must not confirm or vote again.
 func (r *Replica) forgot(m *pb.Message) bool {
-	return m.GetCommit() > r.lastIndex && r.host.cfg.Forgot != nil &&
-		r.host.cfg.Forgot(r.group, r.peers.node[m.GetFrom()], r.lastIndex, m.GetCommit())
+	return m.GetCommit() > r.lastIndex && r.env.Cfg.Forgot != nil &&
+		r.env.Cfg.Forgot(r.env.Group.First(), r.peers.node[m.GetFrom()], r.lastIndex, m.GetCommit())
 }
 
 // appendDone delivers the messages that waited for a durable write.
 func (r *Replica) appendDone(a *appended) {
 	if a.entries > 0 {
-		r.observe(EventDurable, a.entries, "", "")
+		r.env.Observe(EventDurable, a.entries, "", "")
 	}
 	if a.flushedTo > 0 {
 		r.rows.written(a.flushedTo)
@@ -407,7 +389,7 @@ func (r *Replica) appendDone(a *appended) {
 
 func (r *Replica) deliver(responses []*pb.Message) {
 	for _, m := range responses {
-		if m.GetTo() == r.id {
+		if m.GetTo() == r.env.ID {
 			r.step(m)
 		} else {
 			r.send(m)
@@ -418,13 +400,13 @@ func (r *Replica) deliver(responses []*pb.Message) {
 // ticked handles the ticks up to this one. There are several if the node was idle or its
 // loop was blocked.
 func (r *Replica) ticked(t *call.Tick) {
-	if r.tick == 0 {
-		r.tick = t.Number - 1
+	if r.env.Tick == 0 {
+		r.env.Tick = t.Number - 1
 	}
 	r.election.adjustHeard(t)
 	r.election.tickedTime = t.Now
-	for r.tick < t.Number && !r.stopped {
-		r.tick++
+	for r.env.Tick < t.Number && !r.env.Stopped {
+		r.env.Tick++
 		r.nextTick()
 	}
 	r.work()
@@ -433,7 +415,7 @@ func (r *Replica) ticked(t *call.Tick) {
 func (r *Replica) nextTick() {
 	r.election.ticked()
 	r.election.campaign()
-	if r.election.standAt > 0 && r.tick >= r.election.standAt {
+	if r.election.standAt > 0 && r.env.Tick >= r.election.standAt {
 		r.election.standAt = 0
 		if r.lead == 0 && r.role == raft.StateFollower && !r.transfers.leaving {
 			r.election.stand()
@@ -455,7 +437,7 @@ func (r *Replica) nextTick() {
 func (r *Replica) peerChanged(p *call.PeerChanged) {
 	r.nodes.linkChanged(p)
 	for _, id := range sortedKeys(r.peers.node) {
-		if r.peers.node[id] != p.Node || id == r.id {
+		if r.peers.node[id] != p.Node || id == r.env.ID {
 			continue
 		}
 		if p.Up {
@@ -465,12 +447,12 @@ func (r *Replica) peerChanged(p *call.PeerChanged) {
 		r.snapshots.suspendOutgoing(id)
 		r.rn.ReportUnreachable(id)
 		if r.transfers.current != nil && r.transfers.current.to == id {
-			r.reached("a slave went away that was to take over")
+			r.env.Reached("a slave went away that was to take over")
 			r.transfers.abort()
 		}
 		if r.role == raft.StateFollower && r.lead == id {
 			if err := r.rn.ForgetLeader(); err != nil {
-				r.logger.Debug("raft did not forget its leader", "error", err)
+				r.env.Logger.Debug("raft did not forget its leader", "error", err)
 				continue
 			}
 			r.election.plan(id)
@@ -480,12 +462,12 @@ func (r *Replica) peerChanged(p *call.PeerChanged) {
 
 func (r *Replica) report(totals bool) *messages.ReplicaReport {
 	rep := &messages.ReplicaReport{
-		Partition: r.group, ReplicaId: r.id, Term: r.term, Applied: r.applied,
+		Partition: r.env.Group.First(), ReplicaId: r.env.ID, Term: r.env.Term, Applied: r.applied,
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
 	}
 	if m := r.master; m != nil {
-		rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(r.tick, m.backoffOf), m.blocked(), m.backlog()
-		rep.Established = r.appliedTerm == r.term && r.placement.assignment.GetSplitting()
+		rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(r.env.Tick, m.backoffOf), m.blocked(), m.backlog()
+		rep.Established = r.appliedTerm == r.env.Term && r.placement.assignment.GetSplitting()
 	}
 	r.reportTotals(rep)
 	if !totals && rep.GetOthers() > 0 {
@@ -507,25 +489,5 @@ func (r *Replica) roleName() string {
 		return "slave"
 	default:
 		return "candidate"
-	}
-}
-
-// observed reports whether steps are observed; otherwise their events need not be built.
-func (r *Replica) observed() bool { return r.host.cfg.Observe != nil }
-
-// observe reports a step of the log, under the group's first partition.
-func (r *Replica) observe(name string, index uint64, actorName, detail string) {
-	r.observeAt(r.group, name, index, actorName, detail)
-}
-
-func (r *Replica) observeEach(partitions []*partition, name string, index uint64, detail string) {
-	for _, pt := range partitions {
-		r.observeAt(pt.number, name, index, "", detail)
-	}
-}
-
-func (r *Replica) observeAt(partition uint64, name string, index uint64, actorName, detail string) {
-	if o := r.host.cfg.Observe; o != nil {
-		o(Event{Name: name, Partition: partition, Term: r.term, Index: index, Actor: actorName, Detail: detail})
 	}
 }

@@ -49,7 +49,7 @@ func TestReceiverSendsItsReply(t *testing.T) {
 	if got := askMaster(g, &messages.Call{Question: ask}); proto.Unmarshal(got.GetPayload(), state) != nil || got.GetCode() != actors.CodeOK {
 		t.Fatalf("read x: %v", got)
 	}
-	pending, now := state.GetSends(), g.master().host.cfg.Clock()
+	pending, now := state.GetSends(), g.master().host.node.Cfg.Clock()
 	if pending.GetTotal() != 2 || len(pending.GetSends()) != 2 {
 		t.Fatalf("pending sends: %v, want 2", pending)
 	}
@@ -76,7 +76,7 @@ func TestReplyBeforeUpgradeIsFinalized(t *testing.T) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.until("a master", func() bool { return g.master() != nil })
 	for _, id := range g.order {
-		g.nodes[id].host.cfg.Behaviors["asker"] = asker
+		g.nodes[id].host.node.Cfg.Behaviors["asker"] = asker
 	}
 	call := command(t, "a", "Ask", 1, 1)
 	call.Kind = "asker"
@@ -103,7 +103,7 @@ func TestRepliesNeedTheLevel(t *testing.T) {
 		{"finalized, stores not prepared", &messages.Table{Level: ring.FirstLevel, Upgrade: &messages.Upgrade{Finalized: ring.Level2}}, actors.CodeOverloaded, "retry"},
 		{"in use", &messages.Table{Level: ring.Level2}, actors.CodeOK, ""},
 	} {
-		h := &Host{cfg: Config{Table: func() *messages.Table { return test.table }}}
+		h := NewHost(Config{Table: func() *messages.Table { return test.table }})
 		err := h.replies()
 		if test.code == actors.CodeOK && err == nil {
 			continue

@@ -60,10 +60,10 @@ func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
 	progress := r.rn.Status().Progress
 	for _, id := range r.conf.voters() {
 		p := progress[id]
-		if id == r.id || r.active(id) && p.Match+r.host.cfg.Limits.PromoteLag >= r.lastIndex {
+		if id == r.env.ID || r.active(id) && p.Match+r.env.Cfg.Limits.PromoteLag >= r.lastIndex {
 			rep.CaughtUp = append(rep.CaughtUp, id)
 		}
-		if id == r.id || r.active(id) && p.Match > 0 && p.Match+r.host.cfg.Limits.PromoteLag >= m.followed() {
+		if id == r.env.ID || r.active(id) && p.Match > 0 && p.Match+r.env.Cfg.Limits.PromoteLag >= m.followed() {
 			rep.Current = append(rep.Current, id)
 		}
 	}
@@ -78,10 +78,10 @@ func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
 func (m *master) followed() uint64 {
 	r, f := m.r, &m.following
 	if f.at == 0 {
-		*f = following{at: r.tick, due: r.lastIndex, next: r.lastIndex}
+		*f = following{at: r.env.Tick, due: r.lastIndex, next: r.lastIndex}
 	}
-	if r.tick-f.at >= uint64(r.host.cfg.Limits.ElectionTicks) {
-		*f = following{at: r.tick, due: f.next, next: r.rn.BasicStatus().GetCommit()}
+	if r.env.Tick-f.at >= uint64(r.env.Cfg.Limits.ElectionTicks) {
+		*f = following{at: r.env.Tick, due: f.next, next: r.rn.BasicStatus().GetCommit()}
 	}
 	return f.due
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
 func TestRoundStart(t *testing.T) {
@@ -30,7 +32,7 @@ func TestRoundStart(t *testing.T) {
 		{name: "a fast turn among slow ones", last: 20, took: 2 * ms, slow: 5, fast: 1, backlog: 15, want: 12 * ms},
 	}
 	for _, test := range tests {
-		g := rounds{limits: new(Limits{}.withDefaults()), inFlight: test.inFlight, latency: int64(test.took), concurrency: test.last}
+		g := rounds{limits: new(shared.WithDefaults(Limits{})), inFlight: test.inFlight, latency: int64(test.took), concurrency: test.last}
 		g.collect(test.slow, false, 0)
 		g.collect(test.fast, test.fast > 0, int64(10*ms))
 		if got := time.Duration(g.startsAt(test.backlog)); got != test.want {
@@ -41,7 +43,7 @@ func TestRoundStart(t *testing.T) {
 
 // A caller that remains after a burst soon stops waiting for the others.
 func TestRoundsForgetBurst(t *testing.T) {
-	g := rounds{limits: new(Limits{}.withDefaults()), latency: int64(5 * time.Millisecond), concurrency: 1000}
+	g := rounds{limits: new(shared.WithDefaults(Limits{})), latency: int64(5 * time.Millisecond), concurrency: 1000}
 	for range 50 {
 		if g.collect(1, true, 0); g.startsAt(0) == 0 {
 			return

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -69,8 +69,8 @@ func newRowWriter(r *Replica, base *messages.AppliedRow) rowWriter {
 	w := rowWriter{r: r, base: base, served: rows.Count(base)}
 	for offset := range w.served {
 		part, err := rows.PartOf(base, offset)
-		invariant(err == nil, "partition %d: %v", r.group, err)
-		w.partitions = append(w.partitions, &partition{r: r, number: r.group + uint64(offset), offset: uint32(offset), base: part, restore: restoreOf(part)})
+		shared.Invariant(err == nil, "group %d: %v", r.env.Group, err)
+		w.partitions = append(w.partitions, &partition{r: r, number: r.env.Group.Partition(uint32(offset)), offset: uint32(offset), base: part, restore: restoreOf(part)})
 	}
 	return w
 }
@@ -99,7 +99,7 @@ func (c *committed) effects() *messages.Entry { return c.effectsBy(rows.DecodeEf
 func (c *committed) effectsBy(decode func([]byte) (*messages.Entry, error)) *messages.Entry {
 	if c.decoded == nil {
 		decoded, err := decode(c.entry.GetData())
-		invariant(err == nil, "entry %d cannot be read: %v", c.entry.GetIndex(), err)
+		shared.Invariant(err == nil, "entry %d cannot be read: %v", c.entry.GetIndex(), err)
 		c.decoded = decoded
 	}
 	if c.decoded.GetTerm() != c.entry.GetTerm() {
@@ -152,12 +152,12 @@ func (w *rowWriter) begun() *groupChanges {
 
 func (w *rowWriter) flushIfDue() {
 	r := w.r
-	limits := r.host.cfg.Limits
+	limits := r.env.Cfg.Limits
 	due := w.bytes > limits.FlushBytes || w.urgent > w.base.GetIndex()
 	// Each partition has its own tick for this, so that they do not all write at once and
 	// block the node.
-	if (r.tick+r.group)%limits.FlushTicks == 0 {
-		due = due || r.applied == w.seen || w.recent.turns != nil || r.tick-w.wroteAt >= limits.BusyFlushTicks || r.log.bytes > limits.LogBytesMax
+	if r.env.Every(limits.FlushTicks) {
+		due = due || r.applied == w.seen || w.recent.turns != nil || r.env.Tick-w.wroteAt >= limits.BusyFlushTicks || r.log.bytes > limits.LogBytesMax
 		w.seen = r.applied
 	}
 	if due {
@@ -168,20 +168,20 @@ func (w *rowWriter) flushIfDue() {
 // flush submits the rows of everything applied, unless such a write is pending.
 func (w *rowWriter) flush() {
 	r := w.r
-	if w.writing > 0 || r.applied == w.base.GetIndex() || r.stopped {
+	if w.writing > 0 || r.applied == w.base.GetIndex() || r.env.Stopped {
 		return
 	}
-	if r.fails("replica.postponeRows") {
+	if r.env.Fails("replica.postponeRows") {
 		return
 	}
 	// Raft returns entries to apply only once they are stable, and reads them from this
 	// log. Committed entries are not replaced, and cutLog stops at the rows.
 	index := w.nextIndex()
 	term, err := r.log.Term(index)
-	invariant(err == nil, "term of the applied entry %d: %v", index, err)
+	shared.Invariant(err == nil, "term of the applied entry %d: %v", index, err)
 	next, ops := w.build()
 	next.Index, next.Term = index, term
-	if !fault.Planted(r.host.cfg.Faults, "conf-not-in-batch") {
+	if !r.env.Planted("conf-not-in-batch") {
 		r.withConfiguration(next)
 	}
 	if len(w.splits) > 0 {
@@ -189,14 +189,14 @@ func (w *rowWriter) flush() {
 		ops = append(ops, created...)
 		defer r.reportResized(done)
 	}
-	ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaApplied), next))
-	if fault.Planted(r.host.cfg.Faults, "applied-before-rows") {
+	ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaApplied), next))
+	if r.env.Planted("applied-before-rows") {
 		r.host.add(ops[len(ops)-1:], true, nil)
 		r.host.submit()
 		ops = ops[:len(ops)-1]
 	}
-	fault.Here(r.host.cfg.Faults, "replica.flush")
-	w.wroteAt = r.tick
+	r.env.At("replica.flush")
+	w.wroteAt = r.env.Tick
 	r.host.add(ops, false, &appended{r: r, flushedTo: next.GetIndex()})
 }
 
@@ -217,7 +217,7 @@ const sessionSweep = int64(600e9)
 // sessionEnd returns the time, by the log's clock, before which a session must have been
 // used last for its row to be removed: after twice its lifetime no master answers from it.
 func (w *rowWriter) sessionEnd(now int64) int64 {
-	return now/sessionSweep*sessionSweep - 2*w.r.host.cfg.Limits.SessionTTL
+	return now/sessionSweep*sessionSweep - 2*w.r.env.Cfg.Limits.SessionTTL
 }
 
 // expireSessions removes the rows of old sessions. A session that was used again has
@@ -225,7 +225,7 @@ func (w *rowWriter) sessionEnd(now int64) int64 {
 func (w *rowWriter) expireSessions(now int64, c *changes) {
 	before := w.sessionEnd(now)
 	from, to := rows.SessionSpan(c.space)
-	err := w.r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	err := w.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		row := &messages.SessionRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("session", key, err)
@@ -250,9 +250,9 @@ func (w *rowWriter) expireSessions(now int64, c *changes) {
 // written handles that the rows up to index are in the store.
 func (w *rowWriter) written(index uint64) {
 	r := w.r
-	r.at("replica.rowsWritten")
+	r.env.At("replica.rowsWritten")
 	if index != w.base.GetIndex() {
-		r.reached("a snapshot came while rows were written")
+		r.env.Reached("a snapshot came while rows were written")
 		return // a snapshot arrived in between
 	}
 	for _, c := range w.waiting[:w.writing] {
@@ -264,13 +264,13 @@ func (w *rowWriter) written(index uint64) {
 	if r.master != nil {
 		r.master.written(index)
 	}
-	r.observe(EventFlush, index, "", "")
+	r.env.Observe(EventFlush, index, "", "")
 	r.cutLog()
 }
 
 // storedActor reads an actor's row.
 func (pt *partition) storedActor(id actors.ActorID) (*messages.ActorRow, error) {
-	return readActor(pt.r.host.cfg.Store, rows.ActorKey(pt.space(), id), id)
+	return readActor(pt.r.env.Cfg.Store, rows.ActorKey(pt.space(), id), id)
 }
 
 // readActor reads the row at an actor's key; nil if there is none. Any goroutine may call it.
@@ -290,7 +290,7 @@ func readActor(store rows.Store, key []byte, id actors.ActorID) (*messages.Actor
 func (pt *partition) storedSession(client string) *session {
 	r := pt.r
 	key := rows.SessionKey(pt.space(), client)
-	value, found, err := r.host.cfg.Store.Get(key)
+	value, found, err := r.env.Cfg.Store.Get(key)
 	if err != nil {
 		panic(fmt.Errorf("partition %d: read a session: %w", pt.number, err))
 	}
@@ -306,7 +306,7 @@ func (pt *partition) storedSession(client string) *session {
 
 // span returns the bounds of one generation of the group's rows.
 func (w *rowWriter) span(generation uint32) (from, to []byte) {
-	return rows.GroupSpan(generation, w.r.group, len(w.partitions))
+	return rows.GroupSpan(generation, w.r.env.Group.First(), len(w.partitions))
 }
 
 // staging is the generation of a snapshot's rows until it is installed.

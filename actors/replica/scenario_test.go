@@ -45,7 +45,7 @@ func TestScenarios(t *testing.T) {
 }
 
 type scenario struct {
-	g     *group
+	g     *testGroup
 	first *messages.Table
 	lines []string
 }
@@ -250,14 +250,14 @@ func (s *scenario) state() {
 }
 
 // note logs what happened, in a scenario.
-func (g *group) note(format string, args ...any) {
+func (g *testGroup) note(format string, args ...any) {
 	if g.log != nil {
 		g.log(format, args...)
 	}
 }
 
 // observeScenario logs the events that tell the story of a group.
-func (g *group) observeScenario(n *groupNode, e Event) {
+func (g *testGroup) observeScenario(n *groupNode, e Event) {
 	switch e.Name {
 	case EventMaster:
 		g.log("%s is master in term %d", n.id, e.Term)
@@ -277,7 +277,7 @@ func (g *group) observeScenario(n *groupNode, e Event) {
 }
 
 // names replaces replica IDs in the description of a configuration by nodes.
-func (g *group) names(configuration string) string {
+func (g *testGroup) names(configuration string) string {
 	words := strings.Fields(configuration)
 	for i, w := range words {
 		if node := g.homes[w]; node != "" {
@@ -290,7 +290,7 @@ func (g *group) names(configuration string) string {
 }
 
 // remember notes the nodes of the replicas in a table.
-func (g *group) remember() {
+func (g *testGroup) remember() {
 	a := g.assignment()
 	for _, r := range slices.Concat(a.GetReplicas(), a.GetTarget()) {
 		g.homes[fmt.Sprint(r.GetReplicaId())] = r.GetNodeId()

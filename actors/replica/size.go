@@ -13,7 +13,7 @@ const sizeTicks = 200
 
 // size estimates the bytes that the replica takes in the store.
 func (r *Replica) size() uint64 {
-	if s, ok := r.host.cfg.Store.(sized); ok && (r.rows.sizedAt == 0 || r.tick-r.rows.sizedAt >= sizeTicks) {
+	if s, ok := r.env.Cfg.Store.(sized); ok && (r.rows.sizedAt == 0 || r.env.Tick-r.rows.sizedAt >= sizeTicks) {
 		r.estimate(s)
 	}
 	total := uint64(r.log.bytes)
@@ -41,11 +41,11 @@ func (r *Replica) estimate(s sized) {
 			pt.bytes = n
 		}
 	}
-	if r.rows.sizedAt == 0 || r.host.cfg.Background == nil {
+	if r.rows.sizedAt == 0 || r.env.Cfg.Background == nil {
 		read()
 		keep()
 	} else {
 		r.host.background(read, keep)
 	}
-	r.rows.sizedAt = max(r.tick, 1)
+	r.rows.sizedAt = max(r.env.Tick, 1)
 }

@@ -17,9 +17,9 @@ func TestOnlyTheFirstEstimateRunsOnTheLoop(t *testing.T) {
 	g := newGroup(t, 1, 1, Limits{})
 	g.until("a master", func() bool { return g.master() != nil })
 	r := g.master()
-	store := &sizedStore{Store: r.host.cfg.Store, bytes: 1000}
+	store := &sizedStore{Store: r.env.Cfg.Store, bytes: 1000}
 	var pending []func()
-	r.host.cfg.Store, r.host.cfg.Background = store, func(f func()) { pending = append(pending, f) }
+	r.env.Cfg.Store, r.env.Cfg.Background = store, func(f func()) { pending = append(pending, f) }
 	want := func(bytes uint64, reads int) {
 		t.Helper()
 		if got := r.size() - uint64(r.log.bytes); got != bytes || len(pending) != reads {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
@@ -19,13 +18,13 @@ const drainTicks = 3
 
 // checkSlowActors handles the batches that still run at a tick.
 func (m *master) checkSlowActors() {
-	asOne := fault.Planted(m.r.host.cfg.Faults, "queue-timed-as-one")
+	asOne := m.r.env.Planted("queue-timed-as-one")
 	for _, a := range slices.Clone(m.active.Running()) {
 		run := a.running
-		ran := a.Ran(&run.Batch, m.r.tick)
+		ran := a.Ran(&run.Batch, m.r.env.Tick)
 		switch {
 		case asOne && run.Begun():
-			ran = m.r.tick - a.Started
+			ran = m.r.env.Tick - a.Started
 		case run.Begun():
 			run.Yield()
 			m.takeFinished(run)
@@ -45,7 +44,7 @@ func (m *master) takeFinished(run *turnRun) {
 		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
 			return
 		}
-		m.r.reached("a turn was answered while its batch ran")
+		m.r.env.Reached("a turn was answered while its batch ran")
 		m.takeResult(run, run.taken)
 	}
 }
@@ -54,7 +53,7 @@ func (m *master) takeFinished(run *turnRun) {
 // nothing outside their batch, so those that still run have no effect.
 func (m *master) returnTurns() {
 	for _, a := range slices.Clone(m.active.Running()) {
-		m.r.reached("a busy actor returned its turns")
+		m.r.env.Reached("a busy actor returned its turns")
 		m.takeFinished(a.running)
 		m.active.End(a)
 		m.release(a)
@@ -79,7 +78,7 @@ func (m *master) queuedAtOthers(pt *partition, id actors.ActorID) int {
 
 // slow reports whether an activation runs a batch that began in an earlier tick.
 func (m *master) slow(a *activation) bool {
-	return a != nil && a.running != nil && a.Started < m.r.tick
+	return a != nil && a.running != nil && a.Started < m.r.env.Tick
 }
 
 // queryCommitted answers a query from the committed state, without waiting for the slow
@@ -90,7 +89,7 @@ func (m *master) queryCommitted(req *call.Request, method *actors.Method) {
 	s := &m.r.stale
 	now := s.now()
 	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, slept: s.ages.slept, until: now + staleTimeout})
-	m.r.wake()
+	m.r.env.Wake()
 }
 
 // freeQueries takes the queries out of the queue of a slow actor.

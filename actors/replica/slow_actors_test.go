@@ -15,7 +15,7 @@ import (
 
 // tickedWorkers runs the turns of the kind "job" as coroutines, so that a handler can take ticks.
 type tickedWorkers struct {
-	*group
+	*testGroup
 	running []func() (struct{}, bool)
 	// pause belongs to the coroutine that runs.
 	pause func(struct{}) bool
@@ -24,7 +24,7 @@ type tickedWorkers struct {
 
 func newTickedWorkers(t *testing.T, nodes int, limits Limits) *tickedWorkers {
 	t.Helper()
-	w := &tickedWorkers{group: newGroup(t, nodes, nodes, limits)}
+	w := &tickedWorkers{testGroup: newGroup(t, nodes, nodes, limits)}
 	job := actors.Define("job",
 		actors.On(jobRun, func(_ jobTx, m delta) (*counterpb.Count, error) {
 			pause := w.pause
@@ -42,7 +42,7 @@ func newTickedWorkers(t *testing.T, nodes int, limits Limits) *tickedWorkers {
 			return &counterpb.Count{}, nil
 		}))
 	for _, n := range w.nodes {
-		n.host.cfg.Behaviors["job"], n.host.cfg.Behaviors["coupon"], n.host.cfg.Work = job, coupon(), func(func()) {}
+		n.host.node.Cfg.Behaviors["job"], n.host.node.Cfg.Behaviors["coupon"], n.host.node.Cfg.Work = job, coupon(), func(func()) {}
 		n.host.turns.Workers, n.host.turns.Costs = w, turns.NewCosts(nil, func() int64 { return 0 })
 	}
 	w.until("a master", func() bool { return w.master() != nil })
@@ -155,7 +155,7 @@ func TestTimerReplacedInItsBatch(t *testing.T) {
 	w := newTickedWorkers(t, 1, Limits{})
 	ring, due := jobCommand("Ring"), time.Unix(0, w.now).Add(time.Second)
 	var rang []int64
-	w.master().host.cfg.Behaviors["job"] = actors.Define("job",
+	w.master().host.node.Cfg.Behaviors["job"] = actors.Define("job",
 		actors.On(jobRun, func(tx jobTx, m delta) (*counterpb.Count, error) {
 			ring.Schedule(tx, m, actors.At(due), actors.Named("t"))
 			for range m.GetDelta() {

@@ -56,15 +56,15 @@ func (a attempt) before(b attempt) bool {
 // ends snapshots without progress.
 func (sn *snapshots) ticked() {
 	r := sn.r
-	limits := r.host.cfg.Limits
+	limits := r.env.Cfg.Limits
 	for _, id := range sortedKeys(sn.outgoing) {
 		o := sn.outgoing[id]
-		idle := r.tick - o.touched
+		idle := r.env.Tick - o.touched
 		switch {
 		case o.away && idle > limits.SnapshotAwayTicks, !o.away && idle > limits.SnapshotStallTicks:
 			sn.failOutgoing(id)
-		case o.next > o.acked && !o.away && r.tick-o.sent >= limits.SnapshotRepeatTicks:
-			r.reached("pieces of a snapshot were sent again")
+		case o.next > o.acked && !o.away && r.env.Tick-o.sent >= limits.SnapshotRepeatTicks:
+			r.env.Reached("pieces of a snapshot were sent again")
 			o.rewind()
 			sn.sendPieces(o)
 		default:

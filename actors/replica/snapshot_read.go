@@ -3,7 +3,6 @@ package replica
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -42,8 +41,8 @@ func newPieceReader(r *Replica, view rows.Snapshot, applied *messages.AppliedRow
 	if layout.GetOthers() > 0 {
 		read = rows.ReadGroupPiece
 	}
-	_, end := rows.GroupSpan(applied.GetGeneration(), r.group, rows.Count(applied))
-	limit, defect := r.host.cfg.Limits.SnapshotChunkBytes, fault.Planted(r.host.cfg.Faults, "snapshot-without-sessions")
+	_, end := rows.GroupSpan(applied.GetGeneration(), r.env.Group.First(), rows.Count(applied))
+	limit, defect := r.env.Cfg.Limits.SnapshotChunkBytes, r.env.Planted("snapshot-without-sessions")
 	return &pieceReader{r: r, view: view, read: func(from []byte) (p pieceRows) {
 		p.rows, p.size, p.next, p.err = read(view, from, end, limit)
 		if defect {
@@ -69,7 +68,7 @@ func (pr *pieceReader) take(number uint64, from []byte) (pieceRows, bool) {
 	piece, last := pr.ahead[0], pr.ahead[len(pr.ahead)-1]
 	pr.ahead, pr.first = pr.ahead[1:], number+1
 	// The slave may refuse the first piece.
-	if number > 0 && !pr.busy && last.next != nil && pr.r.host.cfg.Background != nil {
+	if number > 0 && !pr.busy && last.next != nil && pr.r.env.Cfg.Background != nil {
 		pr.readAhead(last.next, piecesAhead-len(pr.ahead))
 	}
 	return piece, true
@@ -90,13 +89,13 @@ func (pr *pieceReader) readAhead(from []byte, count int) {
 			return
 		}
 		pr.ahead = append(pr.ahead, pieces...)
-		h.toReplica(pr.r.group, &piecesRead{})
+		h.toReplica(pr.r.env.Group.First(), &piecesRead{})
 	})
 }
 
 // close releases the view, as soon as the background is done with it.
 func (pr *pieceReader) close() {
 	if pr.closed = true; !pr.busy {
-		pr.r.closeView(pr.view)
+		pr.r.env.CloseView(pr.view)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -42,7 +42,7 @@ type incoming struct {
 // later.
 func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 	r := sn.r
-	if c.GetToReplica() != r.id || r.peers.node[c.GetFromReplica()] == "" || r.stopped {
+	if c.GetToReplica() != r.env.ID || r.peers.node[c.GetFromReplica()] == "" || r.env.Stopped {
 		return
 	}
 	if sn.applySplits(c) || int(c.GetOthers()) >= r.rows.served {
@@ -56,7 +56,7 @@ func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 		}
 	}
 	in := sn.incoming
-	in.touched = r.tick
+	in.touched = r.env.Tick
 	if in.parked {
 		in.parked = false
 		r.host.streams.receiving++
@@ -65,15 +65,15 @@ func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 		sn.otherChunk(c, in)
 		return
 	}
-	m, err := in.take(c, r.id)
+	m, err := in.take(c, r.env.ID)
 	if err != nil {
-		r.logger.Warn("rejected a piece of a snapshot; the sender will restart it", "from_replica", in.from, "index", in.index, "error", err)
+		r.env.Logger.Warn("rejected a piece of a snapshot; the sender will restart it", "from_replica", in.from, "index", in.index, "error", err)
 		sn.dropIncoming()
 		sn.acknowledge(c, c.GetNumber(), true)
 		return
 	}
 	sn.stage(c, in)
-	fault.Here(r.host.cfg.Faults, "replica.snapshotStaged")
+	r.env.At("replica.snapshotStaged")
 	if m != nil {
 		sn.complete(m)
 	}
@@ -87,10 +87,10 @@ func (sn *snapshots) otherChunk(c *messages.SnapshotChunk, in *incoming) {
 	switch {
 	case c.GetNumber() < in.written:
 		sn.acknowledge(c, in.written-1, false)
-	case c.GetNumber() > in.next && in.asked != r.tick:
-		in.asked = r.tick // one answer covers all pieces in flight
+	case c.GetNumber() > in.next && in.asked != r.env.Tick:
+		in.asked = r.env.Tick // one answer covers all pieces in flight
 		r.host.sendTo(r.peers.node[in.from], &messages.SnapshotAck{
-			Partition: r.group, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: in.next, Resume: true,
+			Partition: r.env.Group.First(), ToReplica: r.env.ID, Index: in.index, Attempt: in.attempt.number, Number: in.next, Resume: true,
 		})
 	}
 }
@@ -98,12 +98,12 @@ func (sn *snapshots) otherChunk(c *messages.SnapshotChunk, in *incoming) {
 // beginIncoming starts a stream with its first piece; false refuses it.
 func (sn *snapshots) beginIncoming(c *messages.SnapshotChunk) bool {
 	r := sn.r
-	if c.GetNumber() != 0 || c.GetTerm() < r.term || !sn.newest.before(attemptOf(c)) {
+	if c.GetNumber() != 0 || c.GetTerm() < r.env.Term || !sn.newest.before(attemptOf(c)) {
 		return false
 	}
 	sn.dropIncoming()
-	if r.host.streams.receiving >= r.host.cfg.Limits.SnapshotsReceived || r.fails("replica.refuseSnapshot") {
-		r.reached("a snapshot was refused because others came")
+	if r.host.streams.receiving >= r.env.Cfg.Limits.SnapshotsReceived || r.env.Fails("replica.refuseSnapshot") {
+		r.env.Reached("a snapshot was refused because others came")
 		return false
 	}
 	r.host.streams.receiving++
@@ -113,7 +113,7 @@ func (sn *snapshots) beginIncoming(c *messages.SnapshotChunk) bool {
 		r.host.add(sn.clearStaging(), false, nil)
 	}
 	sn.newest = attemptOf(c)
-	sn.incoming = &incoming{from: c.GetFromReplica(), index: c.GetIndex(), attempt: sn.newest, touched: r.tick}
+	sn.incoming = &incoming{from: c.GetFromReplica(), index: c.GetIndex(), attempt: sn.newest, touched: r.env.Tick}
 	return true
 }
 
@@ -126,14 +126,14 @@ func (sn *snapshots) incomingTicked() {
 		return
 	}
 	if in.touched == 0 { // since the restart
-		in.touched = r.tick
+		in.touched = r.env.Tick
 	}
-	idle := r.tick - in.touched
-	if !in.parked && idle > r.host.cfg.Limits.SnapshotStallTicks {
+	idle := r.env.Tick - in.touched
+	if !in.parked && idle > r.env.Cfg.Limits.SnapshotStallTicks {
 		in.parked = true
 		r.host.streams.receiving--
 	}
-	if idle > r.host.cfg.Limits.SnapshotAwayTicks {
+	if idle > r.env.Cfg.Limits.SnapshotAwayTicks {
 		sn.dropIncoming()
 	}
 }
@@ -197,7 +197,7 @@ func (sn *snapshots) complete(m *pb.Message) {
 	sn.incoming = nil
 	r.host.streams.receiving--
 	if !in.installed {
-		r.reached("a snapshot came in vain")
+		r.env.Reached("a snapshot came in vain")
 		// Raft has all of it already, or follows another master.
 		r.host.add(sn.clearStaging(), false, nil)
 	}
@@ -210,7 +210,7 @@ func (sn *snapshots) dropIncoming() {
 	if in == nil {
 		return
 	}
-	r.reached("a snapshot ended before all of it had come")
+	r.env.Reached("a snapshot ended before all of it had come")
 	in.dropped = true
 	in.discardBulk()
 	sn.incoming = nil
@@ -224,7 +224,7 @@ func (sn *snapshots) dropIncoming() {
 func (sn *snapshots) acknowledge(c *messages.SnapshotChunk, number uint64, refused bool) {
 	r := sn.r
 	r.host.sendTo(r.peers.node[c.GetFromReplica()], &messages.SnapshotAck{
-		Partition: r.group, ToReplica: r.id, Index: c.GetIndex(), Attempt: c.GetAttempt(), Number: number, Refused: refused,
+		Partition: r.env.Group.First(), ToReplica: r.env.ID, Index: c.GetIndex(), Attempt: c.GetAttempt(), Number: number, Refused: refused,
 	})
 }
 
@@ -234,37 +234,37 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	r := sn.r
 	in := sn.incoming
 	meta := s.GetMetadata()
-	invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(), "raft installs a snapshot at %d that was not received", meta.GetIndex())
+	shared.Invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(), "raft installs a snapshot at %d that was not received", meta.GetIndex())
 	rowsFrom, rowsTo := r.rows.span(r.rows.base.GetGeneration())
-	logFrom, logTo := rows.LogSpan(r.group)
+	logFrom, logTo := rows.LogSpan(r.env.Group.First())
 	base := withConfState(proto.CloneOf(in.applied), meta.GetConfState())
 	base.Generation = r.rows.staging()
 	ops = append(ops,
 		rows.Op{Kind: rows.DeleteRange, Key: rowsFrom, Value: rowsTo},
 		rows.Op{Kind: rows.DeleteRange, Key: logFrom, Value: logTo},
-		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(r.group, rows.MetaIncoming)},
-		rows.PutMessage(rows.MetaKey(r.group, rows.MetaApplied), base),
-		rows.PutMessage(rows.MetaKey(r.group, rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
+		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(r.env.Group.First(), rows.MetaIncoming)},
+		rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaApplied), base),
+		rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
 	if count := rows.Count(base); count < r.rows.served {
-		r.reached("a snapshot skipped a split")
-		row := r.replicaRow(r.group, base)
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaReplica), row))
+		r.env.Reached("a snapshot skipped a split")
+		row := r.replicaRow(r.env.Group.First(), base)
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaReplica), row))
 		r.keepOnly(count)
 		r.reportResized(&Resized{Row: row})
 	}
 	err := r.log.ApplySnapshot(s)
-	invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
+	shared.Invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
 	r.log.measure()
 	r.log.kept, r.log.floor = nil, entryID{meta.GetIndex(), meta.GetTerm()}
 	r.lastIndex, r.applied = meta.GetIndex(), meta.GetIndex()
-	r.rows, r.effectsAt = newRowWriter(r, base), r.host.cfg.Steady()
+	r.rows, r.effectsAt = newRowWriter(r, base), r.env.Cfg.Steady()
 	r.configureFrom(base, meta.GetConfState())
 	r.setWritten(meta.GetIndex(), meta.GetTerm(), meta.GetConfState())
 	r.conf.changes = nil
 	r.configured()
 	in.installed = true
-	r.observe(EventSnapshot, meta.GetIndex(), "", "")
-	fault.Here(r.host.cfg.Faults, "replica.snapshotInstall")
+	r.env.Observe(EventSnapshot, meta.GetIndex(), "", "")
+	r.env.At("replica.snapshotInstall")
 	return ops
 }
 
@@ -272,17 +272,17 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 // it. Other rows in the next generation are removed; no third generation can have rows.
 func (sn *snapshots) resumeIncoming() error {
 	r := sn.r
-	row, key := &messages.IncomingRow{}, rows.MetaKey(r.group, rows.MetaIncoming)
-	value, found, err := r.host.cfg.Store.Get(key)
+	row, key := &messages.IncomingRow{}, rows.MetaKey(r.env.Group.First(), rows.MetaIncoming)
+	value, found, err := r.env.Cfg.Store.Get(key)
 	if err != nil {
-		return fmt.Errorf("partition %d: read the progress of a snapshot: %w", r.group, err)
+		return fmt.Errorf("group %d: read the progress of a snapshot: %w", r.env.Group, err)
 	}
 	if found {
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("incoming row", key, err)
 		}
 		if row.GetGeneration() == r.rows.staging() {
-			r.reached("a replica started in the middle of a snapshot")
+			r.env.Reached("a replica started in the middle of a snapshot")
 			sn.newest = attempt{row.GetTerm(), row.GetAttempt()}
 			sn.incoming = &incoming{
 				from: row.GetFromReplica(), index: row.GetIndex(), attempt: sn.newest, next: row.GetNext(), written: row.GetNext(),
@@ -298,7 +298,7 @@ func (sn *snapshots) resumeIncoming() error {
 func (sn *snapshots) sweep(left bool) error {
 	r := sn.r
 	from, to := r.rows.span(r.rows.staging())
-	err := r.host.cfg.Store.Scan(from, to, func([]byte, []byte) error {
+	err := r.env.Cfg.Store.Scan(from, to, func([]byte, []byte) error {
 		left = true
 		return rows.ErrStop
 	})
@@ -307,7 +307,7 @@ func (sn *snapshots) sweep(left bool) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("partition %d: look for rows of an unfinished snapshot: %w", r.group, err)
+		return fmt.Errorf("group %d: look for rows of an unfinished snapshot: %w", r.env.Group, err)
 	}
 	return nil
 }

@@ -9,7 +9,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -63,23 +62,23 @@ func (sn *snapshots) start(m *pb.Message) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return // already in progress
 	}
-	if r.unreachable(m.GetTo()) || r.spares(m.GetTo()) || r.host.streams.sending >= r.host.cfg.Limits.SnapshotsSent || r.fails("replica.beginSnapshot") {
-		r.reached("a snapshot had to wait for its turn")
+	if r.unreachable(m.GetTo()) || r.spares(m.GetTo()) || r.host.streams.sending >= r.env.Cfg.Limits.SnapshotsSent || r.env.Fails("replica.beginSnapshot") {
+		r.env.Reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
 		r.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return
 	}
-	view := r.host.cfg.Store.Snapshot()
+	view := r.env.Cfg.Store.Snapshot()
 	applied, err := r.appliedIn(view)
 	if err != nil {
-		r.logger.Error("cannot send a snapshot; raft will retry", "to_replica", m.GetTo(), "error", err)
-		r.closeView(view)
+		r.env.Logger.Error("cannot send a snapshot; raft will retry", "to_replica", m.GetTo(), "error", err)
+		r.env.CloseView(view)
 		r.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return
 	}
 	if !slices.Contains(members(confStateOf(applied)), m.GetTo()) {
 		// An entry that is not in the rows yet added it, so it would not accept them.
-		r.closeView(view)
+		r.env.CloseView(view)
 		r.rows.flush()
 		r.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return
@@ -87,11 +86,11 @@ func (sn *snapshots) start(m *pb.Message) {
 	m.Snapshot = &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
 		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: confStateOf(applied),
 	}}
-	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), r.group))
+	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), r.env.Group.First()))
 	sn.attempts++
 	o := &outgoing{
 		to: m.GetTo(), reader: newPieceReader(r, view, applied), message: m, applied: applied, marks: []mark{{from: from}},
-		began: r.tick, touched: r.tick, attempt: sn.attempts,
+		began: r.env.Tick, touched: r.env.Tick, attempt: sn.attempts,
 	}
 	sn.outgoing[o.to] = o
 	r.host.streams.sending++
@@ -100,7 +99,7 @@ func (sn *snapshots) start(m *pb.Message) {
 }
 
 func (r *Replica) appliedIn(view rows.Snapshot) (*messages.AppliedRow, error) {
-	key := rows.MetaKey(r.group, rows.MetaApplied)
+	key := rows.MetaKey(r.env.Group.First(), rows.MetaApplied)
 	value, found, err := view.Get(key)
 	if err != nil {
 		return nil, fmt.Errorf("read the applied row: %w", err)
@@ -110,12 +109,6 @@ func (r *Replica) appliedIn(view rows.Snapshot) (*messages.AppliedRow, error) {
 		return nil, rows.Corrupt("applied row", key, err)
 	}
 	return applied, nil
-}
-
-func (r *Replica) closeView(v rows.Snapshot) {
-	if err := v.Close(); err != nil {
-		r.logger.Warn("close a view of the store", "error", err)
-	}
 }
 
 // dropOutgoing ends a snapshot in progress; false means there was none.
@@ -137,9 +130,9 @@ func (sn *snapshots) failOutgoing(to uint64) {
 	r := sn.r
 	delete(sn.trailing, to)
 	if sn.dropOutgoing(to) {
-		r.reached("a snapshot was aborted")
+		r.env.Reached("a snapshot was aborted")
 		r.rn.ReportSnapshot(to, raft.SnapshotFailure)
-		r.wake()
+		r.env.Wake()
 	}
 }
 
@@ -161,11 +154,11 @@ func (sn *snapshots) resumeOutgoing(to uint64) {
 		return
 	}
 	if o.away {
-		r.reached("a snapshot went on over a new link")
+		r.env.Reached("a snapshot went on over a new link")
 		o.away = false
 		r.host.streams.sending++
 	}
-	o.touched = r.tick
+	o.touched = r.env.Tick
 	o.rewind()
 	sn.sendPieces(o)
 }
@@ -178,11 +171,11 @@ const piecesAtOnce = 2
 // goes alone: a slave that cannot take a snapshot now refuses it.
 func (sn *snapshots) sendPieces(o *outgoing) {
 	r := sn.r
-	window := uint64(r.host.cfg.Limits.SnapshotWindow)
+	window := uint64(r.env.Cfg.Limits.SnapshotWindow)
 	if o.acked == 0 {
 		window = 1
 	}
-	if o.sent != r.tick {
+	if o.sent != r.env.Tick {
 		o.spent = 0
 	}
 	for range piecesAtOnce {
@@ -195,16 +188,16 @@ func (sn *snapshots) sendPieces(o *outgoing) {
 		}
 		piece, err := sn.piece(o, read)
 		if err != nil {
-			r.logger.Error("cannot read the rows for a snapshot; raft will retry", "to_replica", o.to, "error", err)
+			r.env.Logger.Error("cannot read the rows for a snapshot; raft will retry", "to_replica", o.to, "error", err)
 			sn.failOutgoing(o.to)
 			return
 		}
 		o.next++
-		o.sent = r.tick
+		o.sent = r.env.Tick
 		o.spent += read.size
 		o.bytes += uint64(read.size)
 		r.host.streams.left -= read.size
-		fault.Here(r.host.cfg.Faults, "replica.snapshotPiece")
+		r.env.At("replica.snapshotPiece")
 		r.host.sendTo(r.peers.node[o.to], piece)
 	}
 }
@@ -221,10 +214,10 @@ func (sn *snapshots) sendAll() {
 // excess counts for the next ticks.
 func (sn *snapshots) maySpend(o *outgoing) bool {
 	r := sn.r
-	s, limits := &r.host.streams, r.host.cfg.Limits
+	s, limits := &r.host.streams, r.env.Cfg.Limits
 	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
-	if s.refilled < r.tick {
-		s.refilled = r.tick
+	if s.refilled < r.env.Tick {
+		s.refilled = r.env.Tick
 		s.left = min(s.left+perTick, perTick)
 	}
 	return s.left > 0 && o.spent <= perTick/max(1, s.sending)
@@ -238,7 +231,7 @@ func (sn *snapshots) piece(o *outgoing, read pieceRows) (c *messages.SnapshotChu
 		return nil, read.err
 	}
 	c = &messages.SnapshotChunk{
-		Partition: r.group, FromReplica: r.id, ToReplica: o.to, Term: o.message.GetTerm(),
+		Partition: r.env.Group.First(), FromReplica: r.env.ID, ToReplica: o.to, Term: o.message.GetTerm(),
 		Index: o.index(), Attempt: o.attempt, Number: o.next, Others: uint32(len(o.applied.GetOthers())),
 		Rows: read.rows, Checksum: read.checksum,
 	}
@@ -275,23 +268,23 @@ func (sn *snapshots) acknowledged(a *messages.SnapshotAck) {
 		if a.GetNumber() > o.read() {
 			return // about pieces that were never read
 		}
-		r.reached("a snapshot went on after pieces were lost")
-		r.logger.Info("resuming a snapshot", "to_replica", o.to, "node", r.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
+		r.env.Reached("a snapshot went on after pieces were lost")
+		r.env.Logger.Info("resuming a snapshot", "to_replica", o.to, "node", r.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
 		o.acked, o.next = a.GetNumber(), a.GetNumber()
 	case a.GetNumber() < o.acked || a.GetNumber() >= o.read():
 		return // a repeated answer
 	default:
-		o.acked, o.touched = a.GetNumber()+1, r.tick
+		o.acked, o.touched = a.GetNumber()+1, r.env.Tick
 		o.next = max(o.next, o.acked)
 	}
 	if o.pieces > 0 && o.acked == o.pieces {
-		r.logger.Info("snapshot sent", "to_replica", o.to, "node", r.peers.node[o.to], "index", o.index(), "pieces", o.pieces,
-			"rows", o.marks[o.pieces].rows, "took", time.Duration(r.tick-o.began)*r.host.cfg.Limits.Tick)
-		r.at("replica.snapshotSent")
+		r.env.Logger.Info("snapshot sent", "to_replica", o.to, "node", r.peers.node[o.to], "index", o.index(), "pieces", o.pieces,
+			"rows", o.marks[o.pieces].rows, "took", time.Duration(r.env.Tick-o.began)*r.env.Cfg.Limits.Tick)
+		r.env.At("replica.snapshotSent")
 		r.rn.ReportSnapshot(o.to, raft.SnapshotFinish)
 		sn.dropOutgoing(o.to)
-		sn.trailing[o.to] = &trailing{match: o.index(), until: r.lastIndex, touched: r.tick}
-		r.wake()
+		sn.trailing[o.to] = &trailing{match: o.index(), until: r.lastIndex, touched: r.env.Tick}
+		r.env.Wake()
 		return
 	}
 	sn.sendPieces(o)
@@ -312,9 +305,9 @@ func (sn *snapshots) trailed(id uint64) {
 	t := sn.trailing[id]
 	match := r.rn.Status().Progress[id].Match
 	if match > t.match {
-		t.match, t.touched = match, r.tick
+		t.match, t.touched = match, r.env.Tick
 	}
-	if t.match >= t.until || r.tick-t.touched > r.host.cfg.Limits.SnapshotStallTicks {
+	if t.match >= t.until || r.env.Tick-t.touched > r.env.Cfg.Limits.SnapshotStallTicks {
 		delete(sn.trailing, id)
 	}
 }

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -22,21 +21,21 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.arena.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
 	}
 	done := &appended{r: r, staged: &stagedPiece{of: in, number: c.GetNumber()}}
-	if most := uint64(h.cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/8 {
+	if most := uint64(h.node.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/8 {
 		if in.bulk == nil {
-			in.bulk = rows.NewBulk(h.cfg.Store)
+			in.bulk = rows.NewBulk(h.node.Cfg.Store)
 		}
 		if in.next%most != 0 && !c.GetLast() {
 			in.bulk.Add(ops, h.notify(&passDone{dones: []*appended{done}}))
 			return
 		}
-		r.reached("a snapshot was written in bulk")
+		r.env.Reached("a snapshot was written in bulk")
 		in.bulk.Add(ops, h.notify(&passDone{}))
 		h.submitBulk(in.bulk)
 		in.bulk, ops = nil, nil
 	}
 	if !c.GetLast() { // the last piece is installed or dropped at once
-		ops = append(ops, rows.PutMessage(rows.MetaKey(r.group, rows.MetaIncoming), &messages.IncomingRow{
+		ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaIncoming), &messages.IncomingRow{
 			FromReplica: in.from, Term: in.attempt.term, Index: in.index, Attempt: in.attempt.number,
 			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: r.rows.staging(),
 		}))
@@ -56,12 +55,12 @@ func (in *incoming) discardBulk() {
 func (sn *snapshots) clearStaging() []rows.Op {
 	r := sn.r
 	from, to := r.rows.span(r.rows.staging())
-	if fault.Planted(r.host.cfg.Faults, "snapshot-mixed") {
+	if r.env.Planted("snapshot-mixed") {
 		to = from
 	}
 	return []rows.Op{
 		{Kind: rows.DeleteRange, Key: from, Value: to},
-		{Kind: rows.Delete, Key: rows.MetaKey(r.group, rows.MetaIncoming)},
+		{Kind: rows.Delete, Key: rows.MetaKey(r.env.Group.First(), rows.MetaIncoming)},
 	}
 }
 
@@ -73,7 +72,7 @@ func (sn *snapshots) pieceWritten(p *stagedPiece) {
 	in.written = max(in.written, p.number+1)
 	if !in.dropped {
 		r.host.sendTo(r.peers.node[in.from], &messages.SnapshotAck{
-			Partition: r.group, ToReplica: r.id, Index: in.index, Attempt: in.attempt.number, Number: p.number,
+			Partition: r.env.Group.First(), ToReplica: r.env.ID, Index: in.index, Attempt: in.attempt.number, Number: p.number,
 		})
 	}
 }

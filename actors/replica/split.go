@@ -6,7 +6,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -70,14 +69,14 @@ func (r *Replica) advanceSplit() {
 		return
 	case !m.mode.Is(mode.Draining):
 		m.mode.Set(mode.Draining, true)
-		m.drainUntil = r.tick + r.host.cfg.Limits.TransferTicks
-		r.observe(EventSplit, r.lastIndex, "", "drain")
+		m.drainUntil = r.env.Tick + r.env.Cfg.Limits.TransferTicks
+		r.env.Observe(EventSplit, r.lastIndex, "", "drain")
 	}
-	if r.tick+r.host.cfg.Limits.TransferTicks >= m.drainUntil+drainTicks {
+	if r.env.Tick+r.env.Cfg.Limits.TransferTicks >= m.drainUntil+drainTicks {
 		m.returnTurns()
 	}
-	undrained := fault.Planted(r.host.cfg.Faults, "split-undrained")
-	if m.requests > 0 && r.tick < m.drainUntil && !undrained {
+	undrained := r.env.Planted("split-undrained")
+	if m.requests > 0 && r.env.Tick < m.drainUntil && !undrained {
 		return
 	}
 	if r.ready(); r.master != m { // lastIndex is exact only when raft has nothing pending
@@ -97,7 +96,7 @@ func (r *Replica) advanceSplit() {
 	}
 	if b := (&batch{entry: entry}); m.proposeBatch(b) {
 		m.moves.changeAt = b.index
-		r.observe(EventSplit, b.index, "", "propose")
+		r.env.Observe(EventSplit, b.index, "", "propose")
 	}
 }
 
@@ -115,9 +114,9 @@ func (w *rowWriter) noteSplit(c *committed) {
 	r.withConfiguration(s.conf)
 	w.splits = append(w.splits, s)
 	r.snapshots.dropIncoming()
-	r.keepOnly(int(starts[0] - r.group))
-	r.observe(EventSplit, s.index, "", "apply")
-	r.wake()
+	r.keepOnly(int(starts[0] - r.env.Group.First()))
+	r.env.Observe(EventSplit, s.index, "", "apply")
+	r.env.Wake()
 }
 
 // keepOnly stops serving all but the first partitions.
@@ -127,9 +126,9 @@ func (r *Replica) keepOnly(count int) {
 	r.events.drop(true)
 	r.stale.readers.dropAll()
 	if r.master != nil {
-		r.observeEach(moved, EventSlave, r.applied, "")
+		r.env.ObserveEach(count, count+len(moved), EventSlave, r.applied, "")
 	}
-	r.host.toParent(&call.MasterChanged{Partition: moved[0].number, Others: len(moved) - 1, Term: r.term})
+	r.env.ToParent(&call.MasterChanged{Partition: moved[0].number, Others: len(moved) - 1, Term: r.env.Term})
 }
 
 // split removes the moved partitions from the applied row of the oldest split. It returns the
@@ -142,24 +141,24 @@ func (w *rowWriter) split() (ops []rows.Op, done *Resized) {
 	whole.Splits = append(whole.Splits, &messages.LogSplit{
 		Index: s.index, Term: whole.GetTerm(), First: s.starts[0], Last: w.partitions[len(w.partitions)-1].number,
 	})
-	term := (r.term/splitTerms + 1) * splitTerms
-	if fault.Planted(r.host.cfg.Faults, "split-term-reset") {
+	term := (r.env.Term/splitTerms + 1) * splitTerms
+	if r.env.Planted("split-term-reset") {
 		term = 0
 	}
 	done = &Resized{Master: r.role == raft.StateLeader}
 	for _, start := range slices.Backward(s.starts) {
-		offset := start - r.group
+		offset := start - r.env.Group.First()
 		applied := rows.Standalone(whole, w.partitions[offset].base)
 		applied.Others, whole.Others, w.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], w.partitions[:offset]
-		if fault.Planted(r.host.cfg.Faults, "split-late-clock") {
+		if r.env.Planted("split-late-clock") {
 			applied.Time = r.now()
 		}
 		row := r.replicaRow(start, applied)
 		ops, done.Created = append(ops, creation(row, term, applied)...), append(done.Created, row)
 	}
-	done.Row = r.replicaRow(r.group, whole)
-	own := []rows.Op{rows.PutMessage(rows.MetaKey(r.group, rows.MetaReplica), done.Row)}
-	if fault.Planted(r.host.cfg.Faults, "split-torn") {
+	done.Row = r.replicaRow(r.env.Group.First(), whole)
+	own := []rows.Op{rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaReplica), done.Row)}
+	if r.env.Planted("split-torn") {
 		r.host.add(ops, false, nil)
 		r.host.submit()
 		return own, done
@@ -169,7 +168,7 @@ func (w *rowWriter) split() (ops []rows.Op, done *Resized) {
 
 // replicaRow describes a replica with this one's ID.
 func (r *Replica) replicaRow(group uint64, a *messages.AppliedRow) *messages.ReplicaRow {
-	return &messages.ReplicaRow{Partition: group, ReplicaId: r.id, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
+	return &messages.ReplicaRow{Partition: group, ReplicaId: r.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
 }
 
 // reportResized informs the node once the current write is done, even if the replica has
@@ -177,9 +176,9 @@ func (r *Replica) replicaRow(group uint64, a *messages.AppliedRow) *messages.Rep
 func (r *Replica) reportResized(m *Resized) {
 	r.host.add(nil, false, &appended{then: func() {
 		if len(m.Created) > 0 {
-			r.observe(EventSplit, r.applied, "", "write")
+			r.env.Observe(EventSplit, r.applied, "", "write")
 		}
-		r.host.toParent(m)
+		r.env.ToParent(m)
 	}})
 }
 
@@ -193,11 +192,11 @@ func (sn *snapshots) applySplits(c *messages.SnapshotChunk) bool {
 	}
 	for _, s := range slices.Concat(c.GetSplits(), c.GetApplied().GetSplits()) {
 		if term, err := r.log.Term(s.GetIndex()); s.GetIndex() <= r.applied || err != nil || term != s.GetTerm() ||
-			fault.Planted(r.host.cfg.Faults, "split-skipped") {
+			r.env.Planted("split-skipped") {
 			continue
 		}
-		r.reached("a snapshot waited for a split")
-		r.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(r.id), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
+		r.env.Reached("a snapshot waited for a split")
+		r.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(r.env.ID), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
 		return true
 	}
 	return len(r.rows.splits) > 0

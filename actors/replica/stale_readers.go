@@ -74,7 +74,7 @@ func (rs *staleReaders) run(rd *staleRead) {
 // activate makes the reader of an actor from its committed state.
 func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader, *messages.Reply) {
 	r := rs.s.r
-	b := r.host.cfg.Behaviors[id.Kind]
+	b := r.env.Cfg.Behaviors[id.Kind]
 	row, err := pt.actor(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
@@ -87,7 +87,7 @@ func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	for rs.pool.Len() >= r.forAll(r.host.cfg.Limits.Readers) {
+	for rs.pool.Len() >= r.forAll(r.env.Cfg.Limits.Readers) {
 		oldest, ok := rs.pool.LeastRecent()
 		if !ok {
 			break
@@ -118,22 +118,22 @@ func (rs *staleReaders) start(a *staleReader) {
 		}
 		rs.queued--
 		rs.s.waiting = append(rs.s.waiting, rd)
-		r.wake()
+		r.env.Wake()
 		return true
 	})
 	if len(a.queue) == 0 {
-		rs.pool.Idle(a, r.host.cfg.Steady())
+		rs.pool.Idle(a, r.env.Cfg.Steady())
 		return
 	}
 	run := &readRun{reader: a, reads: a.queue, index: r.applied, fresh: rs.s.fresh}
-	run.Start, run.Now, run.Seed = a.start, time.Unix(0, r.now()), r.host.cfg.Rand.Uint64()
+	run.Start, run.Now, run.Seed = a.start, time.Unix(0, r.now()), r.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
 		run.Turns[i].Request, run.Turns[i].Span = turns.Request{Method: rd.method, Payload: rd.req.Call.GetPayload()}, rd.req.Span
 	}
 	a.queue, a.start, a.running = nil, nil, run
-	rs.pool.Start(a, r.tick)
-	r.host.turns.Run(&a.Activation, run, r.pid)
+	rs.pool.Start(a, r.env.Tick)
+	r.host.turns.Run(&a.Activation, run, r.env.PID)
 }
 
 // readsDone takes what a reader answered.
@@ -162,7 +162,7 @@ func (r *Replica) readsDone(run *readRun) {
 	}
 	rs.start(a)
 	if a.running == nil {
-		rs.pool.Idle(a, r.host.cfg.Steady())
+		rs.pool.Idle(a, r.env.Cfg.Steady())
 	}
 }
 
@@ -175,19 +175,19 @@ func (rs *staleReaders) end(a *staleReader) {
 // again retries a query, or leaves it to the master.
 func (rs *staleReaders) again(rd *staleRead) {
 	rd.tries++
-	if rd.tries > readTries || rs.s.r.stopped {
+	if rd.tries > readTries || rs.s.r.env.Stopped {
 		rs.s.notMaster(rd)
 		return
 	}
 	rs.s.waiting = append(rs.s.waiting, rd)
-	rs.s.r.wake()
+	rs.s.r.env.Wake()
 }
 
 func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 	if t.Panic != nil {
 		text := fmt.Sprint(t.Panic.Value)
-		rs.s.r.logger.Error("handler panicked in a query", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
-		rs.s.r.observe(EventPanic, 0, a.ID.String(), text)
+		rs.s.r.env.Logger.Error("handler panicked in a query", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
+		rs.s.r.env.Observe(EventPanic, 0, a.ID.String(), text)
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax))}
 	}
 	if t.Err != nil {
@@ -239,7 +239,7 @@ func (rs *staleReaders) dropAll() {
 	for _, a := range rs.pool.Sorted() {
 		rs.drop(a)
 	}
-	if rs.s.r.stopped {
+	if rs.s.r.env.Stopped {
 		for _, a := range slices.Clone(rs.pool.Running()) {
 			for _, rd := range rs.abort(a) {
 				rs.s.notMaster(rd)
@@ -252,19 +252,19 @@ func (rs *staleReaders) dropAll() {
 // time limit.
 func (rs *staleReaders) ticked() {
 	r := rs.s.r
-	limits := &r.host.cfg.Limits
+	limits := &r.env.Cfg.Limits
 	for _, a := range slices.Clone(rs.pool.Running()) {
 		run, limit := a.running, turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
 		if run.Begun() {
 			run.Yield()
 		}
-		if a.Ran(&run.Batch, r.tick) <= limit {
+		if a.Ran(&run.Batch, r.env.Tick) <= limit {
 			continue
 		}
 		culprit := run.Current()
 		name := run.Turns[culprit].Name()
-		r.logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
-		r.observe(EventOverstay, 0, a.ID.String(), "")
+		r.env.Logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
+		r.env.Observe(EventOverstay, 0, a.ID.String(), "")
 		for i, rd := range rs.abort(a) {
 			if i != culprit {
 				rs.again(rd)

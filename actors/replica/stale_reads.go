@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -84,9 +84,9 @@ func (a *ageClock) now(clock, steady int64) (now int64, leapt bool) {
 }
 
 func (s *staleReads) now() int64 {
-	now, leapt := s.ages.now(s.r.host.cfg.Clock(), s.r.host.cfg.Steady())
+	now, leapt := s.ages.now(s.r.env.Cfg.Clock(), s.r.env.Cfg.Steady())
 	if leapt {
-		s.r.reached("a clock leapt ahead under a copy that counts ages")
+		s.r.env.Reached("a clock leapt ahead under a copy that counts ages")
 	}
 	s.seen = now
 	return now
@@ -103,7 +103,7 @@ func takesStale(c *messages.Call) bool {
 // take accepts a request if this replica may answer it. False: only a master may.
 func (s *staleReads) take(req *call.Request) bool {
 	c := req.Call
-	if !takesStale(c) || s.r.stopped {
+	if !takesStale(c) || s.r.env.Stopped {
 		return false
 	}
 	rd := &staleRead{req: req}
@@ -113,18 +113,18 @@ func (s *staleReads) take(req *call.Request) bool {
 			return true
 		}
 	} else {
-		_, method, problem := s.r.method(c)
+		_, method, problem := s.r.env.Method(c)
 		if problem != nil || method == nil || !method.Query {
 			return false // left to the master
 		}
 		rd.method = method
 	}
-	if len(s.waiting)+s.readers.queued >= s.r.forAll(s.r.host.cfg.Limits.QueuedRequests) {
+	if len(s.waiting)+s.readers.queued >= s.r.forAll(s.r.env.Cfg.Limits.QueuedRequests) {
 		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
 		return true
 	}
 	if req.Span == nil { // else the master has started one
-		s.r.trace(req)
+		s.r.env.Trace(req)
 	}
 	rd.since = s.now()
 	rd.slept = s.ages.slept
@@ -133,9 +133,9 @@ func (s *staleReads) take(req *call.Request) bool {
 		timeout = int64(ms) * 1e6
 	}
 	// Shortly before the caller's own timeout, because this error is more specific.
-	rd.until = s.r.host.cfg.Steady() + timeout - min(timeout/2, 2*int64(s.r.host.cfg.Limits.Tick))
+	rd.until = s.r.env.Cfg.Steady() + timeout - min(timeout/2, 2*int64(s.r.env.Cfg.Limits.Tick))
 	s.waiting = append(s.waiting, rd)
-	s.r.wake()
+	s.r.env.Wake()
 	return true
 }
 
@@ -168,7 +168,7 @@ func (s *staleReads) work() {
 
 // settle records that the state has reached the confirmed index.
 func (s *staleReads) settle() {
-	guessed := s.asked != 0 && fault.Planted(s.r.host.cfg.Faults, "slave-unconfirmed")
+	guessed := s.asked != 0 && s.r.env.Planted("slave-unconfirmed")
 	if (s.isConfirmed || guessed) && s.r.applied >= s.index {
 		s.fresh = max(s.fresh, s.asked)
 		s.forgetQuestion()
@@ -185,11 +185,11 @@ func (s *staleReads) loaded() bool { return s.r.host.acked >= s.loadedAt }
 
 func (s *staleReads) ask() {
 	if s.nonce == 0 {
-		s.nonce = s.r.host.cfg.Rand.Uint64() | 1
+		s.nonce = s.r.env.Cfg.Rand.Uint64() | 1
 	}
 	s.context++
-	s.asked, s.askedAt, s.isConfirmed = s.now(), s.r.tick, false
-	if !s.r.fails("replica.loseSlaveQuestion") {
+	s.asked, s.askedAt, s.isConfirmed = s.now(), s.r.env.Tick, false
+	if !s.r.env.Fails("replica.loseSlaveQuestion") {
 		name := s.name()
 		s.r.onceSettled(func() { s.r.rn.ReadIndex(name) })
 	}
@@ -198,7 +198,7 @@ func (s *staleReads) ask() {
 
 // name is longer than that of a master's check, so the two cannot be confused.
 func (s *staleReads) name() []byte {
-	b := binary.BigEndian.AppendUint64(nil, s.r.id)
+	b := binary.BigEndian.AppendUint64(nil, s.r.env.ID)
 	b = binary.BigEndian.AppendUint64(b, s.nonce)
 	return binary.BigEndian.AppendUint64(b, s.context)
 }
@@ -210,7 +210,7 @@ func (s *staleReads) confirmed(context string, index uint64) bool {
 	}
 	if s.asked != 0 && context == string(s.name()) {
 		s.isConfirmed, s.index = true, index
-		s.r.wake()
+		s.r.env.Wake()
 	}
 	return true
 }
@@ -219,7 +219,7 @@ func (s *staleReads) confirmed(context string, index uint64) bool {
 // that just lost its majority still knows the age of its state.
 func (s *staleReads) learned(asked int64, index uint64) {
 	if s.asked == 0 && asked <= s.seen {
-		s.asked, s.askedAt, s.isConfirmed, s.index = asked, s.r.tick, true, index
+		s.asked, s.askedAt, s.isConfirmed, s.index = asked, s.r.env.Tick, true, index
 		s.settle()
 	}
 }
@@ -228,7 +228,7 @@ func (s *staleReads) learned(asked int64, index uint64) {
 func (s *staleReads) applied() {
 	s.readers.applied()
 	if len(s.waiting) > 0 {
-		s.r.wake()
+		s.r.env.Wake()
 	}
 }
 
@@ -244,23 +244,23 @@ func (s *staleReads) replaced() {
 // messages get lost.
 func (s *staleReads) ticked() {
 	s.readers.ticked()
-	if s.asked != 0 && !s.isConfirmed && s.r.tick-s.askedAt > 10 {
+	if s.asked != 0 && !s.isConfirmed && s.r.env.Tick-s.askedAt > 10 {
 		s.forgetQuestion()
 	}
 	// After the majority is lost, it is too late to ask. Each partition has its own tick
 	// for this.
-	if (s.r.tick+s.r.group)%s.r.host.cfg.Limits.AgeTicks == 0 && s.asked == 0 && s.r.lead != 0 {
+	if s.r.env.Every(s.r.env.Cfg.Limits.AgeTicks) && s.asked == 0 && s.r.lead != 0 {
 		s.ask()
 	}
 	if len(s.waiting) == 0 {
 		return
 	}
-	now := s.r.host.cfg.Steady()
+	now := s.r.env.Cfg.Steady()
 	s.waiting = slices.DeleteFunc(s.waiting, func(rd *staleRead) bool {
 		if now < rd.until && !rd.req.Answered() {
 			return false
 		}
-		s.r.reached("a copy did not learn in time how old its state is")
+		s.r.env.Reached("a copy did not learn in time how old its state is")
 		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: s.why(rd)}, 0, 0)
 		return true
 	})
@@ -291,7 +291,7 @@ func (s *staleReads) run(rd *staleRead) {
 // answer replies with what a state showed: that of an index, confirmed by a check that
 // started at fresh.
 func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
-	reply.Partition, reply.Term = s.r.numberOf(rd.req), s.r.term
+	reply.Partition, reply.Term = s.r.env.PartitionOf(rd.req), s.r.env.Term
 	if index != 0 {
 		now := s.now()
 		if leap := s.ages.slept - rd.slept; leap > 0 && rd.req.Call.GetMaxLagMs() > 0 {
@@ -303,10 +303,10 @@ func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, 
 		reply.Index = index
 		reply.LagMs = uint32(min(max((now-fresh)/1e6, 0), 1<<31))
 	}
-	if lead := s.r.leader(); lead != s.r.host.cfg.NodeID || index != 0 {
+	if lead := s.r.leader(); lead != s.r.env.Cfg.NodeID || index != 0 {
 		reply.MasterNode = lead // the master's own view of itself may be outdated
 	}
-	endTrace(rd.req, reply)
+	shared.EndTrace(rd.req, reply)
 	rd.req.Answer(reply)
 }
 

@@ -50,12 +50,12 @@ func (m *master) awaitsState(a *activation) bool {
 	if a.stored != nil {
 		return !a.stored.done
 	}
-	if m.r.host.cfg.Background == nil || m.requests <= 1 || m.rows.get(a.ID) != nil {
+	if m.r.env.Cfg.Background == nil || m.requests <= 1 || m.rows.get(a.ID) != nil {
 		return false
 	}
 	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.space(), a.ID)}
 	m.stateReads.waiting = append(m.stateReads.waiting, a.stored)
-	m.r.wake()
+	m.r.env.Wake()
 	return true
 }
 
@@ -70,7 +70,7 @@ func (m *master) takeState(a *activation) (*messages.ActorRow, error) {
 
 // readStates starts the waiting reads.
 func (m *master) readStates() {
-	s, cfg, replica := &m.stateReads, &m.r.host.cfg, m.r.pid
+	s, cfg, replica := &m.stateReads, &m.r.env.Cfg, m.r.env.PID
 	for ; len(s.waiting) > 0 && s.running < stateBatchesMax; s.running++ {
 		n := min(len(s.waiting), statesPerBatch)
 		batch := &statesRead{master: m, generation: m.generation, reads: slices.Clone(s.waiting[:n])}
@@ -88,7 +88,7 @@ func (m *master) readStates() {
 func (r *Replica) statesRead(batch *statesRead) {
 	m := batch.master
 	if r.master != m || batch.generation != m.generation {
-		r.reached("states were read after their mastership")
+		r.env.Reached("states were read after their mastership")
 		return
 	}
 	m.stateReads.running--

@@ -9,7 +9,7 @@ import (
 
 // slowReads is a group whose master has stored, inactive actors, and a disk that reads on demand.
 type slowReads struct {
-	*group
+	*testGroup
 	pending []func()
 	// replies are those to two commands for each actor.
 	replies map[string][]func() *messages.Reply
@@ -17,7 +17,7 @@ type slowReads struct {
 
 func newSlowReads(t *testing.T, count int) *slowReads {
 	t.Helper()
-	s := &slowReads{group: newGroup(t, 3, 3, Limits{}), replies: map[string][]func() *messages.Reply{}}
+	s := &slowReads{testGroup: newGroup(t, 3, 3, Limits{}), replies: map[string][]func() *messages.Reply{}}
 	for i := range count {
 		s.add(fmt.Sprint(i))
 	}
@@ -27,7 +27,7 @@ func newSlowReads(t *testing.T, count int) *slowReads {
 		r.master.passivate(a)
 	}
 	s.add("active")
-	r.host.cfg.Background = func(f func()) { s.pending = append(s.pending, f) }
+	r.env.Cfg.Background = func(f func()) { s.pending = append(s.pending, f) }
 	s.call(t, "active") // a lone request would read on the loop
 	for i := range 2 * count {
 		key := fmt.Sprint(i % count)

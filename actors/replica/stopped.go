@@ -164,8 +164,7 @@ func (c *Shelved) advance(entries []*ShelvedEntry, count int) (over *shelvedChan
 	}()
 	base := proto.CloneOf(c.Applied)
 	base.Others = base.GetOthers()[:count-1]
-	r := &Replica{host: &Host{cfg: Config{Store: c.store, Limits: Limits{}.withDefaults()}}, group: c.Partition}
-	r.own()
+	r := newReplica(NewHost(Config{Store: c.store}), &messages.ReplicaRow{Partition: c.Partition})
 	r.rows = newRowWriter(r, base)
 	changes := newGroupChanges(&r.rows)
 	next = changes.next

@@ -43,7 +43,7 @@ func (l storedLog) Entries(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 	if from >= first || from <= l.floor.index {
 		return l.logTail.Entries(from, to, maxBytes)
 	}
-	l.r.reached("a slave got entries from its master's disk")
+	l.r.env.Reached("a slave got entries from its master's disk")
 	return l.read(from, min(to, first), maxBytes), nil
 }
 
@@ -51,7 +51,7 @@ func (l storedLog) Entries(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 func (l storedLog) read(from, to, maxBytes uint64) []*pb.Entry {
 	var entries []*pb.Entry
 	size := uint64(0)
-	err := eachEntry(l.r.host.cfg.Store, l.r.group, from, func(e *pb.Entry) error {
+	err := eachEntry(l.r.env.Cfg.Store, l.r.env.Group.First(), from, func(e *pb.Entry) error {
 		size += uint64(entrySize(e))
 		if next := from + uint64(len(entries)); e.GetIndex() != next || next >= to || next > from && size > maxBytes {
 			return rows.ErrStop
@@ -63,7 +63,7 @@ func (l storedLog) read(from, to, maxBytes uint64) []*pb.Entry {
 		panic(err)
 	}
 	if len(entries) == 0 {
-		panic(rows.Corrupt("log", rows.LogKey(l.r.group, from), fmt.Errorf("entry %d is missing", from)))
+		panic(rows.Corrupt("log", rows.LogKey(l.r.env.Group.First(), from), fmt.Errorf("entry %d is missing", from)))
 	}
 	return entries
 }
@@ -75,7 +75,7 @@ func (l storedLog) findFloor(truncated entryID) error {
 	if len(l.kept) == 0 {
 		return nil
 	}
-	err := eachEntry(l.r.host.cfg.Store, l.r.group, 0, func(e *pb.Entry) error {
+	err := eachEntry(l.r.env.Cfg.Store, l.r.env.Group.First(), 0, func(e *pb.Entry) error {
 		if e.GetIndex() < truncated.index {
 			l.floor = entryID{e.GetIndex(), e.GetTerm()}
 		}

@@ -9,7 +9,7 @@ import (
 // A slave that was away catches up from the log on disk, whatever happened to the others
 // meanwhile. Beyond Limits.LogBytesMax, it gets a snapshot.
 func TestLaggingSlave(t *testing.T) {
-	restart := func(g *group, nodes ...string) {
+	restart := func(g *testGroup, nodes ...string) {
 		for _, id := range nodes {
 			g.kill(id)
 			g.start(id)
@@ -18,13 +18,13 @@ func TestLaggingSlave(t *testing.T) {
 	tests := []struct {
 		name      string
 		kept      int
-		meanwhile func(g *group, master, slave string)
+		meanwhile func(g *testGroup, master, slave string)
 		snapshots int
 	}{
-		{"same master", 1 << 20, func(*group, string, string) {}, 0},
-		{"master fails", 1 << 20, func(g *group, master, _ string) { g.kill(master) }, 0},
-		{"others restart", 1 << 20, func(g *group, master, slave string) { restart(g, master, slave) }, 0},
-		{"too far behind", 5000, func(*group, string, string) {}, 1},
+		{"same master", 1 << 20, func(*testGroup, string, string) {}, 0},
+		{"master fails", 1 << 20, func(g *testGroup, master, _ string) { g.kill(master) }, 0},
+		{"others restart", 1 << 20, func(g *testGroup, master, slave string) { restart(g, master, slave) }, 0},
+		{"too far behind", 5000, func(*testGroup, string, string) {}, 1},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -17,7 +17,7 @@ const commitRound = "CommitRound"
 
 // announceSubscriptions reports the subscriptions of a new master.
 func (m *master) announceSubscriptions() {
-	notify := m.r.host.cfg.Subscription
+	notify := m.r.env.Cfg.Subscription
 	if notify == nil {
 		return
 	}
@@ -46,7 +46,7 @@ func (m *master) announceSubscriptions() {
 // subscriptionChanged reports a turn before its commit. The deliverer then queries the actor,
 // which waits for the commit.
 func (r *Replica) subscriptionChanged(t *messages.Turn) {
-	if notify := r.host.cfg.Subscription; notify != nil && t.GetMethod() != commitRound {
+	if notify := r.env.Cfg.Subscription; notify != nil && t.GetMethod() != commitRound {
 		notify(t.GetKey())
 	}
 }

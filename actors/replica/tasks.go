@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -59,7 +60,7 @@ func (ts *tasks) load(pt *partition) error {
 	r := ts.m.r
 	ts.m.parts[pt.offset].lastTask = pt.base.GetLastWork()
 	from, to := rows.WorkSpan(pt.space())
-	return r.host.cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		w := &messages.Work{}
 		if err := proto.Unmarshal(value, w); err != nil {
 			return rows.Corrupt("work", key, err)
@@ -105,7 +106,7 @@ func (ts *tasks) start() {
 func (ts *tasks) run(t *task) {
 	m := ts.m
 	host, name, kind := m.r.host, t.work.GetName(), t.work.GetKind()
-	b, id := host.cfg.Behaviors[kind], t.actor()
+	b, id := host.node.Cfg.Behaviors[kind], t.actor()
 	if t.failure.discarding() {
 		ts.report(t)
 		return
@@ -115,7 +116,7 @@ func (ts *tasks) run(t *task) {
 	if version := m.newer.versionOf(t.pt, id); version > 0 {
 		refusal = m.newerReply(id, version)
 	} else if b == nil {
-		refusal = noBehavior(kind)
+		refusal = shared.NoBehavior(kind)
 	} else if method, _ = b.Work(name); method == nil {
 		refusal = &messages.Reply{Message: fmt.Sprintf("%s has no task %q", kind, name)}
 	}
@@ -124,16 +125,16 @@ func (ts *tasks) run(t *task) {
 		return
 	}
 	ended := &taskEnded{master: m, generation: m.generation, task: t}
-	send := func() { host.cfg.System.Root.Send(m.r.pid, ended) }
-	if host.cfg.Work == nil {
+	send := func() { host.node.Cfg.System.Root.Send(m.r.env.PID, ended) }
+	if host.node.Cfg.Work == nil {
 		ended.err = fmt.Errorf("this node does not run tasks of kind %q", kind)
 		send()
 		return
 	}
-	fault.Here(host.cfg.Faults, "replica.work")
-	span := m.r.startSpan(t.pt.number, t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
+	fault.Here(host.node.Cfg.Faults, "replica.work")
+	span := m.r.env.StartSpan(t.pt.number, t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
 	t.span = span
-	ts.runner.Run(host.cfg.Work, method, t.work.GetPayload(), span, func(reply []byte, err error) {
+	ts.runner.Run(host.node.Cfg.Work, method, t.work.GetPayload(), span, func(reply []byte, err error) {
 		if span != nil && err != nil {
 			span.Fail("failed")
 		}
@@ -156,9 +157,9 @@ type taskEnded struct {
 
 func (r *Replica) taskEnded(e *taskEnded) {
 	m := r.master
-	r.at("replica.workEnded")
+	r.env.At("replica.workEnded")
 	if m == nil || m != e.master || m.generation != e.generation || m.tasks.open[taskID{e.task.pt.offset, e.task.work.GetId()}] != e.task {
-		r.reached("a work ended after its mastership")
+		r.env.Reached("a work ended after its mastership")
 		return
 	}
 	e.task.reply, e.task.err = e.reply, e.err
@@ -179,17 +180,17 @@ func (ts *tasks) report(t *task) {
 	}
 	if t.err != nil {
 		if t.failure == nil {
-			m.r.loggerOf(c).Warn("task failed", "actor", id.String(), "task", t.work.GetName(), "error", t.err)
+			m.r.env.LoggerOf(c).Warn("task failed", "actor", id.String(), "task", t.work.GetName(), "error", t.err)
 		}
 		c.Method, c.Payload = t.work.GetIfFailed().GetMethod(), t.work.GetIfFailed().GetPayload()
 	}
-	root, self, generation := m.r.host.cfg.System.Root, m.r.pid, m.generation
+	root, self, generation := m.r.env.Cfg.System.Root, m.r.env.PID, m.generation
 	req := &call.Request{Call: c, Partition: t.pt.number, Done: func(reply *messages.Reply) {
 		root.Send(self, &resultTaken{master: m, generation: generation, task: t, discard: discard, reply: reply})
 	}}
 	m.started(req)
 	next := m.newTurn(req)
-	b := m.r.host.cfg.Behaviors[id.Kind]
+	b := m.r.env.Cfg.Behaviors[id.Kind]
 	if discard {
 		m.recordEnd(id, next, &messages.Rejection{Code: "failed", Message: discarded})
 		return

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -59,7 +60,7 @@ func (h hintHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 // Push and Pop are for package heap.
 func (h *hintHeap) Push(x any) {
 	v, ok := x.(hint)
-	invariant(ok, "a heap of timers gets %T", x)
+	shared.Invariant(ok, "a heap of timers gets %T", x)
 	*h = append(*h, v)
 }
 
@@ -91,7 +92,7 @@ func (ts *timers) load(pt *partition) error {
 	start, end := rows.TimerSpan(pt.space())
 	for from := start; ; {
 		kind := ""
-		err := pt.r.host.cfg.Store.Scan(from, end, func(key, _ []byte) error {
+		err := pt.r.env.Cfg.Store.Scan(from, end, func(key, _ []byte) error {
 			kind, _, _ = strings.Cut(string(key[len(start):]), "\x00")
 			return rows.ErrStop
 		})
@@ -129,7 +130,7 @@ func (ts *timers) of(pt *partition, id actors.ActorID, sure bool) ([]*messages.T
 	r := ts.m.r
 	var list []*messages.TimerChange
 	from := rows.TimerPrefix(pt.space(), id)
-	err := r.host.cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
+	err := r.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
 		c := &messages.TimerChange{}
 		if err := proto.Unmarshal(value, c); err != nil {
 			return rows.Corrupt("timer", key, err)
@@ -168,7 +169,7 @@ func (ts *timers) changed(a *activation, changes []*messages.TimerChange, b *bat
 // plantDefects spoils the renewal of a schedule, if a simulation asks for that.
 func (ts *timers) plantDefects(fired *messages.Fired, changes []*messages.TimerChange) {
 	for _, c := range changes {
-		timer, faults := c.GetTimer(), ts.m.r.host.cfg.Faults
+		timer, faults := c.GetTimer(), ts.m.r.env.Cfg.Faults
 		if timer.GetCron() == "" || c.GetName() != fired.GetName() {
 			continue
 		}
@@ -208,12 +209,12 @@ func (ts *timers) written(index uint64) {
 // ticked queues the timers that are due.
 func (ts *timers) ticked() error {
 	now := ts.m.clock.now()
-	if fault.Planted(ts.m.r.host.cfg.Faults, "timer-early") {
+	if ts.m.r.env.Planted("timer-early") {
 		now += int64(2e9)
 	}
 	for len(ts.near) > 0 && ts.near[0].due <= now && ts.queued < dueMax {
 		h, ok := heap.Pop(&ts.near).(hint)
-		invariant(ok, "a heap of timers holds something else")
+		shared.Invariant(ok, "a heap of timers holds something else")
 		ts.becameDue(h)
 	}
 	if len(ts.near) < hintsMax/2 && ts.horizon < now+horizonSpan/2 {
@@ -251,7 +252,7 @@ func (ts *timers) refill(now int64) error {
 			}
 		}
 	}
-	r.reachedIf(before < 0 && len(ts.near) > 0, "a new master found timers")
+	r.env.ReachedIf(before < 0 && len(ts.near) > 0, "a new master found timers")
 	return nil
 }
 
@@ -259,7 +260,7 @@ func (ts *timers) refill(now int64) error {
 // are too many, it returns an earlier end.
 func (pt *partition) appendHints(list []hint, after, to int64) ([]hint, int64, error) {
 	left, last := max(hintsMax/pt.r.rows.served, firingMax), int64(-1)
-	err := pt.r.host.cfg.Store.Scan(rows.DuePrefix(pt.space(), after+1), rows.DuePrefix(pt.space(), to+1), func(key, _ []byte) error {
+	err := pt.r.env.Cfg.Store.Scan(rows.DuePrefix(pt.space(), after+1), rows.DuePrefix(pt.space(), to+1), func(key, _ []byte) error {
 		h, err := hintOf(key)
 		if err != nil {
 			return err

@@ -33,7 +33,7 @@ type transfer struct {
 // start begins a transfer to a replica; 0 selects the most caught-up one.
 func (tr *transfers) start(to uint64) {
 	r := tr.r
-	if r.master == nil || tr.current != nil || to == r.id {
+	if r.master == nil || tr.current != nil || to == r.env.ID {
 		return
 	}
 	if r.applied < r.master.moves.changeAt {
@@ -46,7 +46,7 @@ func (tr *transfers) start(to uint64) {
 	if p, ok := progress[to]; !ok || p.IsLearner || !r.active(to) || r.spares(to) || r.nodes.stopping[r.peers.node[to]] {
 		return
 	}
-	tr.current = &transfer{to: to, began: r.tick}
+	tr.current = &transfer{to: to, began: r.env.Tick}
 	r.master.mode.Set(mode.Transferring, true)
 }
 
@@ -55,14 +55,14 @@ func (tr *transfers) start(to uint64) {
 func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 	r := tr.r
 	for _, shed := range []bool{false, true} {
-		if shed && r.nodes.drained[r.host.cfg.NodeID] {
+		if shed && r.nodes.drained[r.env.Cfg.NodeID] {
 			break
 		}
 		for _, half := range [][]uint64{r.conf.state.GetVoters(), r.conf.state.GetVotersOutgoing()} {
 			best, match := uint64(0), uint64(0)
 			for _, id := range slices.Sorted(slices.Values(half)) {
 				p := progress[id]
-				if id != r.id && r.nodes.drained[r.peers.node[id]] == shed && r.active(id) && !r.spares(id) && !r.nodes.stopping[r.peers.node[id]] && p.Match > match {
+				if id != r.env.ID && r.nodes.drained[r.peers.node[id]] == shed && r.active(id) && !r.spares(id) && !r.nodes.stopping[r.peers.node[id]] && p.Match > match {
 					best, match = id, p.Match
 				}
 			}
@@ -80,25 +80,25 @@ func (tr *transfers) advance() {
 	r := tr.r
 	t := tr.current
 	if t == nil {
-		if tr.leaving && r.role == raft.StateLeader && r.tick >= tr.retryAt {
-			tr.retryAt = r.tick + r.host.cfg.Limits.TransferPauseTicks
+		if tr.leaving && r.role == raft.StateLeader && r.env.Tick >= tr.retryAt {
+			tr.retryAt = r.env.Tick + r.env.Cfg.Limits.TransferPauseTicks
 			tr.start(0)
 		}
 		return
 	}
-	if r.tick-t.began > r.host.cfg.Limits.TransferTicks {
-		r.reached("a mastership transfer took too long")
+	if r.env.Tick-t.began > r.env.Cfg.Limits.TransferTicks {
+		r.env.Reached("a mastership transfer took too long")
 		tr.abort()
 		return
 	}
-	if !t.handing && r.tick-t.began >= drainTicks {
+	if !t.handing && r.env.Tick-t.began >= drainTicks {
 		r.master.returnTurns()
 	}
 	if t.handing || r.master.requests > 0 {
 		return
 	}
 	t.handing = true
-	if !r.fails("replica.failTransfer") {
+	if !r.env.Fails("replica.failTransfer") {
 		r.rn.TransferLeader(t.to)
 	}
 	r.ready()
@@ -119,7 +119,7 @@ func (tr *transfers) abort() {
 	r := tr.r
 	if tr.current.handing {
 		// A transfer to itself cancels the pending one: raft takes proposals again.
-		r.rn.TransferLeader(r.id)
+		r.rn.TransferLeader(r.env.ID)
 	}
 	tr.current = nil
 	r.master.mode.Set(mode.Transferring, false)

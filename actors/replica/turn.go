@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -98,7 +97,7 @@ func (m *master) start(a *activation) {
 	if a.running != nil || len(a.queue) == 0 {
 		return
 	}
-	if left := a.backoff.Left(m.r.tick); left > 0 {
+	if left := a.backoff.Left(m.r.env.Tick); left > 0 {
 		if m.refuseBackingOff(a, left); len(a.queue) == 0 {
 			m.idle(a)
 			return
@@ -109,7 +108,7 @@ func (m *master) start(a *activation) {
 	}
 	run := m.r.host.spareRuns.get()
 	run.act, run.master, run.generation = a, m, m.generation
-	run.Now, run.Seed = time.Unix(0, m.clock.now()), m.r.host.cfg.Rand.Uint64()
+	run.Now, run.Seed = time.Unix(0, m.clock.now()), m.r.env.Cfg.Rand.Uint64()
 	if !a.warm {
 		m.warm(a, run)
 	}
@@ -128,8 +127,8 @@ func (m *master) start(a *activation) {
 		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
 	}
 	a.running = run
-	m.active.Start(a, m.r.tick)
-	m.r.host.turns.Run(&a.Activation, run, m.r.pid)
+	m.active.Start(a, m.r.env.Tick)
+	m.r.host.turns.Run(&a.Activation, run, m.r.env.PID)
 }
 
 // resolveTimers looks up the methods of the timers in a batch. Timers that are no longer
@@ -142,7 +141,7 @@ func (m *master) resolveTimers(a *activation, run *turnRun) {
 		change := findTimer(a.timers, t.Fired)
 		timer := change.GetTimer()
 		if timer == nil {
-			m.r.reached("a timer was changed just before it fired")
+			m.r.env.Reached("a timer was changed just before it fired")
 			m.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 			return true
 		}
@@ -155,7 +154,7 @@ func (m *master) resolveTimers(a *activation, run *turnRun) {
 		t.Method, t.Payload = method, timer.GetPayload()
 		if trace := change.GetTrace(); trace != nil && t.req.Span == nil {
 			t.req.Call.Method, t.req.Call.Trace = timer.GetMethod(), trace
-			m.r.trace(t.req)
+			m.r.env.Trace(t.req)
 		}
 		return false
 	})
@@ -165,9 +164,9 @@ func (m *master) resolveTimers(a *activation, run *turnRun) {
 // reset, are dropped: their requests were answered.
 func (r *Replica) turnsDone(run *turnRun) {
 	m, a := run.master, run.act
-	r.at("replica.turnsDone")
+	r.env.At("replica.turnsDone")
 	if r.master != m || run.generation != m.generation || a.running != run {
-		r.reached("turns ended after their mastership")
+		r.env.Reached("turns ended after their mastership")
 		return
 	}
 	a.running = nil
@@ -178,7 +177,7 @@ func (r *Replica) turnsDone(run *turnRun) {
 	if run.Detached || run.NotActivated {
 		m.release(a)
 	}
-	if fault.Planted(r.host.cfg.Faults, "turns-reordered") {
+	if r.env.Planted("turns-reordered") {
 		slices.Reverse(run.requests[run.taken:])
 		slices.Reverse(run.Turns[run.taken:])
 	}
@@ -206,7 +205,7 @@ func (r *Replica) turnsDone(run *turnRun) {
 			m.delayFrom(a, t.From())
 		}
 	}
-	if a.Started < r.tick && len(a.queue) > 0 {
+	if a.Started < r.env.Tick && len(a.queue) > 0 {
 		m.freeQueries(a)
 	}
 	if !run.Detached { // the watchdog may still read that one
@@ -220,7 +219,7 @@ func (m *master) takeResult(run *turnRun, i int) {
 	t, done := run.requests[i], &run.Turns[i]
 	t.slow = run.OnWorker
 	m.effects(run.act, t, done)
-	if !t.Query() && done.Err == nil && fault.Planted(m.r.host.cfg.Faults, "turns-repeated") {
+	if !t.Query() && done.Err == nil && m.r.env.Planted("turns-repeated") {
 		m.record(run.act, t, &done.Effects, &messages.Reply{})
 	}
 }
@@ -246,8 +245,8 @@ func (m *master) next(a *activation) {
 
 // effects adds the effects of a turn to the open entry. The reply waits for its commit.
 func (m *master) effects(a *activation, t *turn, done *turns.Turn) {
-	if m.r.observed() {
-		m.r.observeAt(a.pt.number, EventTurn, 0, a.ID.String(), t.Name())
+	if m.r.env.Observed() {
+		m.r.env.ObserveAt(a.pt.number, EventTurn, 0, a.ID.String(), t.Name())
 	}
 	if t.req.Span != nil {
 		t.req.Span.Phase(waitAfter(t, done))

@@ -12,11 +12,11 @@ import (
 
 // failed counts a handler that panicked or timed out.
 func (m *master) failed(a *activation, t *turn, timeout bool, reason string) {
-	limits := &m.r.host.cfg.Limits
-	a.backoff.Failed(m.r.tick, limits.Tick, limits.PanicsBeforeBackoff)
-	m.failures.Add(m.r.tick, a.ID, timeout, reason)
+	limits := &m.r.env.Cfg.Limits
+	a.backoff.Failed(m.r.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
+	m.failures.Add(m.r.env.Tick, a.ID, timeout, reason)
 	if !t.Query() && t.req.Call.GetCause() == nil { // a cause is counted where it comes from
-		m.failures.AddRequest(m.r.tick, a.ID, digestOf(t.req.Call))
+		m.failures.AddRequest(m.r.env.Tick, a.ID, digestOf(t.req.Call))
 	}
 }
 
@@ -24,9 +24,9 @@ func (m *master) failed(a *activation, t *turn, timeout bool, reason string) {
 // from its newest recorded state.
 func (m *master) panicked(a *activation, t *turn, p *turns.Panic) {
 	text := fmt.Sprint(p.Value)
-	m.r.loggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
-	m.r.observeAt(a.pt.number, EventPanic, 0, a.ID.String(), text)
-	if f := m.r.host.cfg.Panicked; f != nil {
+	m.r.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
+	m.r.env.ObserveAt(a.pt.number, EventPanic, 0, a.ID.String(), text)
+	if f := m.r.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
 	m.failed(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
@@ -40,10 +40,10 @@ func (m *master) panicked(a *activation, t *turn, p *turns.Panic) {
 // slowTurn logs a handler that returned after the loop had continued without it, unless it
 // took less than a tick.
 func (m *master) slowTurn(a *activation, run *turnRun) {
-	if ticks := m.r.tick - a.Started; ticks > 1 {
+	if ticks := m.r.env.Tick - a.Started; ticks > 1 {
 		slow := run.requests[run.Current()]
-		m.r.loggerOf(slow.req.Call).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
-			"actor", a.ID.String(), "method", slow.Name(), "took_about", time.Duration(ticks)*m.r.host.cfg.Limits.Tick)
+		m.r.env.LoggerOf(slow.req.Call).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
+			"actor", a.ID.String(), "method", slow.Name(), "took_about", time.Duration(ticks)*m.r.env.Cfg.Limits.Tick)
 	}
 }
 
@@ -53,8 +53,8 @@ func (m *master) abortTurn(a *activation) {
 	run := a.running
 	run.Yield()
 	culprit := run.requests[run.Current()]
-	m.r.loggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
-	m.r.observeAt(a.pt.number, EventOverstay, 0, a.ID.String(), "")
+	m.r.env.LoggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
+	m.r.env.ObserveAt(a.pt.number, EventOverstay, 0, a.ID.String(), "")
 	m.failed(a, culprit, true, culprit.Name()+" did not return")
 	a.running = nil
 	m.active.End(a)
@@ -80,7 +80,7 @@ func (m *master) refuseBackingOff(a *activation, left uint64) {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
 		}
 		m.conclude(t, &messages.Reply{
-			Code: code, RetryAfterMs: uint32(left * uint64(m.r.host.cfg.Limits.Tick/time.Millisecond)),
+			Code: code, RetryAfterMs: uint32(left * uint64(m.r.env.Cfg.Limits.Tick/time.Millisecond)),
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
 		return true
@@ -92,7 +92,7 @@ func (m *master) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 	if !m.failures.Any() || t.Query() || t.req.Call.GetCause() != nil {
 		return nil
 	}
-	n := m.failures.Quarantined(m.r.tick, digestOf(t.req.Call))
+	n := m.failures.Quarantined(m.r.env.Tick, digestOf(t.req.Call))
 	if n == 0 {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (m *master) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 // backoffOf is how many ticks an actor still backs off.
 func (m *master) backoffOf(id actors.ActorID) uint64 {
 	if a := m.active.Get(id); a != nil {
-		return a.backoff.Left(m.r.tick)
+		return a.backoff.Left(m.r.env.Tick)
 	}
 	return 0
 }

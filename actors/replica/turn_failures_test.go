@@ -20,7 +20,7 @@ func TestTextsOfFailuresCanBeSent(t *testing.T) {
 	odd := strings.Repeat("x", 1<<20) + "\xff"
 	explode := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Explode")
 	fail := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Fail")
-	g.nodes["A"].host.cfg.Behaviors["counter"] = actors.Define("counter",
+	g.nodes["A"].host.node.Cfg.Behaviors["counter"] = actors.Define("counter",
 		actors.On(explode, func(*actors.Tx[*counterpb.Counter], *counterpb.AddRequest) (*counterpb.Count, error) {
 			panic("\xff" + odd)
 		}),

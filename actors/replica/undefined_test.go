@@ -14,7 +14,7 @@ func TestSendToAnUndefinedKind(t *testing.T) {
 	g := newGroup(t, 1, 1, Limits{})
 	add := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Add")
 	reserve := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("stock", "Reserve")
-	g.nodes["A"].host.cfg.Behaviors["counter"] = actors.Define("counter",
+	g.nodes["A"].host.node.Cfg.Behaviors["counter"] = actors.Define("counter",
 		actors.On(add, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
 			reserve.Send(tx, "x", m)
 			return nil, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,15 +36,15 @@ const waitMax = 20000
 // wait keeps a question for which there are no events yet. Over the limit it returns the
 // answer.
 func (w *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
-	limit := w.r.forAll(w.r.host.cfg.Limits.Watches)
+	limit := w.r.forAll(w.r.env.Cfg.Limits.Watches)
 	if len(w.list) >= limit {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
-			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, w.r.numberOf(req)),
+			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, w.r.env.PartitionOf(req)),
 		}
 	}
 	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)
-	w.list = append(w.list, &watch{req: req, until: w.r.host.cfg.Steady() + int64(wait)*1e6, anywhere: anywhere, passed: passed})
+	w.list = append(w.list, &watch{req: req, until: w.r.env.Cfg.Steady() + int64(wait)*1e6, anywhere: anywhere, passed: passed})
 	if len(w.list) == 1 {
 		w.looked = w.r.applied // without watches it is not updated
 	}
@@ -57,14 +58,14 @@ func (w *eventLog) applied() {
 	}
 	found := map[uint64][]*messages.Event{}
 	err := w.eachWaiting(w.looked+1, w.r.serves, func(offset uint32, p position, e *messages.EventRow) error {
-		number := w.r.group + uint64(offset)
+		number := w.r.env.Group.Partition(uint32(offset))
 		found[number] = append(found[number], &messages.Event{Position: p.message(), Event: e})
 		return nil
 	})
-	invariant(err == nil, "look at new events: %v", err)
+	shared.Invariant(err == nil, "look at new events: %v", err)
 	if skipped := w.looked < w.r.rows.base.GetIndex(); len(found) > 0 || skipped {
 		w.keep(func(h *watch) bool {
-			own := found[w.r.numberOf(h.req)]
+			own := found[w.r.env.PartitionOf(h.req)]
 			return len(own) == 0 && !skipped || !w.answer(h, own, skipped)
 		})
 	}
@@ -88,7 +89,7 @@ func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool 
 		}
 	}
 	h.passed += g.list.GetPassed()
-	if !full && len(g.list.GetEvents()) == 0 && h.passed <= uint64(w.r.host.cfg.Limits.EventsKept/4) {
+	if !full && len(g.list.GetEvents()) == 0 && h.passed <= uint64(w.r.env.Cfg.Limits.EventsKept/4) {
 		return false
 	}
 	if !full {
@@ -105,7 +106,7 @@ func (w *eventLog) end(h *watch, g *eventAnswer) {
 }
 
 func (w *eventLog) send(h *watch, reply *messages.Reply) {
-	reply.Partition, reply.Term = w.r.numberOf(h.req), w.r.term
+	reply.Partition, reply.Term = w.r.env.PartitionOf(h.req), w.r.env.Term
 	if reply.GetCode() == messages.Code_CODE_OK {
 		reply.MasterNode = w.r.leader()
 	}
@@ -117,7 +118,7 @@ func (w *eventLog) ticked() {
 	if len(w.list) == 0 {
 		return
 	}
-	now := w.r.host.cfg.Steady()
+	now := w.r.env.Cfg.Steady()
 	w.keep(func(h *watch) bool {
 		if now < h.until && !h.req.Answered() {
 			return true
@@ -138,7 +139,7 @@ func (w *eventLog) drop(all bool) {
 			return true
 		}
 		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
-		if lead := w.r.leader(); lead != w.r.host.cfg.NodeID {
+		if lead := w.r.leader(); lead != w.r.env.Cfg.NodeID {
 			reply.MasterNode = lead
 		}
 		w.send(h, reply)

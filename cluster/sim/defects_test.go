@@ -113,7 +113,7 @@ var everyRun = []string{"no-dedup", "queue-timed-as-one", "rollback-stops-group"
 
 // The list matches the switches in the code.
 func TestDefectsAreListed(t *testing.T) {
-	found := named(t, regexp.MustCompile(`(?:fault\.Planted\([^"\n]*|\.planted\()"([^"]+)"`))
+	found := named(t, regexp.MustCompile(`(?:fault\.Planted\([^"\n]*|\.[pP]lanted\()"([^"]+)"`))
 	var listed []string
 	for _, d := range Defects() {
 		listed = append(listed, d.Name)

@@ -17,7 +17,7 @@ var backupPoints = []string{
 
 // The lists match the code.
 func TestPointsAndProbesAreListed(t *testing.T) {
-	points := named(t, regexp.MustCompile(`(?:fault\.(?:Here|Fails)\([^"\n]*|\br\.at\(|\.fails\()"([^"]+)"`))
+	points := named(t, regexp.MustCompile(`(?:fault\.(?:Here|Fails)\([^"\n]*|\.At\(|\.[fF]ails\()"([^"]+)"`))
 	listed := slices.Concat(Points(), backupPoints)
 	for _, prefix := range points {
 		// The steps of a change of a group's members have their names after a prefix.
@@ -31,7 +31,7 @@ func TestPointsAndProbesAreListed(t *testing.T) {
 		t.Errorf("only %d fault points", n)
 	}
 
-	states := named(t, regexp.MustCompile(`(?:fault\.Reached\([^"\n]*|\breached(?:If)?\([^"\n]*|\.probe\()"([^"]+[^ ])"`))
+	states := named(t, regexp.MustCompile(`(?:fault\.Reached\([^"\n]*|\b[rR]eached(?:If)?\([^"\n]*|\.probe\()"([^"]+[^ ])"`))
 	var names []string
 	for _, p := range Probes() {
 		names = append(names, p.Name)

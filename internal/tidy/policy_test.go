@@ -39,6 +39,8 @@ var importRules = []importRule{
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
 	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/cron", "actors/fault", "actors/loop", "actors/replica/...", "actors/ring", "actors/internal/..."}},
 	{"actors/replica/internal/mode", nil},
+	{"actors/internal/group", nil},
+	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call", "internal/window"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},

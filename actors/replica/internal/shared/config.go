@@ -1,0 +1,96 @@
+package shared
+
+import (
+	"log/slog"
+	"math/rand/v2"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Config is what the replicas of one node share.
+type Config struct {
+	System *actor.ActorSystem
+	Loop   *loop.Loop
+	// NodeID is the address of System.
+	NodeID string
+	Store  rows.Store
+	// Clock returns the wall clock, nanoseconds since 1970.
+	Clock func() int64
+	// Steady measures time, in nanoseconds, and never jumps. Nil: Clock.
+	Steady func() int64
+	// ClusterTime returns the time of the cluster: Clock, as far as the clocks of other
+	// members agree with it. While known is false it was not compared with any, and the
+	// time of each partition continues from its log. Nil: Clock, which counts as known.
+	ClusterTime func() (now int64, known bool)
+	// Tick returns the number of the node's newest tick, from which a new replica counts. It is
+	// called on the loop. Nil: a replica must get a tick before it gets a request.
+	Tick func() uint64
+	// Rand is used on the loop only.
+	Rand      *rand.Rand
+	Behaviors map[string]*actors.Behavior
+	// Subscription receives the key of an actor of actors.SubscriptionKind when this node
+	// becomes its master, and when an operator changes it. It must not block, and may be nil.
+	Subscription func(key string)
+	// Panicked receives the stack of each handler that panicked, on the loop; it may be nil.
+	Panicked func(id actors.ActorID, stack []byte)
+	// KindsOf returns the kinds of actors that another node serves; empty: unknown. Any
+	// goroutine calls it. Nil: unknown for all nodes.
+	KindsOf func(node string) []string
+	// VersionOf returns the version of a behavior on another node; 0: unknown. Nil: unknown
+	// for all nodes, so masterships don't move to newer versions.
+	VersionOf func(node, kind string) uint64
+	// Faults may be nil.
+	Faults fault.Points
+	Logger *slog.Logger
+	// Observe, if set, gets each step of a request and each change of a role. It is called
+	// on the loop and must not block.
+	Observe func(Event)
+	// Tracer records traced requests; nil: none are.
+	Tracer actors.Tracer
+	// Applied, if set, gets each committed entry when this replica applies it, again after
+	// a restart. data is the entry's encoded effects, empty for an entry without any; see
+	// messages.Entry. Each partition of a group gets its own share. On the loop; for checks.
+	Applied func(partition, index, term uint64, data []byte)
+	// After calls f once, from any goroutine, when about d has passed; it must not block.
+	// Nil: proposals never wait for more turns.
+	After func(d time.Duration, f func())
+	// PartitionOf returns the partition of an actor, by the ring.
+	PartitionOf func(kind, key string) uint64
+	// Submit sends a call to the master of its actor; done is called once, from any
+	// goroutine. Nil: sends are not delivered.
+	Submit func(c *messages.Call, done func(*messages.Reply))
+	// Work runs f once, soon, on another goroutine. Nil: tasks fail.
+	Work func(f func())
+	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
+	// waits for user code. Nil: the loop reads states and snapshots itself.
+	Background func(f func())
+	// Workers runs the turns of slow handlers outside the loop. Nil: the loop runs all.
+	Workers turns.Workers
+	// Table returns the newest table of the ring that the node has, or nil. If Table is
+	// nil, nothing can be restored.
+	Table func() *messages.Table
+	// Parent gets *call.MasterChanged; the node.
+	Parent *actor.PID
+	// Mark adds the node's current run and the number of its newest durable synced write to
+	// a frame, so that others can detect an old copy of the node's disk. Heard checks a
+	// frame of another node; true drops it. Both are called on the loop, and may be nil.
+	Mark  func(*messages.RaftBatch)
+	Heard func(node string, frame *messages.RaftBatch) (drop bool)
+	// Forgot reports, on the loop, that the log of a partition ends with the entry last
+	// although this replica confirmed the entry known to its master: the disk lost
+	// acknowledged entries. It returns true if the node ends. Nil: the replica fails.
+	Forgot func(partition uint64, master string, last, known uint64) (ends bool)
+	// DiskFull reports whether the store should get no more data. Nil: never.
+	DiskFull func() bool
+	// Fatal is called on the loop when the store failed: the node must stop.
+	Fatal  func(error)
+	Limits Limits
+}

@@ -1,0 +1,115 @@
+// Package shared has what all parts of a replica use: the node's configuration, the replica's
+// identity and clock, and the ways to report to logs, traces and simulations. It refers to none of
+// the parts.
+package shared
+
+import (
+	"cmp"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Node is what the replicas of one node share.
+type Node struct {
+	Cfg Config
+	// Inbox is the actor that receives for all of them; nil until it has started.
+	Inbox *actor.PID
+}
+
+// NewNode returns a Node with the defaults of a configuration filled in.
+func NewNode(cfg Config) *Node {
+	cfg.Limits = WithDefaults(cfg.Limits)
+	if cfg.Steady == nil {
+		cfg.Steady = cfg.Clock
+	}
+	if cfg.ClusterTime == nil {
+		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
+	}
+	return &Node{Cfg: cfg}
+}
+
+// ToParent sends a message to the node's root actor.
+func (n *Node) ToParent(m any) {
+	if p := n.Cfg.Parent; p != nil {
+		n.Cfg.System.Root.Send(p, m)
+	}
+}
+
+// Table returns the node's newest table of the ring, or nil.
+func (n *Node) Table() *messages.Table {
+	if n.Cfg.Table == nil {
+		return nil
+	}
+	return n.Cfg.Table()
+}
+
+// WritesLevel2 reports whether entries may have fields that the first release does not know.
+func (n *Node) WritesLevel2() bool { return ring.Allows(n.Table(), ring.Level2) }
+
+// DiskFull reports whether the node's store should get no more data.
+func (n *Node) DiskFull() bool { return n.Cfg.DiskFull != nil && n.Cfg.DiskFull() }
+
+// ClusterTime returns the cluster's time. While that is unknown it returns 0, which is before
+// every log.
+func (n *Node) ClusterTime() int64 {
+	if now, known := n.Cfg.ClusterTime(); known {
+		return now
+	}
+	return 0
+}
+
+// Env is the environment of one replica.
+type Env struct {
+	*Node
+	Group group.ID
+	// ID is the replica's ID in its group.
+	ID     uint64
+	PID    *actor.PID
+	Logger *slog.Logger
+	// Tick is the newest tick that the replica has handled, and Term is raft's current term.
+	Tick, Term uint64
+	// Stopped is set once the replica's actor stops.
+	Stopped bool
+	// Woken is set while a Wakeup is on its way.
+	Woken bool
+}
+
+// NewEnv returns the environment of a replica.
+func NewEnv(n *Node, g group.ID, id uint64) *Env {
+	return &Env{Node: n, Group: g, ID: id, Logger: cmp.Or(n.Cfg.Logger, slog.New(slog.DiscardHandler)).With("group", g.First())}
+}
+
+// Wakeup makes a replica do the work that has accumulated.
+type Wakeup struct{}
+
+// Wake schedules a Wakeup behind the messages that are queued now, so that it covers their work too.
+func (e *Env) Wake() {
+	if !e.Woken && !e.Stopped {
+		e.Woken = true
+		e.Post(&Wakeup{})
+	}
+}
+
+// Post sends a message to the replica's own actor. Any goroutine may call it.
+func (e *Env) Post(m any) { e.Cfg.System.Root.Send(e.PID, m) }
+
+// Every reports whether a periodic job is due in this tick. Each group has its own ticks for such
+// jobs, so that they don't all run at once and block the loop.
+func (e *Env) Every(ticks uint64) bool { return (e.Tick+e.Group.First())%ticks == 0 }
+
+// PartitionOf returns the number of a request's partition. The default is the group's first.
+func (e *Env) PartitionOf(req *call.Request) uint64 { return max(req.Partition, e.Group.First()) }
+
+// CloseView releases a view of the store.
+func (e *Env) CloseView(v rows.Snapshot) {
+	if err := v.Close(); err != nil {
+		e.Logger.Warn("close a view of the store", "error", err)
+	}
+}

@@ -1,0 +1,58 @@
+package shared
+
+// Event is one observed step.
+type Event struct {
+	// Name is one of the Event constants.
+	Name      string
+	Partition uint64
+	Term      uint64
+	Index     uint64
+	// Actor is kind/key where the step concerns one actor.
+	Actor  string
+	Detail string
+}
+
+// The names of events. Package replica explains them.
+const (
+	EventRequest       = "request"
+	EventTurn          = "turn"
+	EventPropose       = "propose"
+	EventAppend        = "append"
+	EventDurable       = "durable"
+	EventCommit        = "commit"
+	EventReply         = "reply"
+	EventMaster        = "became master"
+	EventSlave         = "became slave"
+	EventPanic         = "handler panicked"
+	EventOverstay      = "handler overstayed"
+	EventFlush         = "rows written"
+	EventDeliver       = "send delivered"
+	EventFence         = "request fenced"
+	EventSnapshot      = "snapshot installed"
+	EventConfiguration = "configuration applied"
+	EventMove          = "move step"
+	EventGone          = "replica may go"
+	EventSplit         = "split step"
+)
+
+// Observed reports whether steps are observed. If not, their events need not be built.
+func (e *Env) Observed() bool { return e.Cfg.Observe != nil }
+
+// Observe reports a step of the log, under the group's first partition.
+func (e *Env) Observe(name string, index uint64, actor, detail string) {
+	e.ObserveAt(e.Group.First(), name, index, actor, detail)
+}
+
+// ObserveAt reports a step in one partition.
+func (e *Env) ObserveAt(partition uint64, name string, index uint64, actor, detail string) {
+	if o := e.Cfg.Observe; o != nil {
+		o(Event{Name: name, Partition: partition, Term: e.Term, Index: index, Actor: actor, Detail: detail})
+	}
+}
+
+// ObserveEach reports a step once for each partition from one offset up to another.
+func (e *Env) ObserveEach(from, to int, name string, index uint64, detail string) {
+	for offset := from; offset < to; offset++ {
+		e.ObserveAt(e.Group.Partition(uint32(offset)), name, index, "", detail)
+	}
+}

@@ -1,0 +1,64 @@
+package shared
+
+import (
+	"encoding/hex"
+	"log/slog"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// StartSpan starts a span below that of the caller; nil if the trace is not recorded.
+func (e *Env) StartSpan(partition uint64, caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan {
+	if e.Cfg.Tracer == nil || !caller.GetSampled() {
+		return nil
+	}
+	return e.Cfg.Tracer.StartSpan(caller, kind, name, append(attributes, "partition", partition, "term", e.Term)...)
+}
+
+// Trace starts the span of a request at this replica. EndTrace ends it.
+func (e *Env) Trace(req *call.Request) {
+	c := req.Call
+	if c.GetTrace() == nil {
+		return
+	}
+	kind := actors.SpanInternal
+	switch {
+	case c.GetCause() != nil:
+		kind = actors.SpanConsumer
+	case req.Redirect == nil: // another node forwarded it
+		kind = actors.SpanServer
+	}
+	method := c.GetMethod()
+	if c.GetDelete() {
+		method = "delete"
+	}
+	if span := e.StartSpan(e.PartitionOf(req), c.GetTrace(), kind, "turn "+c.GetKind()+"."+method, "key", c.GetKey()); span != nil {
+		req.Span = span
+		span.Phase("wait")
+	}
+}
+
+// EndTrace ends the span of a request that gets this reply.
+func EndTrace(req *call.Request, reply *messages.Reply) {
+	if req.Span == nil {
+		return
+	}
+	if reply.GetIndex() > 0 {
+		req.Span.Set("index", reply.GetIndex())
+	}
+	if reply.GetReplayed() {
+		req.Span.Set("replayed", true)
+	}
+	actors.EndSpan(req.Span, reply)
+	req.Span = nil
+}
+
+// LoggerOf returns a logger that adds the trace ID of a call.
+func (e *Env) LoggerOf(c *messages.Call) *slog.Logger {
+	if id := c.GetTrace().GetTraceId(); len(id) > 0 {
+		return e.Logger.With("trace_id", hex.EncodeToString(id))
+	}
+	return e.Logger
+}
