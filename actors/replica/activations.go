@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,7 +15,7 @@ import (
 // activation is the master's record of one active actor.
 type activation struct {
 	turns.Activation
-	pt *partition
+	pt *apply.Partition
 	// warm: the actor is activated, and continues from its own state.
 	warm bool
 	// stored is the read of its state in the background, until it is activated.
@@ -42,15 +43,15 @@ type activation struct {
 const activationOverhead = 3 << 10
 
 // activation returns the record of an actor that is about to run.
-func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior) *activation {
+func (m *master) activation(pt *apply.Partition, id actors.ActorID, b *actors.Behavior) *activation {
 	a := m.active.Get(id)
 	if a == nil {
 		m.makeRoom()
 		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
 		a.overlay = cmp.Or(m.unwritten[id], &a.ownOverlay)
-		a.buckets = *rows.NewBuckets(m.r.env.Cfg.Store, pt.space(), id, a.overlay)
-		m.parts[pt.offset].active++
+		a.buckets = *rows.NewBuckets(m.r.env.Cfg.Store, pt.Space, id, a.overlay)
+		m.parts[pt.Offset].active++
 		m.active.Add(a)
 	}
 	m.active.Use(a)
@@ -59,7 +60,7 @@ func (m *master) activation(pt *partition, id actors.ActorID, b *actors.Behavior
 
 // makeRoom passivates the least recently used idle actors when there are too many.
 func (m *master) makeRoom() {
-	for m.active.Len() >= m.r.forAll(m.r.env.Cfg.Limits.Activations) || m.r.env.Fails("replica.letGo") {
+	for m.active.Len() >= m.r.rows.ForAll(m.r.env.Cfg.Limits.Activations) || m.r.env.Fails("replica.letGo") {
 		a, ok := m.active.LeastRecent()
 		if !ok {
 			return
@@ -96,7 +97,7 @@ func (m *master) weigh(a *activation, bytes int) {
 const expiredMax = 32
 
 func (m *master) passivateExpired() {
-	for _, a := range m.active.Expired(m.r.env.Cfg.Steady(), m.r.env.Cfg.Limits.IdleAfter, max(256, m.r.forAll(expiredMax))) {
+	for _, a := range m.active.Expired(m.r.env.Cfg.Steady(), m.r.env.Cfg.Limits.IdleAfter, max(256, m.r.rows.ForAll(expiredMax))) {
 		m.passivate(a)
 	}
 }
@@ -106,7 +107,7 @@ func (m *master) passivate(a *activation) {
 	m.release(a)
 	m.weigh(a, 0)
 	m.active.Remove(a)
-	m.parts[a.pt.offset].active--
+	m.parts[a.pt.Offset].active--
 }
 
 // release stops the actor behind an activation. A batch that it still runs is lost.
@@ -156,7 +157,7 @@ func (m *master) warm(a *activation, run *turnRun) {
 }
 
 // actorRow is the state of an actor that is not warm, after the newest recorded turn.
-func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow, error) {
+func (m *master) actorRow(pt *apply.Partition, id actors.ActorID) (*messages.ActorRow, error) {
 	if live := m.rows.get(id); live != nil {
 		m.r.env.Reached("an actor came back with effects that were not in the rows")
 		if live.version == 0 {
@@ -164,7 +165,7 @@ func (m *master) actorRow(pt *partition, id actors.ActorID) (*messages.ActorRow,
 		}
 		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
 	}
-	return pt.storedActor(id)
+	return pt.StoredActor(id)
 }
 
 // turnTicks is how long a turn of an actor may take.

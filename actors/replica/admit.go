@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -100,7 +101,7 @@ func (m *master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		m.r.env.Reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
-			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.number, alike-1),
+			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.Number, alike-1),
 		}
 	case !t.Query() && t.Delivery == nil && m.outbox.full(id):
 		m.r.env.Reached("an actor had too many pending sends")
@@ -142,23 +143,23 @@ func (m *master) admit(t *turn) bool {
 	}
 	s := m.session(t.pt, id.GetClient())
 	d := t.Delivery
-	if d == nil && s.touched == 0 && !s.seen && id.GetLowWater() > 1 {
+	if d == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		m.r.env.Reached("a session was not remembered")
 		m.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
 		return false
 	}
 	s.seen = true
-	s.raise(id.GetLowWater())
-	if a := s.answers.get(id.GetSequence()); a != nil {
+	s.Raise(id.GetLowWater())
+	if a := s.Answers.Get(id.GetSequence()); a != nil {
 		m.replay(t, a, id != t.req.Call.GetRequest())
 		return false
 	}
-	if id.GetSequence() != 0 && id.GetSequence() < s.lowWater {
+	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
 		m.r.env.Reached("a request came late whose answer its client had")
 		m.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
 		return false
 	}
-	if first := s.running.get(id.GetSequence()); first != nil {
+	if first := s.running.Get(id.GetSequence()); first != nil {
 		if !t.repeats(first.digest, first.content()) {
 			m.conclude(t, conflict())
 			return false
@@ -174,39 +175,40 @@ func (m *master) admit(t *turn) bool {
 		m.conclude(t, s.fullReply())
 		return false
 	}
-	s.running.add(id.GetSequence(), t)
+	s.running.Add(id.GetSequence(), t)
 	t.session = s
 	return true
 }
 
 // replay repeats the stored answer, but not before the original is committed.
-func (m *master) replay(t *turn, a *answer, byAlias bool) {
-	if !a.fenced && !t.repeats(a.digest, a.content) {
+func (m *master) replay(t *turn, a *apply.Answer, byAlias bool) {
+	if !a.Fenced && !t.repeats(a.Digest, a.Content) {
 		m.conclude(t, conflict())
 		return
 	}
 	reply := m.replyOf(a)
 	reply.Replayed, reply.ByAlias = true, byAlias
-	if a.batch != nil && !m.r.env.Planted("dup-ungated") {
+	if a.Batch != 0 && !m.r.env.Planted("dup-ungated") {
 		m.r.env.Reached("a retry came while the first attempt was not committed")
-		a.batch.replies = append(a.batch.replies, gated{t.req, reply})
+		b := m.batch(a.Batch)
+		b.replies = append(b.replies, gated{t.req, reply})
 		return
 	}
 	m.answer(t.req, reply)
 }
 
-func (m *master) replyOf(a *answer) *messages.Reply {
-	if a.fenced {
+func (m *master) replyOf(a *apply.Answer) *messages.Reply {
+	if a.Fenced {
 		m.r.env.Reached("a request came after its fence")
 		return fencedReply(a)
 	}
-	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: a.reply, Index: a.index}
-	if a.rejection != nil {
-		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, a.rejection
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: a.Reply, Index: a.Index}
+	if a.Rejection != nil {
+		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, a.Rejection
 	}
-	if a.dropped {
+	if a.Dropped {
 		m.r.env.Reached("the answer to a retry was too large to be kept")
-		reply.ReplyDropped = a.rejection == nil
+		reply.ReplyDropped = a.Rejection == nil
 		reply.Message = "the request had already run; its reply was too large to be stored for retries"
 	}
 	return reply

@@ -36,7 +36,7 @@ func (m *master) obstacle() string {
 // blocked is why the master has not served calls for a while; empty: it has.
 func (m *master) blocked() string {
 	switch {
-	case m.mode.Is(mode.Restoring) || m.r.waitsForRestore() != "":
+	case m.mode.Is(mode.Restoring) || m.r.rows.WaitsForRestore() != "":
 		return "a restore is not complete"
 	case m.r.env.Cfg.Steady()-m.servedAt > int64(blockedAfter):
 		return m.obstacle()

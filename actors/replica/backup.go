@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -66,7 +67,7 @@ type backupPause struct {
 
 // hold is one partition's share of a pause.
 type hold struct {
-	pt    *partition
+	pt    *apply.Partition
 	reply func(*messages.HeldPartition, *rows.View)
 	view  *rows.View
 	// answered: reply was called.
@@ -78,13 +79,13 @@ func (p *backupPause) find(id string, partition uint64) int {
 	if p == nil || p.id != id {
 		return -1
 	}
-	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.number == partition })
+	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.Number == partition })
 }
 
 // pauseForBackup starts a pause, or adds a partition to it.
 func (r *Replica) pauseForBackup(h *Hold) {
 	number := max(h.Partition, r.env.Group.First())
-	m, pt := r.master, r.partitionAt(number)
+	m, pt := r.master, r.rows.PartitionAt(number)
 	problem := ""
 	switch {
 	case m == nil || m.mode.Is(mode.Loading) || pt == nil:
@@ -123,7 +124,7 @@ func (m *master) postpone(message any) bool {
 		if q := v.Call.GetQuestion(); q != nil && q.GetOutcome() == nil {
 			return false
 		}
-		if h.requests >= m.r.forAll(m.r.env.Cfg.Limits.QueuedRequests) {
+		if h.requests >= m.r.rows.ForAll(m.r.env.Cfg.Limits.QueuedRequests) {
 			v.Answer(&messages.Reply{
 				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: m.r.env.PartitionOf(v), Term: m.term,
 				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", m.r.env.PartitionOf(v), h.requests),
@@ -150,8 +151,8 @@ func (r *Replica) advancePause() {
 	if !still && !r.env.Planted("backup-without-hold") {
 		return // continued after the next commit
 	}
-	if r.rows.base.GetIndex() != r.applied || r.rows.writing > 0 {
-		r.rows.flush()
+	if r.rows.Base.GetIndex() != r.rows.Applied || r.rows.Writing() {
+		r.flush()
 		return // continued after the write, or at the next tick
 	}
 	for _, h := range m.pause.holds {
@@ -167,14 +168,14 @@ func (r *Replica) advancePause() {
 }
 
 // takeView takes a view of the rows; nil if the store does not have them yet.
-func (r *Replica) takeView(pt *partition) *rows.View {
+func (r *Replica) takeView(pt *apply.Partition) *rows.View {
 	snapshot := r.env.Cfg.Store.Snapshot()
-	applied, err := r.appliedIn(snapshot)
-	if err != nil || applied.GetIndex() != r.applied && !r.env.Planted("backup-without-hold") {
+	applied, err := r.rows.AppliedIn(snapshot)
+	if err != nil || applied.GetIndex() != r.rows.Applied && !r.env.Planted("backup-without-hold") {
 		r.env.CloseView(snapshot)
 		return nil
 	}
-	return rows.NewView(pt.number, snapshot, rows.Standalone(applied, pt.base), r.env.Cfg.Limits.SnapshotChunkBytes)
+	return rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), r.env.Cfg.Limits.SnapshotChunkBytes)
 }
 
 // confirm asks a majority whether this is the master, and calls then once.
@@ -210,7 +211,7 @@ func (m *master) paused(h *hold, problem string) {
 		return
 	}
 	h.answered = true
-	h.reply(&messages.HeldPartition{Partition: h.pt.number, Term: m.term, Index: h.view.Index(), Time: m.r.env.Cfg.Clock()}, h.view)
+	h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: m.term, Index: h.view.Index(), Time: m.r.env.Cfg.Clock()}, h.view)
 }
 
 // endPause resumes the master and handles the queued messages in order. problem is the
@@ -230,7 +231,7 @@ func (m *master) endPause(problem string) {
 		if open.view != nil {
 			_ = open.view.Close() // a failing store is reported by itself
 		}
-		open.reply(&messages.HeldPartition{Partition: open.pt.number, Term: m.term, Problem: problem}, nil)
+		open.reply(&messages.HeldPartition{Partition: open.pt.Number, Term: m.term, Problem: problem}, nil)
 	}
 	for _, message := range h.waiting {
 		switch v := message.(type) {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
@@ -89,4 +90,15 @@ func (h *Host) startRound() {
 	}
 	clear(h.waitingBatches)
 	h.waitingBatches = h.waitingBatches[:0]
+}
+
+// nextBatch returns the successor of the open batch.
+func (m *master) nextBatch() *batch {
+	return &batch{number: m.open.number + 1, entry: &messages.Entry{Term: m.term}}
+}
+
+// batch returns an uncommitted batch by its number.
+func (m *master) batch(number uint64) *batch {
+	all := slices.Concat(m.inFlight, m.queue, []*batch{m.open})
+	return all[slices.IndexFunc(all, func(b *batch) bool { return b.number == number })]
 }

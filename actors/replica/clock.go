@@ -1,8 +1,8 @@
 package replica
 
 import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -11,17 +11,13 @@ import (
 // how much the clock leapt, and sessions age by the rest. Time that no master measured,
 // because all nodes were down, is a leap too.
 
-// leapMin is the difference between clock and measured time from which an entry records a
-// leap; below it, clocks are only a little fast or slow.
-const leapMin = int64(1e9)
-
 // clock gives the entries of a master their time.
 type clock struct {
 	m *master
 	// last is the time of the newest entry.
 	last      int64
 	sessions  sessionClock
-	partition partitionTime
+	partition apply.PartitionTime
 }
 
 // sessionClock measures the time by which sessions age.
@@ -32,31 +28,9 @@ type sessionClock struct {
 	leaps int64
 }
 
-// slewShare is the share by which a partition's time slows down while it is ahead of the
-// clock: a tenth. A timer of ten seconds then takes eleven, and an error of an hour is gone
-// after ten.
-const slewShare = 10
-
-// partitionTime is the time of a partition: handlers see it, entries are stamped with it
-// and timers are due by it. It follows the cluster's time but never goes backwards. If the
-// cluster's time is behind, because it was corrected or the log was written by a node whose
-// clock was ahead, the partition's time runs a little slower until the cluster's has caught
-// up.
-type partitionTime struct {
-	// shown is the newest time, at the steady clock's time then.
-	shown, at int64
-}
-
-// read returns the current time by the two clocks.
-func (t *partitionTime) read(clock, steady int64) int64 {
-	passed := max(0, steady-t.at)
-	t.shown, t.at = max(clock, t.shown+passed-passed/slewShare), steady
-	return t.shown
-}
-
 // now is the partition's time on its master.
 func (k *clock) now() int64 {
-	return max(k.last, k.partition.read(k.m.r.env.ClusterTime(), k.m.r.env.Cfg.Steady()))
+	return max(k.last, k.partition.Read(k.m.r.env.ClusterTime(), k.m.r.env.Cfg.Steady()))
 }
 
 // now is the partition's time as any replica knows it.
@@ -64,19 +38,7 @@ func (r *Replica) now() int64 {
 	if r.master != nil && !r.master.mode.Is(mode.Loading) {
 		return r.master.clock.now()
 	}
-	t := partitionTime{shown: r.rows.newestTime(), at: r.effectsAt}
-	return t.read(r.env.ClusterTime(), r.env.Cfg.Steady())
-}
-
-// newestTime is the time of the newest entry that is applied. It decodes no turns.
-func (w *rowWriter) newestTime() int64 {
-	for i := len(w.waiting) - 1; i >= 0; i-- {
-		c := &w.waiting[i]
-		if term, time, err := rows.EffectsTime(c.entry.GetData()); err == nil && term == c.entry.GetTerm() {
-			return time
-		}
-	}
-	return w.base.GetTime()
+	return r.rows.Now()
 }
 
 // sessionTime is the time by which sessions age.
@@ -84,7 +46,7 @@ func (k *clock) sessionTime() int64 { return k.last - k.sessions.leaps }
 
 // load reads the time of the log from the rows.
 func (k *clock) load() {
-	base := k.m.r.rows.base
+	base := k.m.r.rows.Base
 	k.last, k.sessions = base.GetTime(), sessionClock{leaps: base.GetLeaps()}
 }
 
@@ -98,12 +60,12 @@ func (k *clock) pass(e *messages.Entry) {
 func (k *clock) start() {
 	m := k.m
 
-	k.sessions.time, k.sessions.at = k.sessionTime(), m.r.effectsAt
-	k.partition = partitionTime{shown: k.last, at: m.r.effectsAt}
+	k.sessions.time, k.sessions.at = k.sessionTime(), m.r.rows.EffectsAt
+	k.partition = apply.PartitionTime{Shown: k.last, At: m.r.rows.EffectsAt}
 	if k.last == 0 { // the log has no entry yet: its time starts now
 		k.sessions.time, _ = m.r.env.Cfg.ClusterTime()
 		k.sessions.at = m.r.env.Cfg.Steady()
-		k.partition = partitionTime{shown: k.sessions.time, at: k.sessions.at}
+		k.partition = apply.PartitionTime{Shown: k.sessions.time, At: k.sessions.at}
 	}
 }
 
@@ -112,7 +74,7 @@ func (k *clock) stamp(e *messages.Entry) {
 	k.last = max(k.last+1, k.now())
 	e.Time = k.last
 	leap := k.sessionTime() - (k.sessions.time + k.m.r.env.Cfg.Steady() - k.sessions.at)
-	if leap > leapMin || leap < -leapMin {
+	if leap > apply.LeapMin || leap < -apply.LeapMin {
 		k.m.r.env.Reached("the time of a log leapt")
 		e.Leap = leap
 		k.sessions.leaps += leap

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -99,14 +100,14 @@ func (m *truth) commit() { m.k.commit(m.entry()...) }
 // entry draws the turns of the next entry.
 func (m *truth) entry() []*messages.Turn {
 	turns := make([]*messages.Turn, 0, 4)
-	index, number := m.k.applied+1, uint32(0)
+	index, number := m.k.rows.Applied+1, uint32(0)
 	for range 1 + m.rng.IntN(4) {
 		t := m.turn()
 		for range m.rng.IntN(3) {
 			e := &messages.Emitted{Type: "x", Payload: fmt.Appendf(nil, "%d.%d", index, number)}
 			t.Events = append(t.Events, e)
 			m.events = append(m.events, &messages.Event{
-				Position: position{index, number}.message(),
+				Position: apply.Position{Index: index, Number: number}.Message(),
 				Event:    &messages.EventRow{Kind: "k", Key: t.GetKey(), Type: "x", Payload: e.GetPayload(), Time: m.k.now},
 			})
 			number++
@@ -143,7 +144,7 @@ func (m *truth) checkList() {
 	ask := &messages.ListActors{Kind: "k", Prefix: prefix, Limit: uint32(1 + m.rng.IntN(5))}
 	var got []*messages.ListedActor
 	for {
-		page, err := k.partitions()[0].listActors(ask)
+		page, err := k.listActors(k.rows.Partitions()[0], ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -166,7 +167,7 @@ func (m *truth) checkList() {
 	ask = &messages.ListActors{Kind: "k", Prefix: prefix, Count: true}
 	count := uint64(0)
 	for more := true; more; {
-		page, err := k.partitions()[0].listActors(ask)
+		page, err := k.listActors(k.rows.Partitions()[0], ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -182,7 +183,7 @@ func (m *truth) checkRead() {
 	k := m.k
 	k.t.Helper()
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
-	got, err := k.partitions()[0].readActor(actors.ActorID{Kind: "k", Key: key})
+	got, err := k.readActor(k.rows.Partitions()[0], actors.ActorID{Kind: "k", Key: key})
 	want := &messages.ActorState{}
 	a := m.actors[key]
 	if a != nil {
@@ -218,27 +219,27 @@ func (m *truth) checkEvents() {
 	if m.rng.IntN(2) == 0 {
 		ask.Key = "a1"
 	}
-	cut := eventsCut(k.rows.base)
-	from := positionOf(ask.GetAfter())
-	gap := cut.behind(from)
+	cut := apply.EventsCut(k.rows.Base)
+	from := apply.PositionOf(ask.GetAfter())
+	gap := cut.Behind(from)
 	if gap {
 		from = cut
 	}
 	var want, got []*messages.Event
 	for _, e := range m.events {
-		if positionOf(e.GetPosition()).behind(from) && (ask.GetKey() == "" || ask.GetKey() == e.GetEvent().GetKey()) {
+		if apply.PositionOf(e.GetPosition()).Behind(from) && (ask.GetKey() == "" || ask.GetKey() == e.GetEvent().GetKey()) {
 			want = append(want, e)
 		}
 	}
 	for first := true; first || !k.events.atEnd(ask.GetAfter()); first = false {
-		list, err := k.events.read(k.partitions()[0], ask)
+		list, err := k.events.read(k.rows.Partitions()[0], ask)
 		if err != nil {
 			k.t.Fatal(err)
 		}
 		if list.GetGap() != (gap && first) {
 			k.t.Fatalf("behind %v gap is %v, and all up to %v are gone", ask.GetAfter(), list.GetGap(), cut)
 		}
-		if !positionOf(list.GetNext()).behind(positionOf(ask.GetAfter())) && !k.events.atEnd(ask.GetAfter()) {
+		if !apply.PositionOf(list.GetNext()).Behind(apply.PositionOf(ask.GetAfter())) && !k.events.atEnd(ask.GetAfter()) {
 			k.t.Fatalf("no way behind %v: %v", ask.GetAfter(), list)
 		}
 		got = append(got, list.GetEvents()...)
@@ -253,9 +254,9 @@ func (m *truth) checkEvents() {
 func (m *truth) checkKept() {
 	k := m.k
 	k.t.Helper()
-	from, to := rows.EventSpan(k.partitions()[0].space())
+	from, to := rows.EventSpan(k.rows.Partitions()[0].Space)
 	stored := uint64(countRows(k.t, k.store, from, to))
-	if kept := k.rows.base.GetEvents(); k.heard && k.rows.base.GetIndex() == k.applied && kept != stored {
+	if kept := k.rows.Base.GetEvents(); k.heard && k.rows.Base.GetIndex() == k.rows.Applied && kept != stored {
 		k.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
 	}
 }
@@ -302,20 +303,20 @@ func TestEventsKept(t *testing.T) {
 		m.commit()
 		k.flush()
 	}
-	if kept := k.rows.base.GetEvents(); kept != 100 {
+	if kept := k.rows.Base.GetEvents(); kept != 100 {
 		t.Errorf("%d events are kept, want 100", kept)
 	}
 	k.now += int64(3661e9)
 	k.commit(&messages.Turn{Kind: "k", Key: "a", Events: []*messages.Emitted{{Type: "x"}}})
 	k.flush()
-	if kept := k.rows.base.GetEvents(); kept != 1 {
+	if kept := k.rows.Base.GetEvents(); kept != 1 {
 		t.Errorf("%d events are kept when all but one are too old", kept)
 	}
-	list, err := k.events.read(k.partitions()[0], &messages.WatchEvents{Kind: "k"})
+	list, err := k.events.read(k.rows.Partitions()[0], &messages.WatchEvents{Kind: "k"})
 	if err != nil || !list.GetGap() || len(list.GetEvents()) != 1 {
 		t.Errorf("from the beginning: %v, %v", list, err)
 	}
-	if last := m.events[len(m.events)-1]; cmp.Compare(k.rows.base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
-		t.Errorf("the cut is at %d, and the newest that went at %v", k.rows.base.GetEventsCutIndex(), last.GetPosition())
+	if last := m.events[len(m.events)-1]; cmp.Compare(k.rows.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
+		t.Errorf("the cut is at %d, and the newest that went at %v", k.rows.Base.GetEventsCutIndex(), last.GetPosition())
 	}
 }

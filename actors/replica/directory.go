@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -26,7 +28,7 @@ const (
 type listing struct {
 	ask    *messages.ListActors
 	limit  int
-	budget *budget
+	budget *shared.Budget
 	list   *messages.ActorList
 	// over are the actors of waiting entries by key, nil if deleted; keys are the remaining
 	// ones of them in order.
@@ -35,47 +37,30 @@ type listing struct {
 }
 
 // listActors lists or counts the actors of a kind.
-func (pt *partition) listActors(ask *messages.ListActors) (*messages.ActorList, error) {
-	r := pt.r
-	l := &listing{ask: ask, limit: listMax, budget: r.budget(), list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
+func (r *Replica) listActors(pt *apply.Partition, ask *messages.ListActors) (*messages.ActorList, error) {
+	l := &listing{ask: ask, limit: listMax, budget: r.env.Budget(), list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
 	if n := int(ask.GetLimit()); n > 0 {
 		l.limit = min(n, listMax)
 	}
-	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+	r.rows.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			if t.GetOffset() == pt.offset && t.GetState() != nil && l.wants(t) {
+			if t.GetOffset() == pt.Offset && t.GetState() != nil && l.wants(t) {
 				l.over[t.GetKey()] = listed(t)
 			}
 		}
 	})
 	l.keys = slices.Sorted(maps.Keys(l.over))
-	err := pt.scanActors(ask, l.stored)
+	err := pt.ScanActors(ask, l.stored)
 	if err == nil {
 		err = l.rest()
 	}
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", pt.number, ask.GetKind(), err)
+		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", pt.Number, ask.GetKind(), err)
 	}
 	if !l.list.GetMore() {
 		l.list.NextAfter = ""
 	}
 	return l.list, nil
-}
-
-// scanActors visits the rows of the actors in a list.
-func (pt *partition) scanActors(ask *messages.ListActors, visit func(key string, value []byte) error) error {
-	base := rows.ActorKey(pt.space(), actors.ActorID{Kind: ask.GetKind(), Key: ""})
-	from := append(slices.Clone(base), ask.GetPrefix()...)
-	to := rows.PrefixEnd(from)
-	if ask.GetAfter() >= ask.GetPrefix() && ask.GetAfter() != "" {
-		from = append(append(slices.Clone(base), ask.GetAfter()...), 0)
-	}
-	if string(from) >= string(to) {
-		return nil
-	}
-	return pt.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		return visit(string(key[len(base):]), value)
-	})
 }
 
 func (l *listing) wants(t *messages.Turn) bool {
@@ -117,11 +102,11 @@ func (l *listing) rest() error {
 
 // give adds the actor at a key, nil if it was deleted, or ends a full list.
 func (l *listing) give(key string, a *messages.ListedActor, size int) error {
-	if l.budget.spent() || (!l.ask.GetCount() && len(l.list.GetActors()) >= l.limit) {
+	if l.budget.Spent() || (!l.ask.GetCount() && len(l.list.GetActors()) >= l.limit) {
 		l.list.More = true
 		return rows.ErrStop
 	}
-	l.budget.spend(size)
+	l.budget.Spend(size)
 	l.list.NextAfter = key
 	switch {
 	case a == nil:
@@ -147,18 +132,18 @@ func listed(t *messages.Turn) *messages.ListedActor {
 }
 
 // readActor reads the committed state of an actor.
-func (pt *partition) readActor(id actors.ActorID) (*messages.ActorState, error) {
-	row, err := pt.actor(id)
+func (r *Replica) readActor(pt *apply.Partition, id actors.ActorID) (*messages.ActorState, error) {
+	row, err := pt.Actor(id)
 	if err != nil {
 		return nil, err
 	}
-	timers, err := pt.timers(id)
+	timers, err := pt.Timers(id)
 	if err != nil {
 		return nil, err
 	}
-	buckets, err := pt.bucketSizes(pt.buckets(id))
+	buckets, err := r.bucketSizes(pt, pt.Buckets(id))
 	if err != nil {
-		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", pt.number, id, err)
+		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", pt.Number, id, err)
 	}
 	if row == nil && len(timers) == 0 && len(buckets) == 0 {
 		return nil, &actors.Error{
@@ -172,22 +157,22 @@ func (pt *partition) readActor(id actors.ActorID) (*messages.ActorState, error) 
 }
 
 // bucketSizes counts the entries of each bucket, as far as the budget reaches.
-func (pt *partition) bucketSizes(s *rows.Buckets) ([]*messages.BucketSize, error) {
+func (r *Replica) bucketSizes(pt *apply.Partition, s *rows.Buckets) ([]*messages.BucketSize, error) {
 	names, err := s.Names(bucketsMax)
 	if err != nil {
 		return nil, err
 	}
-	left := pt.r.budget()
+	left := r.env.Budget()
 	var sizes []*messages.BucketSize
 	for _, name := range names {
 		size := &messages.BucketSize{Bucket: name}
 		err := s.Each(name, func(_, value []byte) bool {
-			if size.GetEntries() == countedMax || left.spent() {
+			if size.GetEntries() == countedMax || left.Spent() {
 				size.More = true
 				return false
 			}
 			size.Entries++
-			left.spend(len(value))
+			left.Spend(len(value))
 			return true
 		})
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -65,13 +66,13 @@ const (
 )
 
 // newFailure returns the record of some work. number tells it from other work of the same name.
-func newFailure(pt *partition, w *messages.FailingWork, number uint64) *failure {
+func newFailure(pt *apply.Partition, w *messages.FailingWork, number uint64) *failure {
 	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d", w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
-	w.Id = fmt.Sprintf("%d-%012x", pt.number, digest>>16)
+	w.Id = fmt.Sprintf("%d-%012x", pt.Number, digest>>16)
 	if len(w.GetPayload()) > listedPayloadMax {
 		w.Payload = nil
 	}
-	return &failure{work: w, offset: pt.offset}
+	return &failure{work: w, offset: pt.Offset}
 }
 
 func (f *failure) discarding() bool { return f != nil && f.discard && f.work.GetAttempts() > 0 }
@@ -184,7 +185,7 @@ func (fw *failingWork) report(f *failure, count func(*messages.FailingList)) {
 func (fw *failingWork) selected(req *call.Request) []*failure {
 	ask := req.Call.GetQuestion().GetFailing()
 	var list []*failure
-	for id, f := range fw.byID[fw.m.partOf(req).offset] {
+	for id, f := range fw.byID[fw.m.partOf(req).Offset] {
 		if (ask.GetKind() == "" || ask.GetKind() == f.work.GetKind()) && (ask.GetKey() == "" || ask.GetKey() == f.work.GetKey()) &&
 			(len(ask.GetIds()) == 0 || slices.Contains(ask.GetIds(), id)) {
 			list = append(list, f)

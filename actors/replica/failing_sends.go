@@ -36,7 +36,7 @@ func (o *outbox) failureOf(st *stream, s *outgoingSend) *failure {
 	if s.failure != nil {
 		return s.failure
 	}
-	s.failure = newFailure(o.m.parts[st.id.from].partition, &messages.FailingWork{
+	s.failure = newFailure(o.m.parts[st.id.from].Partition, &messages.FailingWork{
 		Type: messages.WorkType_WORK_TYPE_SEND, Kind: s.send.GetKind(), Key: s.send.GetKey(),
 		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
 	}, s.send.GetSequence())

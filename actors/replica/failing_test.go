@@ -106,7 +106,7 @@ func jobCall(key, method string, by int64) *messages.Call {
 }
 
 func (j *jobs) value(key string) int64 {
-	row, err := j.master().partitions()[0].actor(actors.ActorID{Kind: "job", Key: key})
+	row, err := j.master().rows.Partitions()[0].Actor(actors.ActorID{Kind: "job", Key: key})
 	state := &counterpb.Counter{}
 	if err != nil || proto.Unmarshal(row.GetState(), state) != nil {
 		j.t.Fatalf("read job/%s: %v", key, err)

@@ -85,7 +85,7 @@ func newFiring(m *master) firing {
 	return firing{
 		master: m, due: map[hint]*dueTimer{},
 		byActor: slots[actors.ActorID]{firingPerActor, map[actors.ActorID]*slotUsers{}},
-		byKind:  slots[string]{min(max(m.r.forAll(firingMax), firingMax), hintsMax), map[string]*slotUsers{}},
+		byKind:  slots[string]{min(max(m.r.rows.ForAll(firingMax), firingMax), hintsMax), map[string]*slotUsers{}},
 	}
 }
 
@@ -134,9 +134,9 @@ func (f *firing) fire(d *dueTimer) {
 	d.again = false
 	fired := &messages.Fired{Name: d.name, Due: d.due, GiveUp: d.failure.discarding()}
 	root, self, generation := m.r.env.Cfg.System.Root, m.r.env.PID, m.generation
-	pt := m.parts[d.offset].partition
+	pt := m.parts[d.offset].Partition
 	req := &call.Request{
-		Partition: pt.number,
+		Partition: pt.Number,
 		Call:      &messages.Call{Kind: d.id.Kind, Key: d.id.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
 		Done: func(reply *messages.Reply) {
 			root.Send(self, &timerEnded{master: m, generation: generation, timer: d, discard: fired.GetGiveUp(), reply: reply})
@@ -181,7 +181,7 @@ func (f *firing) timersOf(d *dueTimer) []*messages.TimerChange {
 	if a := m.active.Get(d.id); a != nil && a.warm {
 		return a.timers
 	}
-	list, err := m.timers.of(m.parts[d.offset].partition, d.id, true)
+	list, err := m.timers.of(m.parts[d.offset].Partition, d.id, true)
 	if err != nil {
 		panic(fmt.Errorf("group %d: read the timers of %s: %w", m.r.env.Group, d.id, err))
 	}
@@ -224,7 +224,7 @@ func (f *firing) retry(d *dueTimer, reply *messages.Reply) {
 	m := f.master
 	if d.failure == nil && fails(reply) {
 		timer := findTimer(f.timersOf(d), &messages.Fired{Name: d.name, Due: d.due}).GetTimer()
-		d.failure = newFailure(m.parts[d.offset].partition, &messages.FailingWork{
+		d.failure = newFailure(m.parts[d.offset].Partition, &messages.FailingWork{
 			Type: messages.WorkType_WORK_TYPE_TIMER, Kind: d.id.Kind, Key: d.id.Key,
 			Name: d.name, Method: timer.GetMethod(), Payload: timer.GetPayload(),
 		}, uint64(d.due))

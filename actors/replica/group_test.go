@@ -539,7 +539,7 @@ func (g *testGroup) describe() string {
 		n := g.nodes[id]
 		s += fmt.Sprintf("\n  %s up=%v row=%d", id, n.up, n.row.GetReplicaId())
 		if r := n.host.replicas[groupPartition]; r != nil && n.up {
-			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.env.Term, r.lead, r.applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
+			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.env.Term, r.lead, r.rows.Applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
 			if r.master != nil {
 				s += fmt.Sprintf(" step %v %v", r.master.moves.progress.step.kind, r.master.moves.progress.step.why)
 			}

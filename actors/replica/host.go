@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -44,9 +45,7 @@ type Host struct {
 	activeBytes int
 	spareRuns   spareRuns
 	streams     streams
-	// decoder decodes the entries that become rows, arena has the bytes of these.
-	decoder rows.Decoder
-	arena   rows.Arena
+	buffers     apply.Buffers
 	// idle: nothing happens on the node, and its masters send fewer heartbeats. ticked:
 	// this pass has a tick.
 	idle, ticked bool

@@ -56,7 +56,7 @@ func (r *Replica) idle() bool {
 		return false
 	case r.lead == 0, r.election.standAt != 0, r.transfers.current != nil:
 		return false
-	case len(r.rows.waiting)+len(r.snapshots.outgoing)+len(r.snapshots.trailing)+len(r.events.list) > 0, r.snapshots.incoming != nil:
+	case r.rows.Waiting()+len(r.snapshots.outgoing)+len(r.snapshots.trailing)+len(r.events.list) > 0, r.snapshots.incoming != nil:
 		return false
 	case r.role == raft.StateLeader:
 		return r.master != nil && r.master.quiet()

@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -24,9 +26,9 @@ const (
 )
 
 // stepBudget limits a step. All partitions of a node share the budget of one question.
-func (ix *indexes) stepBudget(factor int) *budget {
-	whole, shares := ix.m.r.budget(), max(ix.m.r.forAll(len(ix.m.r.host.present)), countAhead)
-	return &budget{rows: factor * max(whole.rows/shares, 1), bytes: factor * max(whole.bytes/shares, 1)}
+func (ix *indexes) stepBudget(factor int) *shared.Budget {
+	whole, shares := ix.m.r.env.Budget(), max(ix.m.r.rows.ForAll(len(ix.m.r.host.present)), countAhead)
+	return &shared.Budget{Rows: factor * max(whole.Rows/shares, 1), Bytes: factor * max(whole.Bytes/shares, 1)}
 }
 
 // build takes the next step.
@@ -40,7 +42,7 @@ func (ix *indexes) build(x *liveIndex) {
 		}
 		row.BuiltTo = key
 		if actor := states[key]; actor.GetVersion() > 0 {
-			ix.changeEntry(x, b, indexPut, key, actor.GetState())
+			ix.changeEntry(x, b, apply.IndexPut, key, actor.GetState())
 			row.Built++
 		}
 	}
@@ -55,12 +57,12 @@ func (ix *indexes) build(x *liveIndex) {
 		})
 	}
 	put := rows.PutMessage(rows.IndexKey(row.GetKind(), x.id), row)
-	ix.change(b, indexPut, put.Key, put.Value)
+	ix.change(b, apply.IndexPut, put.Key, put.Value)
 }
 
 // statesAfter returns the next actors after a key as of the newest recorded turn, and whether
 // they are the last ones. Deleted actors have version 0.
-func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[string]*messages.ActorRow, complete bool) {
+func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states map[string]*messages.ActorRow, complete bool) {
 	states = map[string]*messages.ActorRow{}
 	last := after
 	complete = ix.scan(kind, after, left, func(key string, value []byte) error {
@@ -71,7 +73,7 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 		return states, complete
 	}
 	for id, live := range ix.m.rows.all() {
-		if live.offset == ix.pt.offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
+		if live.offset == ix.pt.Offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
 			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
 		}
 	}
@@ -79,16 +81,16 @@ func (ix *indexes) statesAfter(kind, after string, left *budget) (states map[str
 }
 
 // scan visits the stored actors after a key, and reports whether the budget covered all.
-func (ix *indexes) scan(kind, after string, left *budget, visit func(key string, value []byte) error) (complete bool) {
-	err := ix.pt.scanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
-		if left.spent() {
+func (ix *indexes) scan(kind, after string, left *shared.Budget, visit func(key string, value []byte) error) (complete bool) {
+	err := ix.pt.ScanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
+		if left.Spent() {
 			return rows.ErrStop
 		}
-		left.spend(len(value))
+		left.Spend(len(value))
 		return visit(key, value)
 	})
 	if err != nil && !errors.Is(err, rows.ErrStop) {
-		panic(fmt.Errorf("partition %d: build an index of %s: %w", ix.pt.number, kind, err))
+		panic(fmt.Errorf("partition %d: build an index of %s: %w", ix.pt.Number, kind, err))
 	}
 	return err == nil
 }

@@ -8,33 +8,35 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // findActors lists or counts the actors that match a filter. If the index is not ready, the
 // answer has only its status.
-func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors, error) {
-	b := pt.r.env.Cfg.Behaviors[ask.GetKind()]
+func (r *Replica) findActors(pt *apply.Partition, ask *messages.FindActors) (*messages.FoundActors, error) {
+	b := r.env.Cfg.Behaviors[ask.GetKind()]
 	if b == nil {
 		return nil, &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
-			"no behavior of kind %q on the node that serves partition %d; run the same program on every node", ask.GetKind(), pt.number)}
+			"no behavior of kind %q on the node that serves partition %d; run the same program on every node", ask.GetKind(), pt.Number)}
 	}
 	matching, err := b.Plan(ask)
 	if err != nil {
 		return nil, err
 	}
-	left := &lookupBudget{entries: pt.r.budget(), states: pt.r.budget(), bytes: pt.r.env.Cfg.Limits.AnswerBytes}
-	found, err := pt.findIn(ask, matching, left)
+	left := &lookupBudget{entries: r.env.Budget(), states: r.env.Budget(), bytes: r.env.Cfg.Limits.AnswerBytes}
+	found, err := r.findIn(pt, ask, matching, left)
 	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	others := pt.r.partitions()[pt.offset+1:]
+	others := r.rows.Partitions()[pt.Offset+1:]
 	for _, other := range others[:min(uint64(len(others)), uint64(ask.GetOthers()))] {
-		if left.entries.spent() || left.states.spent() || left.bytes < 0 {
+		if left.entries.Spent() || left.states.Spent() || left.bytes < 0 {
 			break
 		}
-		more, err := other.findIn(ask, matching, left)
+		more, err := r.findIn(other, ask, matching, left)
 		if err != nil || !more.GetIndex().GetReady() {
 			return found, err
 		}
@@ -45,17 +47,17 @@ func (pt *partition) findActors(ask *messages.FindActors) (*messages.FoundActors
 
 // lookupBudget limits what one question reads, and the size of its answer.
 type lookupBudget struct {
-	entries, states *budget
+	entries, states *shared.Budget
 	bytes           int
 }
 
 // findIn returns the answer of one partition.
-func (pt *partition) findIn(ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
+func (r *Replica) findIn(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
 	found = &messages.FoundActors{}
-	if found.Index, err = pt.declaredIndex(ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
+	if found.Index, err = r.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	if err := pt.collect(ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
+	if err := r.collect(pt, ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
 		found.Next = nil
 		return found, err
 	}
@@ -63,7 +65,7 @@ func (pt *partition) findIn(ask *messages.FindActors, matching *index.Range, lef
 }
 
 // collect adds the actors of a range to an answer. It returns rows.ErrStop if there are more.
-func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
+func (r *Replica) collect(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
 	kind, limit := ask.GetKind(), listMax
 	if n := int(ask.GetLimit()); n > 0 {
 		limit = min(n, listMax)
@@ -71,11 +73,11 @@ func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, le
 	head := len(rows.IndexEntryKey(kind, nil))
 	var entries [][]byte
 	// States are read after the scan: a store need not allow reads during one.
-	scanned := pt.scanIndex(rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To), func(key, _ []byte) error {
-		if left.entries.spent() || len(entries) == limit || left.bytes < 0 {
+	scanned := pt.ScanIndex(rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To), func(key, _ []byte) error {
+		if left.entries.Spent() || len(entries) == limit || left.bytes < 0 {
 			return rows.ErrStop
 		}
-		left.entries.spend(len(key))
+		left.entries.Spend(len(key))
 		if ask.GetCount() {
 			found.Next = append(found.Next[:0], key[head:]...)
 			found.Count++
@@ -85,15 +87,15 @@ func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, le
 		return nil
 	})
 	for _, entry := range entries {
-		if left.states.spent() {
+		if left.states.Spent() {
 			return rows.ErrStop
 		}
 		key := index.Key(entry)
-		row, err := pt.actor(actors.ActorID{Kind: kind, Key: key})
+		row, err := pt.Actor(actors.ActorID{Kind: kind, Key: key})
 		if err != nil {
 			return err
 		}
-		left.states.spend(len(row.GetState()))
+		left.states.Spend(len(row.GetState()))
 		found.Next = entry
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: entry, Actor: &messages.ListedActor{
 			Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),
@@ -104,8 +106,8 @@ func (pt *partition) collect(ask *messages.FindActors, matching *index.Range, le
 }
 
 // declaredIndex returns the status of an index that this program declares.
-func (pt *partition) declaredIndex(kind string, x *index.Index) (*messages.IndexStatus, error) {
-	stored, err := pt.indexRow(kind, x.ID)
+func (r *Replica) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (*messages.IndexStatus, error) {
+	stored, err := r.indexRow(pt, kind, x.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -115,16 +117,16 @@ func (pt *partition) declaredIndex(kind string, x *index.Index) (*messages.Index
 		return status, nil
 	}
 	// A kind without actors has no IndexRows, and nothing to build.
-	first, err := pt.listActors(&messages.ListActors{Kind: kind, Limit: 1})
+	first, err := r.listActors(pt, &messages.ListActors{Kind: kind, Limit: 1})
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
-	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !pt.r.env.WritesLevel2()}, err
+	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !r.env.WritesLevel2()}, err
 }
 
 // indexRow returns the committed row of an index; nil: there is none.
-func (pt *partition) indexRow(kind string, id uint64) (*messages.IndexRow, error) {
+func (r *Replica) indexRow(pt *apply.Partition, kind string, id uint64) (*messages.IndexRow, error) {
 	live := &liveIndex{}
-	if m := pt.r.master; m != nil {
-		all := m.parts[pt.offset].indexes.all
+	if m := r.master; m != nil {
+		all := m.parts[pt.Offset].indexes.all
 		if i := slices.IndexFunc(all, func(x *liveIndex) bool { return x.id == id && x.row.GetKind() == kind }); i >= 0 {
 			live = all[i]
 		}
@@ -132,7 +134,7 @@ func (pt *partition) indexRow(kind string, id uint64) (*messages.IndexRow, error
 	if live.complete != nil {
 		return live.complete, nil
 	}
-	stored, err := pt.indexRows(rows.IndexKey(kind, id))
+	stored, err := pt.IndexRows(rows.IndexKey(kind, id))
 	if err != nil || len(stored) == 0 {
 		return nil, err
 	}
@@ -147,18 +149,18 @@ func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {
 }
 
 // listIndexes returns the status of the declared and the stored indexes of a kind.
-func (pt *partition) listIndexes(kind string) (*messages.IndexList, error) {
+func (r *Replica) listIndexes(pt *apply.Partition, kind string) (*messages.IndexList, error) {
 	list := &messages.IndexList{}
-	if b := pt.r.env.Cfg.Behaviors[kind]; b != nil {
+	if b := r.env.Cfg.Behaviors[kind]; b != nil {
 		for _, x := range b.Indexes() {
-			status, err := pt.declaredIndex(kind, x)
+			status, err := r.declaredIndex(pt, kind, x)
 			if err != nil {
 				return nil, err
 			}
 			list.Indexes = append(list.Indexes, status)
 		}
 	}
-	stored, err := pt.indexRows(rows.IndexPrefix(kind))
+	stored, err := pt.IndexRows(rows.IndexPrefix(kind))
 	for _, row := range stored {
 		id := index.ID(row.GetFields())
 		if !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetId() == id }) {

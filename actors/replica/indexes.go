@@ -6,6 +6,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,7 +20,7 @@ import (
 // does not declare. Slaves only store the changes.
 type indexes struct {
 	m  *master
-	pt *partition
+	pt *apply.Partition
 	// all are the indexes as of the newest recorded change.
 	all []*liveIndex
 	// missing are the declared indexes that the partition lacks, by kind. They are created once
@@ -43,7 +45,7 @@ type liveIndex struct {
 // load reads the committed indexes and compares them with the declared ones.
 func (ix *indexes) load() error {
 	r := ix.m.r
-	stored, err := ix.pt.indexRows(rows.IndexPrefix())
+	stored, err := ix.pt.IndexRows(rows.IndexPrefix())
 	if err != nil {
 		return err
 	}
@@ -82,10 +84,10 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 			continue
 		}
 		if existed && !ix.m.r.env.Planted("index-entry-left") {
-			ix.changeEntry(x, ix.m.open, indexDelete, a.ID.Key, a.state)
+			ix.changeEntry(x, ix.m.open, apply.IndexDelete, a.ID.Key, a.state)
 		}
 		if exists {
-			ix.changeEntry(x, ix.m.open, indexPut, a.ID.Key, done.State)
+			ix.changeEntry(x, ix.m.open, apply.IndexPut, a.ID.Key, done.State)
 		}
 	}
 }
@@ -98,20 +100,20 @@ func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexO
 }
 
 func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, value []byte) {
-	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.offset})
+	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.Offset})
 	b.bytes += len(key) + len(value) + 16
 }
 
 // ticked creates, builds or drops indexes, one step at a time.
 func (ix *indexes) ticked() {
 	r := ix.m.r
-	if len(ix.all)+len(ix.missing) == 0 || (r.env.Tick+ix.pt.number)%buildTicks != 0 {
+	if len(ix.all)+len(ix.missing) == 0 || (r.env.Tick+ix.pt.Number)%buildTicks != 0 {
 		return
 	}
 	if !ix.searched && r.env.WritesLevel2() {
 		ix.searched = true
 		for _, kind := range slices.Sorted(maps.Keys(ix.missing)) {
-			if states, complete := ix.statesAfter(kind, "", &budget{rows: 1, bytes: 1}); len(states) > 0 || !complete {
+			if states, complete := ix.statesAfter(kind, "", &shared.Budget{Rows: 1, Bytes: 1}); len(states) > 0 || !complete {
 				ix.create(kind)
 			}
 		}
@@ -142,8 +144,8 @@ func (ix *indexes) create(kind string) {
 
 func (ix *indexes) drop(x *liveIndex) {
 	b, kind := ix.queueBatch(), x.row.GetKind()
-	ix.change(b, indexDelete, rows.IndexKey(kind, x.id), nil)
-	ix.change(b, indexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
+	ix.change(b, apply.IndexDelete, rows.IndexKey(kind, x.id), nil)
+	ix.change(b, apply.IndexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
 	ix.m.r.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
 }
 
@@ -152,7 +154,7 @@ func (ix *indexes) queueBatch() *batch {
 	m := ix.m
 	if len(m.open.entry.GetTurns()) > 0 {
 		m.queue = append(m.queue, m.open)
-		m.open = &batch{entry: &messages.Entry{Term: m.term}}
+		m.open = m.nextBatch()
 	}
 	if n := len(m.queue); n > 0 {
 		// The steps of several partitions share an entry.

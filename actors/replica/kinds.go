@@ -113,7 +113,7 @@ func (m *master) transferForKind() {
 		return
 	}
 	needed := slices.Sorted(maps.Keys(m.wanted))
-	for _, k := range r.rows.base.GetKinds() {
+	for _, k := range r.rows.Base.GetKinds() {
 		needed = append(needed, k.GetKind())
 	}
 	needed = slices.DeleteFunc(needed, func(kind string) bool { return r.env.Cfg.Behaviors[kind] != nil })
@@ -140,7 +140,7 @@ func (m *master) transferForKind() {
 func (r *Replica) keepsFrom(id uint64) bool {
 	node := r.peers.node[id]
 	kinds := r.host.kindsOf(node)
-	return len(kinds) > 0 && slices.ContainsFunc(r.rows.base.GetKinds(), func(k *messages.KindVersion) bool {
+	return len(kinds) > 0 && slices.ContainsFunc(r.rows.Base.GetKinds(), func(k *messages.KindVersion) bool {
 		return r.env.Cfg.Behaviors[k.GetKind()] != nil && r.host.lacks(node, kinds, k.GetKind()) && r.host.versionOf(node, k.GetKind()) < max(k.GetVersion(), 1)
 	})
 }
@@ -167,7 +167,7 @@ func (m *master) serveElsewhere(t *turn) bool {
 		m.r.env.Logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
-		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.number, haveIt(nodes))}
+		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.Number, haveIt(nodes))}
 	if t.req.Call.GetCause() != nil {
 		// A send waits for the upgrade, however long that takes.
 		waitForProgram(reply)

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,12 +19,12 @@ import (
 // its row is written.
 func (r *Replica) unservedKinds() []string {
 	var kinds []string
-	for _, k := range r.rows.base.GetKinds() {
+	for _, k := range r.rows.Base.GetKinds() {
 		if r.env.Cfg.Behaviors[k.GetKind()] == nil && r.stores(k.GetKind()) {
 			kinds = append(kinds, k.GetKind())
 		}
 	}
-	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+	r.rows.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			if t.GetVersion() > 0 && r.env.Cfg.Behaviors[t.GetKind()] == nil && !slices.Contains(kinds, t.GetKind()) {
 				kinds = append(kinds, t.GetKind())
@@ -35,8 +36,8 @@ func (r *Replica) unservedKinds() []string {
 
 // stores reports whether the store has an actor of a kind. A store that fails reports that itself.
 func (r *Replica) stores(kind string) bool {
-	return slices.ContainsFunc(r.partitions(), func(pt *partition) (found bool) {
-		_ = pt.scanActors(&messages.ListActors{Kind: kind}, func(string, []byte) error {
+	return slices.ContainsFunc(r.rows.Partitions(), func(pt *apply.Partition) (found bool) {
+		_ = pt.ScanActors(&messages.ListActors{Kind: kind}, func(string, []byte) error {
 			found = true
 			return rows.ErrStop
 		})
@@ -47,7 +48,7 @@ func (r *Replica) stores(kind string) bool {
 // standIn returns a behavior with which an actor of a kind that this node lacks can be deleted,
 // or missing if there is no such actor. A deletion runs no handler, and an empty message accepts
 // any state.
-func (m *master) standIn(pt *partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
+func (m *master) standIn(pt *apply.Partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
 	if a := m.active.Get(id); a != nil {
 		return a.Behavior, nil
 	}

@@ -51,7 +51,7 @@ func (l *liveRows) record(a *activation, b *batch) {
 	if a.live.batch == nil {
 		l.changed = append(l.changed, a)
 	}
-	a.live = liveRow{state: a.state, version: a.version, behaviorVersion: a.Behavior.Version(), batch: b, offset: a.pt.offset}
+	a.live = liveRow{state: a.state, version: a.version, behaviorVersion: a.Behavior.Version(), batch: b, offset: a.pt.Offset}
 	if !a.warm {
 		l.publish(a)
 	}

@@ -20,7 +20,7 @@ func TestActorsReturnWithTheirNewestState(t *testing.T) {
 			}
 		}
 		g.verify()
-		g.until("the rows are written", func() bool { return len(g.master().rows.waiting) == 0 })
+		g.until("the rows are written", func() bool { return g.master().rows.Waiting() == 0 })
 		if live := &g.master().master.rows; len(live.byActor)+len(live.changed) > 0 {
 			t.Fatalf("%d rows and %d activations remain after the write", len(live.byActor), len(live.changed))
 		}

@@ -38,8 +38,8 @@ func (r *Replica) load() error {
 	if err := r.log.SetHardState(hardState(hs.GetTerm(), hs.GetVote(), commit)); err != nil {
 		return fmt.Errorf("group %d: %w", r.env.Group, err)
 	}
-	r.env.Term, r.applied, r.effectsAt = hs.GetTerm(), applied.GetIndex(), r.env.Cfg.Steady()
-	r.rows = newRowWriter(r, applied)
+	r.env.Term = hs.GetTerm()
+	r.rows.Reset(applied)
 	r.conf.changes = slices.DeleteFunc(r.conf.changes, func(index uint64) bool { return index <= commit })
 	if err := r.snapshots.resumeIncoming(); err != nil {
 		return err
@@ -55,7 +55,7 @@ func (r *Replica) startRaft() error {
 	limits := r.env.Cfg.Limits
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID: r.env.ID, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
-		Storage: storedLog{r.log, r}, Applied: r.applied, AsyncStorageWrites: true,
+		Storage: storedLog{r.log, r}, Applied: r.rows.Applied, AsyncStorageWrites: true,
 		MaxSizePerMsg: inFlightBytes / 8, MaxCommittedSizePerReady: 4 << 20,
 		MaxInflightMsgs: 256, MaxInflightBytes: inFlightBytes,
 		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,

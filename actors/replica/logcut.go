@@ -25,9 +25,9 @@ func (r *Replica) cutLog() {
 		return
 	}
 	// A shared log stays longer, so that the history of an actor reaches about as far back.
-	keep := max(r.forAll(limits.KeptLogBytes), (r.rows.served-1)*limits.LogBytes/8)
+	keep := max(r.rows.ForAll(limits.KeptLogBytes), (r.rows.Count()-1)*limits.LogBytes/8)
 	if r.memberLacks(cut) {
-		keep = max(keep, min(r.rows.served, logSharesMax)*limits.LogBytesMax)
+		keep = max(keep, min(r.rows.Count(), logSharesMax)*limits.LogBytesMax)
 	}
 	// Any replica may be the master when a learner needs the entries after its snapshot.
 	if r.snapshots.need(cut) || len(r.conf.state.GetLearners()) > 0 {

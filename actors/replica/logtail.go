@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -116,7 +117,7 @@ func (l *logTail) cutFor(keep int, limit uint64) uint64 {
 }
 
 // entrySize is the memory that an entry takes: its data and raft's message.
-func entrySize(e *pb.Entry) int { return len(e.GetData()) + 120 }
+func entrySize(e *pb.Entry) int { return apply.EntrySize(e.GetData()) }
 
 func hardState(term, vote, commit uint64) *pb.HardState {
 	return &pb.HardState{Term: &term, Vote: &vote, Commit: &commit}

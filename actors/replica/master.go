@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -77,7 +78,7 @@ type master struct {
 
 // masterPart is what a master keeps for each partition.
 type masterPart struct {
-	*partition
+	*apply.Partition
 	indexes indexes
 	// newest is the newest uncommitted batch with a turn of the partition; nil: there is none.
 	newest *batch
@@ -95,11 +96,13 @@ func (m *master) partOf(req *call.Request) *masterPart {
 
 // batch is the effects of many turns that become one entry.
 type batch struct {
+	// number counts the batches that a master opened for turns, from 1.
+	number  uint64
 	index   uint64 // 0 until proposed
 	began   int64  // when it was proposed
 	bytes   int
 	entry   *messages.Entry // nil once it is committed
-	answers []*answer
+	answers []*apply.Answer
 	replies []gated
 	// more: it has sends, timers, tasks or events.
 	more bool
@@ -121,13 +124,13 @@ func newMaster(r *Replica) *master {
 		r: r, term: r.env.Term, mode: mode.New(r.majority),
 		failures: turns.Failures{Tick: r.env.Cfg.Limits.Tick, QuarantineAfter: r.env.Cfg.Limits.PoisonAfter},
 		sessions: map[sessionID]*session{},
-		open:     &batch{entry: &messages.Entry{Term: r.env.Term}},
+		open:     &batch{number: 1, entry: &messages.Entry{Term: r.env.Term}},
 	}
 	m.reads.m, m.clock.m, m.moves.m = m, m, m
 	m.mode.Set(mode.Leaving, r.transfers.leaving)
 	m.servedAt = r.env.Cfg.Steady()
-	for _, pt := range r.partitions() {
-		m.parts = append(m.parts, masterPart{partition: pt})
+	for _, pt := range r.rows.Partitions() {
+		m.parts = append(m.parts, masterPart{Partition: pt})
 	}
 	m.forget()
 	if r.env.Planted("early-exec") {
@@ -143,7 +146,7 @@ func (m *master) forget() {
 	m.failing = failingWork{m: m}
 	for i := range m.parts {
 		part := &m.parts[i]
-		part.indexes, part.active, part.newest = indexes{m: m, pt: part.partition}, 0, nil
+		part.indexes, part.active, part.newest = indexes{m: m, pt: part.Partition}, 0, nil
 	}
 }
 
@@ -154,7 +157,7 @@ func (m *master) becomeReady() {
 	// While rows are being written, the store may already show some of the waiting entries,
 	// and they would count twice: see written.
 	m.mode.Set(mode.Loading, true)
-	if m.mode.Set(mode.Flushing, r.rows.writing > 0); m.mode.Is(mode.Flushing) {
+	if m.mode.Set(mode.Flushing, r.rows.Writing()); m.mode.Is(mode.Flushing) {
 		r.env.Reached("a new master waited for a write of rows")
 		return
 	}
@@ -163,7 +166,7 @@ func (m *master) becomeReady() {
 	}
 	r.env.At("replica.becomeMaster")
 	m.mode.Set(mode.Loading, false)
-	if m.mode.Set(mode.Restoring, r.waitsForRestore() != ""); m.mode.Is(mode.Restoring) {
+	if m.mode.Set(mode.Restoring, r.rows.WaitsForRestore() != ""); m.mode.Is(mode.Restoring) {
 		m.shutTime()
 		r.announce()
 		return
@@ -175,7 +178,7 @@ func (m *master) becomeReady() {
 	m.noteInherited()
 	m.tasks.start()
 	m.announceSubscriptions()
-	r.env.ObserveEach(0, r.rows.served, EventMaster, r.applied, "")
+	r.env.ObserveEach(0, r.rows.Count(), EventMaster, r.rows.Applied, "")
 	r.announce()
 }
 
@@ -184,20 +187,20 @@ func (m *master) becomeReady() {
 func (m *master) recallAll() error {
 	r := m.r
 	m.clock.load()
-	for _, pt := range r.partitions() {
-		if err := cmp.Or(m.outbox.load(pt), m.timers.load(pt), m.tasks.load(pt), m.parts[pt.offset].indexes.load()); err != nil {
+	for _, pt := range r.rows.Partitions() {
+		if err := cmp.Or(m.outbox.load(pt), m.timers.load(pt), m.tasks.load(pt), m.parts[pt.Offset].indexes.load()); err != nil {
 			return err
 		}
 	}
-	for i := range r.rows.waiting {
-		c := &r.rows.waiting[i]
-		e := c.effects()
+	waiting := r.rows.WaitingFrom(0)
+	for i := range waiting {
+		e := waiting[i].Effects()
 		if e == nil {
 			continue
 		}
 		m.clock.pass(e)
 		for _, t := range e.GetTurns() {
-			if err := m.recall(t, m.clock.sessionTime(), c.entry.GetIndex()); err != nil {
+			if err := m.recall(t, m.clock.sessionTime(), waiting[i].Index); err != nil {
 				return err
 			}
 		}
@@ -207,19 +210,19 @@ func (m *master) recallAll() error {
 }
 
 func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
-	if !m.r.serves(t.GetOffset()) {
+	if !m.r.rows.Serves(t.GetOffset()) {
 		return nil
 	}
-	pt := m.parts[t.GetOffset()].partition
+	pt := m.parts[t.GetOffset()].Partition
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {
-		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index, offset: pt.offset}
+		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index, offset: pt.Offset}
 		if d := change.GetDelta(); d != nil {
 			before, err := m.actorRow(pt, id)
 			if err != nil {
 				return err
 			}
-			live.state = m.r.changed(id, before, d, t.GetVersion())
+			live.state = apply.Patch(id, before, d, t.GetVersion())
 		}
 		m.rows.put(id, live)
 		if change.GetDeleted() {
@@ -227,7 +230,7 @@ func (m *master) recall(t *messages.Turn, time int64, index uint64) error {
 		}
 	}
 	if t.GetRequest() != nil {
-		m.session(pt, t.GetRequest().GetClient()).add(t, time, index, m.r.env.Cfg.Limits.StoredReplyBytes)
+		m.session(pt, t.GetRequest().GetClient()).Add(t, time, index, m.r.env.Cfg.Limits.StoredReplyBytes)
 	}
 	if len(t.GetBuckets()) > 0 {
 		m.unwrittenBuckets(id).Add(t.GetBuckets(), &index)
@@ -246,7 +249,7 @@ func (r *Replica) dropMaster() {
 	m.mode.Set(mode.Ended, true)
 	m.noteEnded()
 	r.env.At("replica.stepDown")
-	r.env.ObserveEach(0, r.rows.served, EventSlave, r.applied, "")
+	r.env.ObserveEach(0, r.rows.Count(), EventSlave, r.rows.Applied, "")
 	m.reset()
 	r.events.drop(false)
 	r.transfers.current = nil
@@ -280,7 +283,7 @@ func (m *master) reset() {
 	m.reads.reset(unrun)
 	m.dropOutcomes(unrun)
 	m.failing.dropOperations(unrun)
-	m.open, m.queue, m.inFlight = &batch{entry: &messages.Entry{Term: m.term}}, nil, nil
+	m.open, m.queue, m.inFlight = m.nextBatch(), nil, nil
 	if !m.r.env.Planted("keep-speculation") {
 		m.rows = liveRows{}
 	}
@@ -300,12 +303,12 @@ func (m *master) hint() string {
 // request handles a call. A slave only names the likely master.
 func (r *Replica) request(req *call.Request) {
 	m := r.master
-	if r.partitionOf(req) == nil {
+	if r.rows.PartitionOf(req) == nil {
 		r.env.Reached("a request came for a partition that was split off")
 		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
 		return
 	}
-	if why := r.waitsForRestore(); why != "" {
+	if why := r.rows.WaitsForRestore(); why != "" {
 		r.refuseRestoring(req, why)
 		return
 	}
@@ -355,7 +358,7 @@ func (r *Replica) propose() {
 	}
 	if m.due() {
 		m.queue = append(m.queue, m.open)
-		m.open = &batch{entry: &messages.Entry{Term: m.term}}
+		m.open = m.nextBatch()
 	}
 	for len(m.queue) > 0 && len(m.inFlight) < r.env.Cfg.Limits.RoundsInFlight {
 		b := m.queue[0]
@@ -401,11 +404,11 @@ func (m *master) proposeBatch(b *batch) bool {
 		return false
 	}
 	b.index = r.lastIndex + 1
-	if m.moves.progress.witness == 0 && r.applied >= m.moves.changeAt {
+	if m.moves.progress.witness == 0 && r.rows.Applied >= m.moves.changeAt {
 		m.moves.progress.witness = b.index
 	}
 	for _, a := range b.answers {
-		a.index = b.index
+		a.Index = b.index
 	}
 	m.inFlight = append(m.inFlight, b)
 	r.host.rounds.inFlight += len(b.entry.GetTurns())
@@ -417,7 +420,7 @@ func (m *master) proposeBatch(b *batch) bool {
 
 // resume lets turns run again after a refused proposal or a split.
 func (m *master) resume() {
-	if m.mode.Is(mode.Resetting) && m.r.applied >= m.resumeAt {
+	if m.mode.Is(mode.Resetting) && m.r.rows.Applied >= m.resumeAt {
 		m.mode.Set(mode.Resetting, false)
 		m.r.env.Reached("a refused proposal was got over")
 		m.becomeReady()
@@ -452,7 +455,7 @@ func (m *master) settle(b *batch) {
 		m.newer.committed(t)
 	}
 	for _, a := range b.answers {
-		a.batch = nil
+		a.Batch = 0
 	}
 	for _, g := range b.replies {
 		g.reply.Index = b.index
@@ -473,7 +476,7 @@ func (m *master) begin(b *batch) {
 	for _, t := range b.entry.GetTurns() {
 		if len(t.GetSends()) > 0 && !m.r.env.Planted("send-ungated") {
 			for _, s := range t.GetSends() {
-				m.outbox.add(t.GetOffset(), sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+				m.outbox.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 			}
 		}
 		m.timers.committed(t)
@@ -525,8 +528,8 @@ func (m *master) ticked() {
 	m.newer.ticked()
 	m.outbox.ticked()
 	if len(m.queue) == 0 {
-		for _, pt := range m.r.partitions() {
-			m.parts[pt.offset].indexes.ticked()
+		for _, pt := range m.r.rows.Partitions() {
+			m.parts[pt.Offset].indexes.ticked()
 		}
 	}
 	if err := m.timers.ticked(); err != nil {

@@ -148,9 +148,9 @@ func (r *Replica) applyConfChange(e *pb.Entry) {
 	r.peers.learnAll(context.GetAdded())
 	r.conf.state = r.rn.ApplyConfChange(cc)
 	r.conf.epoch = max(r.conf.epoch, context.GetEpoch())
-	r.rows.urgent = e.GetIndex()
+	r.rows.WriteSoon()
 	r.configured()
-	r.env.ObserveEach(0, r.rows.served, EventConfiguration, e.GetIndex(), describe(r.conf.state))
+	r.env.ObserveEach(0, r.rows.Count(), EventConfiguration, e.GetIndex(), describe(r.conf.state))
 	r.env.At("replica.configurationApplied")
 }
 

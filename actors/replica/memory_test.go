@@ -3,10 +3,8 @@ package replica
 import (
 	"log/slog"
 	"math/rand/v2"
-	"slices"
 	"testing"
 
-	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -36,48 +34,43 @@ func newKeeper(t *testing.T, limits Limits) *keeper {
 		Logger: slog.New(slog.DiscardHandler), Limits: limits,
 	})
 	k.Replica = newReplica(h, &messages.ReplicaRow{Partition: 7, ReplicaId: 1, Peers: []*messages.ReplicaAddress{{ReplicaId: 1, NodeId: "N1"}}})
-	k.env.Term, k.applied, k.env.Woken = 2, originIndex, true
-	k.rows = newRowWriter(k.Replica, &messages.AppliedRow{Index: originIndex, Term: originTerm})
+	k.env.Term, k.env.Woken = 2, true
+	k.rows.Reset(&messages.AppliedRow{Index: originIndex, Term: originTerm})
 	return k
 }
 
 // commit applies an entry.
 func (k *keeper) commit(turns ...*messages.Turn) {
 	k.t.Helper()
-	k.applied++
+	k.rows.Applied++
 	data, err := proto.Marshal(&messages.Entry{Term: k.env.Term, Time: k.now, Leap: k.leap, Turns: turns})
 	if err != nil {
 		k.t.Fatal(err)
 	}
 	k.leap = 0
-	k.rows.add(&pb.Entry{Term: new(k.env.Term), Index: new(k.applied), Type: pb.EntryNormal.Enum(), Data: data}, nil)
-	k.rows.fold()
+	k.rows.Add(k.env.Term, data, nil)
+	k.rows.Fold()
 	k.stale.applied()
 	k.events.applied()
 }
 
-// step takes the next step of writing the rows: to submit them, to show them, to
-// hear of it.
+// step takes the next step of a write of rows: it is submitted, the store shows it, the replica
+// learns that.
 func (k *keeper) step() {
-	w := &k.rows
 	switch {
 	case k.submitted != nil:
 		k.store.Edit(k.submitted...)
 		k.submitted = nil
 	case !k.heard:
-		w.waiting = slices.Delete(w.waiting, 0, w.writing)
-		w.writing, k.heard = 0, true
-	case k.applied > w.base.GetIndex():
-		next, ops := w.build()
-		k.submitted = append(ops, rows.Op{Kind: rows.Delete, Key: []byte{0}})
-		next.Index, next.Term = k.applied, k.env.Term
-		w.base, w.writing, k.heard = next, len(w.waiting), false
+		k.heard = k.rows.Written(k.rows.Base.GetIndex())
+	case k.rows.Applied > k.rows.Base.GetIndex():
+		k.submitted, k.heard = append(k.rows.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
 	}
 }
 
 // flush writes all rows.
 func (k *keeper) flush() {
-	for k.submitted != nil || !k.heard || k.applied > k.rows.base.GetIndex() {
+	for k.submitted != nil || !k.heard || k.rows.Applied > k.rows.Base.GetIndex() {
 		k.step()
 	}
 }

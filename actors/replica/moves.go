@@ -55,7 +55,7 @@ const caughtUpTicks = 2
 
 // canReconfigure reports whether the configuration may be changed now.
 func (m *master) canReconfigure() bool {
-	return m.mode.Allows(mode.Reconfigure) && m.r.applied >= m.moves.changeAt
+	return m.mode.Allows(mode.Reconfigure) && m.r.rows.Applied >= m.moves.changeAt
 }
 
 // ticked takes the next step of the group, if there is one.

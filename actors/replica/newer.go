@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,10 +49,10 @@ func findNewer(m *master) newerActors {
 			kinds[kind] = true
 		}
 	}
-	for _, k := range r.rows.base.GetKinds() {
+	for _, k := range r.rows.Base.GetKinds() {
 		note(k.GetKind(), k.GetVersion())
 	}
-	r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+	r.rows.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			note(t.GetKind(), t.GetBehaviorVersion())
 		}
@@ -71,13 +72,13 @@ func (n *newerActors) find(kind string) *newerKind {
 }
 
 // versionOf returns the version that wrote an actor if it is newer than this node's, else 0.
-func (n *newerActors) versionOf(pt *partition, id actors.ActorID) uint64 {
+func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 	if n.find(id.Kind) == nil {
 		return 0
 	}
-	row, err := pt.actor(id)
+	row, err := pt.Actor(id)
 	if err != nil {
-		panic(fmt.Errorf("partition %d: read %s: %w", pt.number, id, err))
+		panic(fmt.Errorf("partition %d: read %s: %w", pt.Number, id, err))
 	}
 	if version := row.GetBehaviorVersion(); version > n.m.r.env.Cfg.Behaviors[id.Kind].Version() {
 		return version
@@ -111,7 +112,7 @@ func (n *newerActors) ticked() {
 // scanPage reads the next actors of a kind, and returns how many.
 func (n *newerActors) scanPage(k *newerKind) int {
 	r, s := n.m.r, k.scan
-	list, err := r.partitions()[s.offset].listActors(&messages.ListActors{Kind: k.name, After: s.after})
+	list, err := r.listActors(r.rows.Partitions()[s.offset], &messages.ListActors{Kind: k.name, After: s.after})
 	if err != nil {
 		panic(err)
 	}
@@ -124,7 +125,7 @@ func (n *newerActors) scanPage(k *newerKind) int {
 	if s.after = list.GetNextAfter(); !list.GetMore() {
 		s.offset++
 	}
-	if s.offset >= len(r.partitions()) {
+	if s.offset >= len(r.rows.Partitions()) {
 		k.count, k.version, k.scan = s.count, s.version, nil
 	}
 	return len(list.GetActors())

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -117,17 +118,17 @@ func (o *outbox) number(from uint32, sends []*messages.Send) {
 }
 
 // load reads the undelivered sends from the store.
-func (o *outbox) load(pt *partition) error {
-	for _, d := range pt.base.GetLastSends() {
-		o.next[streamID{pt.offset, d.GetPartition()}] = d.GetSequence()
+func (o *outbox) load(pt *apply.Partition) error {
+	for _, d := range pt.Base.GetLastSends() {
+		o.next[streamID{pt.Offset, d.GetPartition()}] = d.GetSequence()
 	}
-	from, to := rows.SendSpan(pt.space())
-	return pt.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+	from, to := rows.SendSpan(pt.Space)
+	return o.m.r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		s := &messages.Send{}
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
 		}
-		o.add(pt.offset, s)
+		o.add(pt.Offset, s)
 		return nil
 	})
 }
@@ -135,13 +136,13 @@ func (o *outbox) load(pt *partition) error {
 // recall adds the effects of an entry that is committed and not in the rows.
 func (o *outbox) recall(e *messages.Entry) {
 	for _, t := range e.GetTurns() {
-		if !o.m.r.serves(t.GetOffset()) {
+		if !o.m.r.rows.Serves(t.GetOffset()) {
 			continue
 		}
 		for _, s := range t.GetSends() {
 			id := streamID{t.GetOffset(), s.GetPartition()}
 			o.next[id] = max(o.next[id], s.GetSequence())
-			o.add(id.from, sendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+			o.add(id.from, apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 		}
 	}
 	for _, d := range e.GetDelivered() {
@@ -433,7 +434,7 @@ func (m *master) admitDelivery(t *turn, d *messages.Delivery) bool {
 		return true
 	}
 	s := m.session(t.pt, t.req.Call.GetRequest().GetClient())
-	if after < s.lowWater || s.answers.get(after) != nil || s.running.get(after) != nil {
+	if after < s.LowWater || s.Answers.Get(after) != nil || s.running.Get(after) != nil {
 		return true
 	}
 	m.answer(t.req, turns.TooEarly(after))

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,25 +60,25 @@ func (m *master) dropOutcomes(code messages.Code) {
 // tryOutcome answers unless the request runs, or its end is not committed yet.
 func (m *master) tryOutcome(req *call.Request) bool {
 	ask := req.Call.GetQuestion().GetOutcome()
-	pt := m.partOf(req).partition
+	pt := m.partOf(req).Partition
 	id := m.knownID(pt, ask.GetRequest(), ask.GetKeyAlias())
 	s := m.session(pt, id.GetClient())
-	if a := pt.knownAnswer(s, id); a != nil {
-		if a.batch == nil {
+	if a := knownAnswer(pt, s, id); a != nil {
+		if a.Batch == 0 {
 			m.sendOutcome(req, a)
 		}
-		return a.batch == nil
+		return a.Batch == 0
 	}
-	if s.running.get(id.GetSequence()) != nil {
+	if s.running.Get(id.GetSequence()) != nil {
 		m.r.env.Reached("an outcome was asked for while the request ran")
 		return false
 	}
-	unknown := s.touched == 0 && !s.seen
-	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.lowWater, id.GetLowWater())
+	unknown := s.Touched == 0 && !s.seen
+	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())
 	tooOld := ask.GetAgeMs() > uint64(m.r.env.Cfg.Limits.SessionTTL)/1e6
 	if passed || unknown && id.GetLowWater() > 1 || tooOld {
-		if unknown && s.running.count == 0 {
-			delete(m.sessions, sessionID{pt.offset, s.client}) // nothing to remember
+		if unknown && s.running.Count == 0 {
+			delete(m.sessions, sessionID{pt.Offset, s.Client}) // nothing to remember
 		}
 		// A master that was cut off may not know what its successor does.
 		m.reads.arriveQuestion(req, func() {
@@ -99,39 +100,39 @@ func (m *master) tryOutcome(req *call.Request) bool {
 
 // knownAnswer finds the answer to a request. The row of an expired session is kept for a
 // while and is still valid.
-func (pt *partition) knownAnswer(s *session, id *messages.RequestID) *answer {
-	if a := s.answers.get(id.GetSequence()); a != nil {
+func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) *apply.Answer {
+	if a := s.Answers.Get(id.GetSequence()); a != nil {
 		return a
 	}
-	if old := pt.storedSession(s.client); old != nil {
-		return old.answers.get(id.GetSequence())
+	if old := pt.StoredSession(s.Client); old != nil {
+		return old.Answers.Get(id.GetSequence())
 	}
 	return nil
 }
 
 // sendOutcome returns a committed outcome.
-func (m *master) sendOutcome(req *call.Request, a *answer) {
+func (m *master) sendOutcome(req *call.Request, a *apply.Answer) {
 	out := &messages.OutcomeOf{
-		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.reply, ReplyDropped: a.dropped, Index: a.index, Method: a.method,
+		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.Reply, ReplyDropped: a.Dropped, Index: a.Index, Method: a.Method,
 	}
 	switch {
-	case a.fenced:
+	case a.Fenced:
 		out.State = messages.OutcomeState_OUTCOME_STATE_FENCED
-	case a.rejection != nil:
-		out.State, out.Rejection = messages.OutcomeState_OUTCOME_STATE_REJECTED, a.rejection
+	case a.Rejection != nil:
+		out.State, out.Rejection = messages.OutcomeState_OUTCOME_STATE_REJECTED, a.Rejection
 	}
 	m.answer(req, m.r.answered(out))
 }
 
 // fence takes a request's number, so that the request can never run.
-func (m *master) fence(pt *partition, s *session, id *messages.RequestID) {
+func (m *master) fence(pt *apply.Partition, s *session, id *messages.RequestID) {
 	m.r.env.At("replica.fence")
-	m.r.env.ObserveAt(pt.number, EventFence, 0, "", "")
-	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.offset}
+	m.r.env.ObserveAt(pt.Number, EventFence, 0, "", "")
+	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.Offset}
 	b := m.open
 	s.seen = true
-	a := s.add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
-	a.batch = b
+	a := s.Add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
+	a.Batch = b.number
 	b.answers = append(b.answers, a)
 	m.addTurn(e)
 	b.bytes += 96
@@ -139,9 +140,9 @@ func (m *master) fence(pt *partition, s *session, id *messages.RequestID) {
 }
 
 // fencedReply answers a request that arrives after its fence.
-func fencedReply(a *answer) *messages.Reply {
+func fencedReply(a *apply.Answer) *messages.Reply {
 	return &messages.Reply{
-		Code: messages.Code_CODE_FENCED, Index: a.index,
+		Code: messages.Code_CODE_FENCED, Index: a.Index,
 		Message: "the request is fenced and never runs: its outcome was requested before it arrived; retry with a new number or key",
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -13,19 +14,19 @@ import (
 const pendingSendsMax = 100
 
 // pendingOf returns the undelivered sends of an actor.
-func (o *outbox) pendingOf(pt *partition, id actors.ActorID) *messages.PendingSends {
+func (o *outbox) pendingOf(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
 	r := o.m.r
 	pending := &messages.PendingSends{Total: uint64(o.waiting[id])}
-	want, budget := min(o.waiting[id], pendingSendsMax), r.budget()
+	want, budget := min(o.waiting[id], pendingSendsMax), r.env.Budget()
 	for _, stream := range sortedStreams(o.streams) {
-		if stream.from != pt.offset {
+		if stream.from != pt.Offset {
 			continue
 		}
 		for _, s := range o.streams[stream].sends {
-			if len(pending.GetSends()) == want || budget.spent() {
+			if len(pending.GetSends()) == want || budget.Spent() {
 				break
 			}
-			budget.spend(0)
+			budget.Spend(0)
 			if s.delivered || s.pair().from != id {
 				continue
 			}

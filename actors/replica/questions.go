@@ -57,7 +57,7 @@ func (m *master) question(req *call.Request) {
 // answerTo answers a valid question from the applied state. Nil: the request waits for
 // events and is answered later. anywhere: the question need not be answered by the master.
 func (r *Replica) answerTo(req *call.Request, anywhere bool) *messages.Reply {
-	q, pt := req.Call.GetQuestion(), r.partitionOf(req)
+	q, pt := req.Call.GetQuestion(), r.rows.PartitionOf(req)
 	if pt == nil {
 		return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
 	}
@@ -65,15 +65,15 @@ func (r *Replica) answerTo(req *call.Request, anywhere bool) *messages.Reply {
 	var err error
 	switch {
 	case q.GetList() != nil:
-		answer, err = pt.listActors(q.GetList())
+		answer, err = r.listActors(pt, q.GetList())
 	case q.GetFind() != nil:
-		answer, err = pt.findActors(q.GetFind())
+		answer, err = r.findActors(pt, q.GetFind())
 	case q.GetIndexes() != nil:
-		answer, err = pt.listIndexes(q.GetIndexes().GetKind())
+		answer, err = r.listIndexes(pt, q.GetIndexes().GetKind())
 	case q.GetRead() != nil:
 		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
 		var state *messages.ActorState
-		if state, err = pt.readActor(id); err == nil && r.master != nil && !anywhere {
+		if state, err = r.readActor(pt, id); err == nil && r.master != nil && !anywhere {
 			state.Sends = r.master.outbox.pendingOf(pt, id)
 		}
 		answer = state
@@ -101,23 +101,8 @@ func (r *Replica) answered(answer proto.Message) *messages.Reply {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 			"the answer has %d bytes, more than the %d that nodes can transfer; request less, or read the actor with one of its queries", len(payload), actors.TurnBytesMax)}
 	}
-	return &messages.Reply{Code: messages.Code_CODE_OK, Payload: payload, Index: r.applied}
+	return &messages.Reply{Code: messages.Code_CODE_OK, Payload: payload, Index: r.rows.Applied}
 }
-
-// budget limits how much of the store one question reads.
-type budget struct{ rows, bytes int }
-
-func (r *Replica) budget() *budget {
-	return &budget{rows: r.env.Cfg.Limits.ScanRows, bytes: r.env.Cfg.Limits.ScanBytes}
-}
-
-// spend counts a row of so many bytes.
-func (b *budget) spend(bytes int) {
-	b.rows--
-	b.bytes -= bytes
-}
-
-func (b *budget) spent() bool { return b.rows <= 0 || b.bytes <= 0 }
 
 func questionName(q *messages.Question) string {
 	switch q.GetQuestion().(type) {

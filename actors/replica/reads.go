@@ -160,18 +160,18 @@ func (rs *reads) tryAnswer(rd *read) {
 		return
 	}
 	if rd.ask != nil {
-		if rd.index <= rs.m.r.applied {
+		if rd.index <= rs.m.r.rows.Applied {
 			rd.answered = true
 			rd.ask()
 		}
 		return
 	}
-	if b := rd.saw; b != nil && (b.index == 0 || b.index > rs.m.r.applied) {
+	if b := rd.saw; b != nil && (b.index == 0 || b.index > rs.m.r.rows.Applied) {
 		return
 	}
 	rd.answered = true
 	// A slave with a faster disk may have applied more, and shown that index to the caller.
-	rd.gated.reply.Index = max(rs.m.r.applied, rd.index)
+	rd.gated.reply.Index = max(rs.m.r.rows.Applied, rd.index)
 	if rd.failed != nil {
 		rs.m.abandon(rd.failed, rd.gated.reply)
 		return

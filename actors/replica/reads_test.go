@@ -27,12 +27,12 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 	}
 	master.env.Wake()
 	withoutMastersDisk()
-	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.applied})
+	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.rows.Applied})
 	withoutMastersDisk()
-	if master.applied >= slave.applied {
-		t.Fatalf("the master has applied %d, the slave %d; want the slave ahead", master.applied, slave.applied)
+	if master.rows.Applied >= slave.rows.Applied {
+		t.Fatalf("the master has applied %d, the slave %d; want the slave ahead", master.rows.Applied, slave.rows.Applied)
 	}
-	if got := reply(); got.GetCode() != messages.Code_CODE_OK || got.GetIndex() < slave.applied {
-		t.Errorf("got %v, want an index of at least %d", got, slave.applied)
+	if got := reply(); got.GetCode() != messages.Code_CODE_OK || got.GetIndex() < slave.rows.Applied {
+		t.Errorf("got %v, want an index of at least %d", got, slave.rows.Applied)
 	}
 }

@@ -87,7 +87,7 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 
 // announce reports the master to the node. A new master is announced once it can serve.
 func (r *Replica) announce() {
-	m := &call.MasterChanged{Partition: r.env.Group.First(), Others: r.rows.served - 1, Term: r.env.Term}
+	m := &call.MasterChanged{Partition: r.env.Group.First(), Others: r.rows.Count() - 1, Term: r.env.Term}
 	if r.role == raft.StateLeader {
 		if r.master != nil && !r.master.mode.Is(mode.Loading) {
 			m.Node = r.env.Cfg.NodeID
@@ -179,14 +179,19 @@ func (r *Replica) appendEntries(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 // apply applies committed entries. Their rows are written later; see rowWriter.
 func (r *Replica) apply(entries []*pb.Entry) {
 	for _, e := range entries {
-		shared.Invariant(e.GetIndex() == r.applied+1, "entry %d applied after %d", e.GetIndex(), r.applied)
-		r.applied, r.appliedTerm = e.GetIndex(), e.GetTerm()
+		shared.Invariant(e.GetIndex() == r.rows.Applied+1, "entry %d applied after %d", e.GetIndex(), r.rows.Applied)
+		r.rows.Applied, r.appliedTerm = e.GetIndex(), e.GetTerm()
 		r.observeApplied(e)
 		switch e.GetType() {
 		case pb.EntryNormal:
 			if len(e.GetData()) > 0 {
-				r.rows.add(e, r.decodedOf(e))
-				r.effectsAt = r.env.Cfg.Steady()
+				restores, split := r.rows.Add(e.GetTerm(), e.GetData(), r.decodedOf(e))
+				if restores {
+					r.stale.readers.dropAll()
+				}
+				if split != nil {
+					r.splitApplied(split)
+				}
 			}
 		case pb.EntryConfChange, pb.EntryConfChangeV2:
 			r.applyConfChange(e)
@@ -197,7 +202,7 @@ func (r *Replica) apply(entries []*pb.Entry) {
 		r.settled()
 	}
 	if m := r.master; m != nil && len(entries) > 0 {
-		m.committed(r.applied, entries[len(entries)-1].GetTerm())
+		m.committed(r.rows.Applied, entries[len(entries)-1].GetTerm())
 	}
 	r.stale.applied()
 	r.events.applied()
@@ -212,16 +217,16 @@ func (r *Replica) observeApplied(e *pb.Entry) {
 		data = e.GetData()
 	}
 	var separate []*messages.Entry
-	if len(data) > 0 && r.rows.served > 1 {
+	if len(data) > 0 && r.rows.Count() > 1 {
 		effects, err := rows.DecodeEffects(data)
 		shared.Invariant(err == nil, "entry %d cannot be read: %v", e.GetIndex(), err)
-		separate = rows.SeparateEffects(effects, r.env.Group.First(), r.rows.served)
+		separate = rows.SeparateEffects(effects, r.env.Group.First(), r.rows.Count())
 	}
-	for _, pt := range r.partitions() {
+	for _, pt := range r.rows.Partitions() {
 		if separate != nil {
-			data = rows.PutMessage(nil, separate[pt.offset]).Value
+			data = rows.PutMessage(nil, separate[pt.Offset]).Value
 		}
-		r.env.Cfg.Applied(pt.number, e.GetIndex(), e.GetTerm(), data)
+		r.env.Cfg.Applied(pt.Number, e.GetIndex(), e.GetTerm(), data)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -17,7 +18,7 @@ func (m *master) record(a *activation, t *turn, done *actors.Effects, reply *mes
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
 		Reply: done.Reply, Rejection: done.Rejection,
 	}
-	m.parts[a.pt.offset].indexes.record(a, done)
+	m.parts[a.pt.Offset].indexes.record(a, done)
 	size := m.recordState(a, done, e)
 	if !done.Deleted {
 		size += m.recordBuckets(a, done, e)
@@ -114,17 +115,17 @@ func (m *master) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) 
 // of it into the open entry.
 func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int) {
 	b := m.open
-	e.Offset = t.pt.offset
+	e.Offset = t.pt.Offset
 	if cause := t.req.Call.GetCause(); cause != nil {
 		size += m.sealCause(e, cause)
 	}
 	if len(e.GetSends()) > 0 {
-		m.outbox.number(t.pt.offset, e.GetSends())
+		m.outbox.number(t.pt.Offset, e.GetSends())
 		if m.r.env.Planted("send-ungated") {
 			m.outbox.recall(&messages.Entry{Turns: []*messages.Turn{e}})
 		}
 	}
-	m.tasks.number(t.pt.offset, e.GetWorks())
+	m.tasks.number(t.pt.Offset, e.GetWorks())
 	if t.req.Span != nil {
 		size += m.traceEffects(t, e)
 	}
@@ -137,13 +138,13 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 		}
 		s := t.session
 		m.endRunning(t)
-		stored := s.add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
-		stored.batch = b
+		stored := s.Add(e, m.clock.sessionTime(), 0, m.r.env.Cfg.Limits.StoredReplyBytes)
+		stored.Batch = b.number
 		b.answers = append(b.answers, stored)
 	}
 	m.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + 96 + moreBytes(e)
-	b.more, b.urgent = b.more || hasMore(e), b.urgent || !t.slow
+	b.more, b.urgent = b.more || apply.HasMore(e), b.urgent || !t.slow
 	if m.r.env.Planted("ungated-reply") {
 		m.answer(t.req, reply)
 	} else {
@@ -155,7 +156,7 @@ func (m *master) seal(t *turn, e *messages.Turn, reply *messages.Reply, size int
 	if b.bytes > m.r.env.Cfg.Limits.EntryBytes {
 		m.r.env.Reached("an entry was full")
 		m.queue = append(m.queue, b)
-		m.open = &batch{entry: &messages.Entry{Term: m.term}}
+		m.open = m.nextBatch()
 	}
 }
 

@@ -39,8 +39,8 @@ const timeSearch = 256
 func (r *Replica) copyReport() *messages.CopyReport {
 	c := &messages.CopyReport{
 		Partition: r.env.Group.First(), ReplicaId: r.env.ID, NodeId: r.env.Cfg.NodeID, Role: r.roleName(), Term: r.env.Term,
-		LastIndex: r.lastIndex, Commit: r.rn.BasicStatus().GetCommit(), Applied: r.applied, Master: r.lead,
-		LastTime: r.rows.base.GetTime(), Learners: r.conf.state.GetLearners(), TableEpoch: r.conf.epoch, Others: uint32(len(r.rows.base.GetOthers())),
+		LastIndex: r.lastIndex, Commit: r.rn.BasicStatus().GetCommit(), Applied: r.rows.Applied, Master: r.lead,
+		LastTime: r.rows.Base.GetTime(), Learners: r.conf.state.GetLearners(), TableEpoch: r.conf.epoch, Others: uint32(len(r.rows.Base.GetOthers())),
 	}
 	if term, err := r.log.Term(r.lastIndex); err == nil {
 		c.LastTerm = term

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -28,28 +26,4 @@ func CreateEmpty(row *messages.ReplicaRow, m *messages.EmptyGroup, epoch uint64)
 		applied.Others = append(applied.Others, rows.PutMessage(nil, other).Value)
 	}
 	return &rows.Write{Sync: true, Ops: creation(row, applied.GetTerm(), applied)}
-}
-
-// senders returns the partitions whose sends this one has committed.
-func (pt *partition) senders() (*messages.Senders, error) {
-	found := map[uint64]bool{}
-	from := rows.SessionKey(pt.space(), string(rows.SendSession(0)))
-	to := rows.SessionKey(pt.space(), string(rows.SendSession(1<<rows.PartitionBits)))
-	err := pt.r.env.Cfg.Store.Scan(from, to, func(key, _ []byte) error {
-		if p, ok := rows.SenderOf(rows.RelativeKey(key)); ok {
-			found[p] = true
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("partition %d: read the sessions of sends: %w", pt.number, err)
-	}
-	pt.r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
-		for _, t := range e.GetTurns() {
-			if d := t.GetCause().GetDelivery(); d != nil && t.GetOffset() == pt.offset {
-				found[d.GetSource()] = true
-			}
-		}
-	})
-	return &messages.Senders{Partitions: slices.Sorted(maps.Keys(found))}, nil
 }

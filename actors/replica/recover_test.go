@@ -111,7 +111,7 @@ func TestRecoveryKeepsPartOfAGroup(t *testing.T) {
 	g.start("A")
 	g.added["kept"] = 5
 	g.add("kept")
-	g.until("the rows are written", func() bool { return len(g.master().rows.waiting) == 0 })
+	g.until("the rows are written", func() bool { return g.master().rows.Waiting() == 0 })
 	g.verify()
 	from, to := rows.GroupSpan(0, groupPartition+1, 2)
 	if left := countRows(t, n.disk, from, to); left != 0 {

@@ -68,7 +68,7 @@ func (rm *removal) ticked() {
 func (rm *removal) announce() {
 	r := rm.r
 	rm.muted = true
-	r.env.Observe(EventGone, r.applied, "", "")
+	r.env.Observe(EventGone, r.rows.Applied, "", "")
 	r.env.ToParent(&Removable{Partition: r.env.Group.First(), ReplicaID: r.env.ID})
 	r.env.At("replica.mayGo")
 }

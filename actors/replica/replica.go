@@ -31,6 +31,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
@@ -48,14 +49,12 @@ type Replica struct {
 	lead uint64
 	role raft.StateType
 	log  *logTail
-	// lastIndex is the newest entry handed to the store, applied the newest one applied.
-	lastIndex, applied uint64
+	// lastIndex is the newest entry handed to the store.
+	lastIndex uint64
 	// appliedTerm is the term of the newest entry applied since the replica was loaded;
 	// unsettled are the questions that wait for one of the leader's own term.
 	appliedTerm uint64
 	unsettled   []func()
-	// effectsAt is the steady clock's time when the newest effects were applied.
-	effectsAt int64
 
 	inbox     inbox
 	peers     peers
@@ -67,7 +66,7 @@ type Replica struct {
 	transfers transfers
 	snapshots snapshots
 
-	rows   rowWriter
+	rows   *apply.State
 	events eventLog
 	stale  staleReads
 	master *master // nil unless this replica is the master
@@ -111,6 +110,7 @@ func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 		nodes: nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
 		conf:  configuration{state: &pb.ConfState{}},
 	}
+	r.rows = apply.New(r.env, &h.buffers)
 	r.own()
 	r.peers.learnAll(row.GetPeers())
 	return r
@@ -191,7 +191,7 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.election.campaign()
 		r.env.Wake()
 	case *Flush:
-		r.rows.flush()
+		r.flush()
 		r.env.Wake()
 	case *Report:
 		m.Reply(r.report(m.Totals))
@@ -294,7 +294,7 @@ func (r *Replica) stop() {
 	r.env.Stopped = true
 	if r.host.replicas[r.env.Group] == r {
 		delete(r.host.replicas, r.env.Group)
-		r.host.ended[r.env.Group] = r.rows.base
+		r.host.ended[r.env.Group] = r.rows.Base
 	}
 	if r.host.present[r.env.Group] == r {
 		delete(r.host.present, r.env.Group)
@@ -327,7 +327,9 @@ func (r *Replica) work() {
 		r.master.readStates()
 	}
 	r.propose()
-	r.rows.keepUp()
+	if r.rows.KeepUp() {
+		r.flush()
+	}
 	r.leaveFullDisk()
 	r.transfers.advance()
 	r.advancePause()
@@ -379,7 +381,7 @@ func (r *Replica) appendDone(a *appended) {
 		r.env.Observe(EventDurable, a.entries, "", "")
 	}
 	if a.flushedTo > 0 {
-		r.rows.written(a.flushedTo)
+		r.rowsWritten(a.flushedTo)
 	}
 	if a.staged != nil {
 		r.snapshots.pieceWritten(a.staged)
@@ -428,7 +430,9 @@ func (r *Replica) nextTick() {
 	r.stale.ticked()
 	r.events.ticked()
 	r.snapshots.ticked()
-	r.rows.flushIfDue()
+	if r.rows.FlushDue(r.log.bytes) {
+		r.flush()
+	}
 }
 
 // peerChanged handles a link that came up or broke. A broken link shows a master's death
@@ -462,7 +466,7 @@ func (r *Replica) peerChanged(p *call.PeerChanged) {
 
 func (r *Replica) report(totals bool) *messages.ReplicaReport {
 	rep := &messages.ReplicaReport{
-		Partition: r.env.Group.First(), ReplicaId: r.env.ID, Term: r.env.Term, Applied: r.applied,
+		Partition: r.env.Group.First(), ReplicaId: r.env.ID, Term: r.env.Term, Applied: r.rows.Applied,
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
 	}
 	if m := r.master; m != nil {

@@ -11,10 +11,10 @@ import (
 
 // reportTotals adds the size and the counts of the group to a report.
 func (r *Replica) reportTotals(rep *messages.ReplicaReport) {
-	rep.Bytes, rep.Others = r.size(), uint32(r.rows.served-1)
+	rep.Bytes, rep.Others = r.size(), uint32(r.rows.Count()-1)
 	if m := r.master; m != nil {
 		rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.Len()), uint64(m.outbox.count()), uint64(len(m.tasks.open))
-		for i := range r.rows.served {
+		for i := range r.rows.Count() {
 			rep.Turns += m.parts[i].turns
 			rep.Reads += m.parts[i].queries
 		}
@@ -24,8 +24,8 @@ func (r *Replica) reportTotals(rep *messages.ReplicaReport) {
 // figures returns the size and the counts of each partition.
 func (r *Replica) figures() []*messages.PartitionFigures {
 	var all []*messages.PartitionFigures
-	for _, pt := range r.partitions() {
-		all = append(all, &messages.PartitionFigures{Bytes: pt.bytes + uint64(r.log.bytes/r.rows.served)})
+	for _, pt := range r.rows.Partitions() {
+		all = append(all, &messages.PartitionFigures{Bytes: pt.Bytes + uint64(r.log.bytes/r.rows.Count())})
 	}
 	m := r.master
 	if m == nil {
@@ -35,12 +35,12 @@ func (r *Replica) figures() []*messages.PartitionFigures {
 		f.LiveActors, f.Turns, f.Reads = m.parts[i].active, m.parts[i].turns, m.parts[i].queries
 	}
 	for id, st := range m.outbox.streams {
-		if r.serves(id.from) {
+		if r.rows.Serves(id.from) {
 			all[id.from].SendsWaiting += st.undelivered
 		}
 	}
 	for id := range m.tasks.open {
-		if r.serves(id.offset) {
+		if r.rows.Serves(id.offset) {
 			all[id.offset].WorksOpen++
 		}
 	}
@@ -114,3 +114,6 @@ func (r *Replica) copyOf(id uint64, p *tracker.Progress) *messages.CopyProgress 
 	}
 	return c
 }
+
+// size estimates the bytes that the replica takes in the store.
+func (r *Replica) size() uint64 { return r.rows.Size(r.host.background) + uint64(r.log.bytes) }

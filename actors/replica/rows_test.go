@@ -55,8 +55,8 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 			}
 			a.flush()
 			b.flush()
-			if !proto.Equal(a.rows.base, b.rows.base) {
-				t.Errorf("the applied rows differ:\n%v\n%v", a.rows.base, b.rows.base)
+			if !proto.Equal(a.rows.Base, b.rows.Base) {
+				t.Errorf("the applied rows differ:\n%v\n%v", a.rows.Base, b.rows.Base)
 			}
 			keys := map[string]bool{}
 			for _, k := range []*keeper{a, b} {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -66,7 +67,7 @@ func (m *master) returnTurns() {
 }
 
 // queuedAtOthers counts the requests that wait for the other busy actors of a partition.
-func (m *master) queuedAtOthers(pt *partition, id actors.ActorID) int {
+func (m *master) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
 	n := 0
 	for _, a := range m.active.Running() {
 		if a.pt == pt && a.ID != id && len(a.queue) > batchTurnsMax {

@@ -135,7 +135,7 @@ func TestBusyActorsDoNotDelayOtherTimers(t *testing.T) {
 	c.Kind = "coupon"
 	w.do(c)
 	w.run(24)
-	row, err := w.master().partitions()[0].actor(actors.ActorID{Kind: "coupon", Key: "c"})
+	row, err := w.master().rows.Partitions()[0].Actor(actors.ActorID{Kind: "coupon", Key: "c"})
 	if err != nil || row.GetVersion() != 2 {
 		t.Errorf("the timer of another kind has not fired: %v, %v", row, err)
 	}

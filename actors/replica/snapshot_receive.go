@@ -45,7 +45,7 @@ func (sn *snapshots) receive(c *messages.SnapshotChunk) {
 	if c.GetToReplica() != r.env.ID || r.peers.node[c.GetFromReplica()] == "" || r.env.Stopped {
 		return
 	}
-	if sn.applySplits(c) || int(c.GetOthers()) >= r.rows.served {
+	if sn.applySplits(c) || int(c.GetOthers()) >= r.rows.Count() {
 		sn.acknowledge(c, c.GetNumber(), true) // the master tries again, with newer rows
 		return
 	}
@@ -235,19 +235,19 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	in := sn.incoming
 	meta := s.GetMetadata()
 	shared.Invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(), "raft installs a snapshot at %d that was not received", meta.GetIndex())
-	rowsFrom, rowsTo := r.rows.span(r.rows.base.GetGeneration())
+	rowsFrom, rowsTo := r.rows.Span(r.rows.Base.GetGeneration())
 	logFrom, logTo := rows.LogSpan(r.env.Group.First())
 	base := withConfState(proto.CloneOf(in.applied), meta.GetConfState())
-	base.Generation = r.rows.staging()
+	base.Generation = r.rows.Staging()
 	ops = append(ops,
 		rows.Op{Kind: rows.DeleteRange, Key: rowsFrom, Value: rowsTo},
 		rows.Op{Kind: rows.DeleteRange, Key: logFrom, Value: logTo},
 		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(r.env.Group.First(), rows.MetaIncoming)},
 		rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaApplied), base),
 		rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
-	if count := rows.Count(base); count < r.rows.served {
+	if count := rows.Count(base); count < r.rows.Count() {
 		r.env.Reached("a snapshot skipped a split")
-		row := r.replicaRow(r.env.Group.First(), base)
+		row := r.replicaRow(r.env.Group, base)
 		ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaReplica), row))
 		r.keepOnly(count)
 		r.reportResized(&Resized{Row: row})
@@ -256,8 +256,8 @@ func (sn *snapshots) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	shared.Invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
 	r.log.measure()
 	r.log.kept, r.log.floor = nil, entryID{meta.GetIndex(), meta.GetTerm()}
-	r.lastIndex, r.applied = meta.GetIndex(), meta.GetIndex()
-	r.rows, r.effectsAt = newRowWriter(r, base), r.env.Cfg.Steady()
+	r.lastIndex = meta.GetIndex()
+	r.rows.Reset(base)
 	r.configureFrom(base, meta.GetConfState())
 	r.setWritten(meta.GetIndex(), meta.GetTerm(), meta.GetConfState())
 	r.conf.changes = nil
@@ -281,7 +281,7 @@ func (sn *snapshots) resumeIncoming() error {
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("incoming row", key, err)
 		}
-		if row.GetGeneration() == r.rows.staging() {
+		if row.GetGeneration() == r.rows.Staging() {
 			r.env.Reached("a replica started in the middle of a snapshot")
 			sn.newest = attempt{row.GetTerm(), row.GetAttempt()}
 			sn.incoming = &incoming{
@@ -297,7 +297,7 @@ func (sn *snapshots) resumeIncoming() error {
 // sweep removes the remains of a snapshot that was never installed.
 func (sn *snapshots) sweep(left bool) error {
 	r := sn.r
-	from, to := r.rows.span(r.rows.staging())
+	from, to := r.rows.Span(r.rows.Staging())
 	err := r.env.Cfg.Store.Scan(from, to, func([]byte, []byte) error {
 		left = true
 		return rows.ErrStop

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -69,7 +68,7 @@ func (sn *snapshots) start(m *pb.Message) {
 		return
 	}
 	view := r.env.Cfg.Store.Snapshot()
-	applied, err := r.appliedIn(view)
+	applied, err := r.rows.AppliedIn(view)
 	if err != nil {
 		r.env.Logger.Error("cannot send a snapshot; raft will retry", "to_replica", m.GetTo(), "error", err)
 		r.env.CloseView(view)
@@ -79,7 +78,7 @@ func (sn *snapshots) start(m *pb.Message) {
 	if !slices.Contains(members(confStateOf(applied)), m.GetTo()) {
 		// An entry that is not in the rows yet added it, so it would not accept them.
 		r.env.CloseView(view)
-		r.rows.flush()
+		r.flush()
 		r.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return
 	}
@@ -96,19 +95,6 @@ func (sn *snapshots) start(m *pb.Message) {
 	r.host.streams.sending++
 	delete(sn.trailing, o.to)
 	sn.sendPieces(o)
-}
-
-func (r *Replica) appliedIn(view rows.Snapshot) (*messages.AppliedRow, error) {
-	key := rows.MetaKey(r.env.Group.First(), rows.MetaApplied)
-	value, found, err := view.Get(key)
-	if err != nil {
-		return nil, fmt.Errorf("read the applied row: %w", err)
-	}
-	applied := &messages.AppliedRow{}
-	if err := proto.Unmarshal(value, applied); err != nil || !found {
-		return nil, rows.Corrupt("applied row", key, err)
-	}
-	return applied, nil
 }
 
 // dropOutgoing ends a snapshot in progress; false means there was none.

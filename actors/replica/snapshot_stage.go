@@ -18,7 +18,7 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 	ops := make([]rows.Op, 0, len(c.GetRows())+1)
 	for _, row := range c.GetRows() {
 		p, key := placeOf(c, row)
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.arena.Key(rows.Space(r.rows.staging(), p), key), Value: row.GetValue()})
+		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.buffers.Arena.Key(rows.Space(r.rows.Staging(), p), key), Value: row.GetValue()})
 	}
 	done := &appended{r: r, staged: &stagedPiece{of: in, number: c.GetNumber()}}
 	if most := uint64(h.node.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/8 {
@@ -37,7 +37,7 @@ func (sn *snapshots) stage(c *messages.SnapshotChunk, in *incoming) {
 	if !c.GetLast() { // the last piece is installed or dropped at once
 		ops = append(ops, rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaIncoming), &messages.IncomingRow{
 			FromReplica: in.from, Term: in.attempt.term, Index: in.index, Attempt: in.attempt.number,
-			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: r.rows.staging(),
+			Next: in.next, Rows: in.rows, Checksum: in.checksum, Generation: r.rows.Staging(),
 		}))
 	}
 	h.add(ops, false, done)
@@ -54,7 +54,7 @@ func (in *incoming) discardBulk() {
 // clearStaging removes all rows of the next generation, and the progress of their stream.
 func (sn *snapshots) clearStaging() []rows.Op {
 	r := sn.r
-	from, to := r.rows.span(r.rows.staging())
+	from, to := r.rows.Span(r.rows.Staging())
 	if r.env.Planted("snapshot-mixed") {
 		to = from
 	}

@@ -7,6 +7,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -45,17 +47,9 @@ type Campaign struct{}
 // so the old group must never overtake the new one.
 const splitTerms = 1_000_000
 
-// appliedSplit is a split that is applied, but not in the store yet.
-type appliedSplit struct {
-	index  uint64
-	starts []uint64
-	// conf has the configuration at the entry.
-	conf *messages.AppliedRow
-}
-
 // splitDue reports whether the table has fewer partitions in this group than its log.
 func (r *Replica) splitDue() bool {
-	return r.placement.assignment != nil && r.placement.partitions < r.rows.served
+	return r.placement.assignment != nil && r.placement.partitions < r.rows.Count()
 }
 
 // advanceSplit takes the master's next step.
@@ -64,7 +58,7 @@ func (r *Replica) advanceSplit() {
 	switch {
 	case m == nil:
 		return
-	case !r.splitDue() || !m.mode.Allows(mode.Split) || r.applied < m.moves.changeAt:
+	case !r.splitDue() || !m.mode.Allows(mode.Split) || r.rows.Applied < m.moves.changeAt:
 		m.mode.Set(mode.Draining, false)
 		return
 	case !m.mode.Is(mode.Draining):
@@ -83,9 +77,9 @@ func (r *Replica) advanceSplit() {
 		return
 	}
 	entry := &messages.Entry{Term: m.term}
-	for _, pt := range r.partitions()[1:] {
-		if !ring.AssignmentOf(r.placement.table, pt.number).GetShared() {
-			entry.Split = append(entry.Split, pt.number)
+	for _, pt := range r.rows.Partitions()[1:] {
+		if !ring.AssignmentOf(r.placement.table, pt.Number).GetShared() {
+			entry.Split = append(entry.Split, pt.Number)
 		}
 	}
 	m.mode.Set(mode.Draining, false)
@@ -100,63 +94,43 @@ func (r *Replica) advanceSplit() {
 	}
 }
 
-// noteSplit handles an entry that was just applied.
-func (w *rowWriter) noteSplit(c *committed) {
-	r := w.r
-	if w.served == 1 || !rows.HasSplit(c.entry.GetData()) {
-		return
-	}
-	starts := slices.DeleteFunc(slices.Clone(c.effects().GetSplit()), func(p uint64) bool { return r.partitionAt(p) == nil })
-	if len(starts) == 0 {
-		return
-	}
-	s := appliedSplit{index: c.entry.GetIndex(), starts: starts, conf: &messages.AppliedRow{}}
-	r.withConfiguration(s.conf)
-	w.splits = append(w.splits, s)
-	r.snapshots.dropIncoming()
-	r.keepOnly(int(starts[0] - r.env.Group.First()))
-	r.env.Observe(EventSplit, s.index, "", "apply")
-	r.env.Wake()
-}
-
 // keepOnly stops serving all but the first partitions.
 func (r *Replica) keepOnly(count int) {
-	moved := r.partitions()[count:]
-	r.rows.served = count
+	moved := r.rows.Partitions()[count:]
+	r.rows.KeepOnly(count)
 	r.events.drop(true)
 	r.stale.readers.dropAll()
 	if r.master != nil {
-		r.env.ObserveEach(count, count+len(moved), EventSlave, r.applied, "")
+		r.env.ObserveEach(count, count+len(moved), EventSlave, r.rows.Applied, "")
 	}
-	r.env.ToParent(&call.MasterChanged{Partition: moved[0].number, Others: len(moved) - 1, Term: r.env.Term})
+	r.env.ToParent(&call.MasterChanged{Partition: moved[0].Number, Others: len(moved) - 1, Term: r.env.Term})
 }
 
-// split removes the moved partitions from the applied row of the oldest split. It returns the
+// splitApplied stops serving the partitions that a split moves.
+func (r *Replica) splitApplied(s *apply.Split) {
+	r.withConfiguration(s.Members)
+	r.snapshots.dropIncoming()
+	r.keepOnly(int(r.env.Group.Offset(s.Starts[0])))
+	r.env.Observe(EventSplit, s.Index, "", "apply")
+	r.env.Wake()
+}
+
+// divide removes the moved partitions from the applied row of the oldest split. It returns the
 // operations that create their replicas.
-func (w *rowWriter) split() (ops []rows.Op, done *Resized) {
-	r, s, whole := w.r, w.splits[0], w.base
-	w.splits = w.splits[1:]
-	withConfState(whole, confStateOf(s.conf))
-	whole.Peers, whole.TableEpoch = s.conf.GetPeers(), s.conf.GetTableEpoch()
-	whole.Splits = append(whole.Splits, &messages.LogSplit{
-		Index: s.index, Term: whole.GetTerm(), First: s.starts[0], Last: w.partitions[len(w.partitions)-1].number,
-	})
+func (r *Replica) divide() (ops []rows.Op, done *Resized) {
 	term := (r.env.Term/splitTerms + 1) * splitTerms
 	if r.env.Planted("split-term-reset") {
 		term = 0
 	}
 	done = &Resized{Master: r.role == raft.StateLeader}
-	for _, start := range slices.Backward(s.starts) {
-		offset := start - r.env.Group.First()
-		applied := rows.Standalone(whole, w.partitions[offset].base)
-		applied.Others, whole.Others, w.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], w.partitions[:offset]
+	for _, g := range r.rows.Divide() {
 		if r.env.Planted("split-late-clock") {
-			applied.Time = r.now()
+			g.Applied.Time = r.now()
 		}
-		row := r.replicaRow(start, applied)
-		ops, done.Created = append(ops, creation(row, term, applied)...), append(done.Created, row)
+		row := r.replicaRow(g.ID, g.Applied)
+		ops, done.Created = append(ops, creation(row, term, g.Applied)...), append(done.Created, row)
 	}
-	done.Row = r.replicaRow(r.env.Group.First(), whole)
+	done.Row = r.replicaRow(r.env.Group, r.rows.Base)
 	own := []rows.Op{rows.PutMessage(rows.MetaKey(r.env.Group.First(), rows.MetaReplica), done.Row)}
 	if r.env.Planted("split-torn") {
 		r.host.add(ops, false, nil)
@@ -167,8 +141,8 @@ func (w *rowWriter) split() (ops []rows.Op, done *Resized) {
 }
 
 // replicaRow describes a replica with this one's ID.
-func (r *Replica) replicaRow(group uint64, a *messages.AppliedRow) *messages.ReplicaRow {
-	return &messages.ReplicaRow{Partition: group, ReplicaId: r.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
+func (r *Replica) replicaRow(g group.ID, a *messages.AppliedRow) *messages.ReplicaRow {
+	return &messages.ReplicaRow{Partition: g.First(), ReplicaId: r.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
 }
 
 // reportResized informs the node once the current write is done, even if the replica has
@@ -176,7 +150,7 @@ func (r *Replica) replicaRow(group uint64, a *messages.AppliedRow) *messages.Rep
 func (r *Replica) reportResized(m *Resized) {
 	r.host.add(nil, false, &appended{then: func() {
 		if len(m.Created) > 0 {
-			r.env.Observe(EventSplit, r.applied, "", "write")
+			r.env.Observe(EventSplit, r.rows.Applied, "", "write")
 		}
 		r.env.ToParent(m)
 	}})
@@ -187,11 +161,11 @@ func (r *Replica) reportResized(m *Resized) {
 // as if from the sender.
 func (sn *snapshots) applySplits(c *messages.SnapshotChunk) bool {
 	r := sn.r
-	if r.rows.served > 1 {
+	if r.rows.Count() > 1 {
 		r.ready() // the log has all entries only when raft has nothing pending
 	}
 	for _, s := range slices.Concat(c.GetSplits(), c.GetApplied().GetSplits()) {
-		if term, err := r.log.Term(s.GetIndex()); s.GetIndex() <= r.applied || err != nil || term != s.GetTerm() ||
+		if term, err := r.log.Term(s.GetIndex()); s.GetIndex() <= r.rows.Applied || err != nil || term != s.GetTerm() ||
 			r.env.Planted("split-skipped") {
 			continue
 		}
@@ -199,5 +173,5 @@ func (sn *snapshots) applySplits(c *messages.SnapshotChunk) bool {
 		r.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(r.env.ID), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
 		return true
 	}
-	return len(r.rows.splits) > 0
+	return r.rows.Splitting()
 }

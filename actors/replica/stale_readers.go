@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -51,8 +52,8 @@ const readTries = 3
 func (rs *staleReaders) run(rd *staleRead) {
 	c := rd.req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
-	pt := rs.s.r.partitionOf(rd.req)
-	if pt == nil || rs.s.r.waitsForRestore() != "" {
+	pt := rs.s.r.rows.PartitionOf(rd.req)
+	if pt == nil || rs.s.r.rows.WaitsForRestore() != "" {
 		rs.s.notMaster(rd)
 		return
 	}
@@ -72,10 +73,10 @@ func (rs *staleReaders) run(rd *staleRead) {
 }
 
 // activate makes the reader of an actor from its committed state.
-func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader, *messages.Reply) {
+func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*staleReader, *messages.Reply) {
 	r := rs.s.r
 	b := r.env.Cfg.Behaviors[id.Kind]
-	row, err := pt.actor(id)
+	row, err := pt.Actor(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
@@ -83,11 +84,11 @@ func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader
 		// The master's node has a version that can read it.
 		return nil, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
 	}
-	timers, err := pt.timers(id)
+	timers, err := pt.Timers(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	for rs.pool.Len() >= r.forAll(r.env.Cfg.Limits.Readers) {
+	for rs.pool.Len() >= r.rows.ForAll(r.env.Cfg.Limits.Readers) {
 		oldest, ok := rs.pool.LeastRecent()
 		if !ok {
 			break
@@ -96,7 +97,7 @@ func (rs *staleReaders) activate(pt *partition, id actors.ActorID) (*staleReader
 	}
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
-		version:    row.GetVersion(), buckets: turns.Guard(pt.buckets(id)),
+		version:    row.GetVersion(), buckets: turns.Guard(pt.Buckets(id)),
 	}
 	a.start = &turns.Start{
 		Stored:  actors.Stored{State: row.GetState(), Version: row.GetBehaviorVersion(), Timers: timers},
@@ -125,7 +126,7 @@ func (rs *staleReaders) start(a *staleReader) {
 		rs.pool.Idle(a, r.env.Cfg.Steady())
 		return
 	}
-	run := &readRun{reader: a, reads: a.queue, index: r.applied, fresh: rs.s.fresh}
+	run := &readRun{reader: a, reads: a.queue, index: r.rows.Applied, fresh: rs.s.fresh}
 	run.Start, run.Now, run.Seed = a.start, time.Unix(0, r.now()), r.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
@@ -203,19 +204,19 @@ func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 // applied drops the readers whose actors were changed by newly applied entries.
 func (rs *staleReaders) applied() {
 	r := rs.s.r
-	if rs.pool.Len() == 0 || rs.looked == r.applied {
-		rs.looked = r.applied
+	if rs.pool.Len() == 0 || rs.looked == r.rows.Applied {
+		rs.looked = r.rows.Applied
 		return
 	}
-	w := r.rows.waiting
-	for i := len(w) - 1; i >= 0 && w[i].entry.GetIndex() > rs.looked; i-- {
-		for _, t := range w[i].effects().GetTurns() {
+	entries := r.rows.WaitingFrom(rs.looked + 1)
+	for i := range slices.Backward(entries) {
+		for _, t := range entries[i].Effects().GetTurns() {
 			if a := rs.pool.Get(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}); a != nil {
 				rs.drop(a)
 			}
 		}
 	}
-	rs.looked = r.applied
+	rs.looked = r.rows.Applied
 }
 
 // drop ends a reader. Its queued queries run on another one; those that run are answered

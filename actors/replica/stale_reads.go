@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -73,11 +74,11 @@ type ageClock struct {
 
 func (a *ageClock) now(clock, steady int64) (now int64, leapt bool) {
 	lead := clock - steady
-	leapt = a.read && lead-a.lead > leapMin
+	leapt = a.read && lead-a.lead > apply.LeapMin
 	if leapt {
 		a.slept += lead - a.lead
 	}
-	if leapt || !a.read || a.lead-lead > leapMin {
+	if leapt || !a.read || a.lead-lead > apply.LeapMin {
 		a.lead, a.read = lead, true
 	}
 	return steady + a.slept, leapt
@@ -119,7 +120,7 @@ func (s *staleReads) take(req *call.Request) bool {
 		}
 		rd.method = method
 	}
-	if len(s.waiting)+s.readers.queued >= s.r.forAll(s.r.env.Cfg.Limits.QueuedRequests) {
+	if len(s.waiting)+s.readers.queued >= s.r.rows.ForAll(s.r.env.Cfg.Limits.QueuedRequests) {
 		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
 		return true
 	}
@@ -150,12 +151,12 @@ func (s *staleReads) work() {
 	ask := false
 	for _, rd := range waiting {
 		switch {
-		case s.r.partitionOf(rd.req) == nil:
+		case s.r.rows.PartitionOf(rd.req) == nil:
 			s.notMaster(rd)
 		case !s.freshFor(rd):
 			ask = true
 			s.waiting = append(s.waiting, rd)
-		case s.r.applied < rd.req.Call.GetMinIndex():
+		case s.r.rows.Applied < rd.req.Call.GetMinIndex():
 			s.waiting = append(s.waiting, rd)
 		default:
 			s.run(rd)
@@ -169,7 +170,7 @@ func (s *staleReads) work() {
 // settle records that the state has reached the confirmed index.
 func (s *staleReads) settle() {
 	guessed := s.asked != 0 && s.r.env.Planted("slave-unconfirmed")
-	if (s.isConfirmed || guessed) && s.r.applied >= s.index {
+	if (s.isConfirmed || guessed) && s.r.rows.Applied >= s.index {
 		s.fresh = max(s.fresh, s.asked)
 		s.forgetQuestion()
 	}
@@ -284,7 +285,7 @@ func (s *staleReads) run(rd *staleRead) {
 		return
 	}
 	if reply := s.r.answerTo(rd.req, true); reply != nil {
-		s.answer(rd, reply, s.r.applied, s.fresh)
+		s.answer(rd, reply, s.r.rows.Applied, s.fresh)
 	}
 }
 

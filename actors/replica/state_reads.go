@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -53,7 +54,7 @@ func (m *master) awaitsState(a *activation) bool {
 	if m.r.env.Cfg.Background == nil || m.requests <= 1 || m.rows.get(a.ID) != nil {
 		return false
 	}
-	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.space(), a.ID)}
+	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.Space, a.ID)}
 	m.stateReads.waiting = append(m.stateReads.waiting, a.stored)
 	m.r.env.Wake()
 	return true
@@ -77,7 +78,7 @@ func (m *master) readStates() {
 		s.waiting = slices.Delete(s.waiting, 0, n)
 		cfg.Background(func() {
 			for _, read := range batch.reads {
-				read.row, read.err = readActor(cfg.Store, read.key, read.id)
+				read.row, read.err = apply.ReadActorRow(cfg.Store, read.key, read.id)
 			}
 			cfg.System.Root.Send(replica, batch)
 		})

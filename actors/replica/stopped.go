@@ -11,6 +11,9 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -164,18 +167,19 @@ func (c *Shelved) advance(entries []*ShelvedEntry, count int) (over *shelvedChan
 	}()
 	base := proto.CloneOf(c.Applied)
 	base.Others = base.GetOthers()[:count-1]
-	r := newReplica(NewHost(Config{Store: c.store}), &messages.ReplicaRow{Partition: c.Partition})
-	r.rows = newRowWriter(r, base)
-	changes := newGroupChanges(&r.rows)
-	next = changes.next
-	for _, e := range entries {
-		if e.Effects != nil {
-			changes.add(e.Effects, e.Index)
+	env := shared.NewEnv(shared.NewNode(Config{Store: c.store}), group.ID(c.Partition), c.ReplicaID)
+	next, ops := apply.Replay(env, base, func(yield func(uint64, *messages.Entry) bool) {
+		for _, e := range entries {
+			if e.Effects != nil && !yield(e.Index, e.Effects) {
+				return
+			}
 		}
-		next.Index, next.Term = e.Index, e.Term
+	})
+	if n := len(entries); n > 0 {
+		next.Index, next.Term = entries[n-1].Index, entries[n-1].Term
 	}
 	over = &shelvedChanges{points: map[string]rows.Op{}}
-	for _, o := range changes.finish() {
+	for _, o := range ops {
 		if o.Kind == rows.DeleteRange {
 			over.ranges = append(over.ranges, o)
 			continue

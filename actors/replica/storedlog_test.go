@@ -48,7 +48,7 @@ func TestLaggingSlave(t *testing.T) {
 			g.start(slaves[0])
 			g.until("the slave catches up", func() bool {
 				r := g.nodes[slaves[0]].host.replicas[groupPartition]
-				return r != nil && g.master() != nil && r.applied == g.master().applied
+				return r != nil && g.master() != nil && r.rows.Applied == g.master().rows.Applied
 			})
 			if got := g.steps[EventSnapshot]; got != test.snapshots {
 				t.Errorf("%d snapshots were installed, want %d", got, test.snapshots)

@@ -22,8 +22,8 @@ func (m *master) announceSubscriptions() {
 		return
 	}
 	exists := map[string]bool{}
-	for _, pt := range m.r.partitions() {
-		err := pt.scanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
+	for _, pt := range m.r.rows.Partitions() {
+		err := pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
 			exists[key] = true
 			return nil
 		})

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -33,7 +34,7 @@ type taskID struct {
 }
 
 type task struct {
-	pt      *partition
+	pt      *apply.Partition
 	work    *messages.Work
 	reply   []byte
 	err     error
@@ -56,10 +57,10 @@ func (ts *tasks) number(offset uint32, list []*messages.Work) {
 }
 
 // load takes the tasks that have not ended from the store.
-func (ts *tasks) load(pt *partition) error {
+func (ts *tasks) load(pt *apply.Partition) error {
 	r := ts.m.r
-	ts.m.parts[pt.offset].lastTask = pt.base.GetLastWork()
-	from, to := rows.WorkSpan(pt.space())
+	ts.m.parts[pt.Offset].lastTask = pt.Base.GetLastWork()
+	from, to := rows.WorkSpan(pt.Space)
 	return r.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		w := &messages.Work{}
 		if err := proto.Unmarshal(value, w); err != nil {
@@ -70,8 +71,8 @@ func (ts *tasks) load(pt *partition) error {
 	})
 }
 
-func (ts *tasks) add(pt *partition, w *messages.Work) {
-	id := taskID{pt.offset, w.GetId()}
+func (ts *tasks) add(pt *apply.Partition, w *messages.Work) {
+	id := taskID{pt.Offset, w.GetId()}
 	ts.open[id], ts.waiting = &task{pt: pt, work: w}, append(ts.waiting, id)
 }
 
@@ -80,10 +81,10 @@ func (ts *tasks) recall(t *messages.Turn) {
 	part := &ts.m.parts[t.GetOffset()]
 	for _, w := range t.GetWorks() {
 		part.lastTask = max(part.lastTask, w.GetId())
-		ts.add(part.partition, workOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, w))
+		ts.add(part.Partition, apply.TaskOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, w))
 	}
 	if d := t.GetCause().GetWork(); d != nil {
-		delete(ts.open, taskID{part.offset, d.GetId()})
+		delete(ts.open, taskID{part.Offset, d.GetId()})
 	}
 }
 
@@ -132,7 +133,7 @@ func (ts *tasks) run(t *task) {
 		return
 	}
 	fault.Here(host.node.Cfg.Faults, "replica.work")
-	span := m.r.env.StartSpan(t.pt.number, t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
+	span := m.r.env.StartSpan(t.pt.Number, t.work.GetTrace(), actors.SpanConsumer, "task "+kind+"."+name, "key", t.work.GetKey())
 	t.span = span
 	ts.runner.Run(host.node.Cfg.Work, method, t.work.GetPayload(), span, func(reply []byte, err error) {
 		if span != nil && err != nil {
@@ -158,7 +159,7 @@ type taskEnded struct {
 func (r *Replica) taskEnded(e *taskEnded) {
 	m := r.master
 	r.env.At("replica.workEnded")
-	if m == nil || m != e.master || m.generation != e.generation || m.tasks.open[taskID{e.task.pt.offset, e.task.work.GetId()}] != e.task {
+	if m == nil || m != e.master || m.generation != e.generation || m.tasks.open[taskID{e.task.pt.Offset, e.task.work.GetId()}] != e.task {
 		r.env.Reached("a work ended after its mastership")
 		return
 	}
@@ -185,7 +186,7 @@ func (ts *tasks) report(t *task) {
 		c.Method, c.Payload = t.work.GetIfFailed().GetMethod(), t.work.GetIfFailed().GetPayload()
 	}
 	root, self, generation := m.r.env.Cfg.System.Root, m.r.env.PID, m.generation
-	req := &call.Request{Call: c, Partition: t.pt.number, Done: func(reply *messages.Reply) {
+	req := &call.Request{Call: c, Partition: t.pt.Number, Done: func(reply *messages.Reply) {
 		root.Send(self, &resultTaken{master: m, generation: generation, task: t, discard: discard, reply: reply})
 	}}
 	m.started(req)

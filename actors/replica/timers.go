@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -87,12 +88,12 @@ func newTimers(m *master) timers {
 }
 
 // load finds out which kinds have timers. The hints come with the next tick.
-func (ts *timers) load(pt *partition) error {
+func (ts *timers) load(pt *apply.Partition) error {
 	ts.horizon = -1
-	start, end := rows.TimerSpan(pt.space())
+	start, end := rows.TimerSpan(pt.Space)
 	for from := start; ; {
 		kind := ""
-		err := pt.r.env.Cfg.Store.Scan(from, end, func(key, _ []byte) error {
+		err := ts.m.r.env.Cfg.Store.Scan(from, end, func(key, _ []byte) error {
 			kind, _, _ = strings.Cut(string(key[len(start):]), "\x00")
 			return rows.ErrStop
 		})
@@ -100,12 +101,12 @@ func (ts *timers) load(pt *partition) error {
 			return err
 		}
 		ts.kinds[kind] = true
-		from = rows.PrefixEnd(rows.KindTimerPrefix(pt.space(), kind))
+		from = rows.PrefixEnd(rows.KindTimerPrefix(pt.Space, kind))
 	}
 }
 
 // recall adds the changes of a turn that is committed and not in the rows.
-func (ts *timers) recall(pt *partition, t *messages.Turn, index uint64) error {
+func (ts *timers) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	if len(t.GetTimers()) == 0 {
 		return nil
 	}
@@ -120,7 +121,7 @@ func (ts *timers) recall(pt *partition, t *messages.Turn, index uint64) error {
 }
 
 // of returns the timers of an actor.
-func (ts *timers) of(pt *partition, id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
+func (ts *timers) of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
 	if s := ts.sets[id]; s != nil {
 		return s.list, nil
 	}
@@ -129,7 +130,7 @@ func (ts *timers) of(pt *partition, id actors.ActorID, sure bool) ([]*messages.T
 	}
 	r := ts.m.r
 	var list []*messages.TimerChange
-	from := rows.TimerPrefix(pt.space(), id)
+	from := rows.TimerPrefix(pt.Space, id)
 	err := r.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
 		c := &messages.TimerChange{}
 		if err := proto.Unmarshal(value, c); err != nil {
@@ -230,9 +231,9 @@ func (ts *timers) refill(now int64) error {
 	before := ts.horizon
 	to := max(now+horizonSpan, before)
 	var found []hint
-	for _, pt := range r.partitions() {
+	for _, pt := range r.rows.Partitions() {
 		var err error
-		if found, to, err = pt.appendHints(found, before, to); err != nil {
+		if found, to, err = r.appendHints(pt, found, before, to); err != nil {
 			return err
 		}
 	}
@@ -242,25 +243,24 @@ func (ts *timers) refill(now int64) error {
 		}
 	}
 	ts.horizon = to
-	for i := range r.rows.waiting {
-		e := r.rows.waiting[i].effects()
+	r.rows.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			for _, c := range t.GetTimers() {
-				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to && r.serves(t.GetOffset()) {
+				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to && r.rows.Serves(t.GetOffset()) {
 					heap.Push(&ts.near, hint{due, actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
 				}
 			}
 		}
-	}
+	})
 	r.env.ReachedIf(before < 0 && len(ts.near) > 0, "a new master found timers")
 	return nil
 }
 
 // appendHints appends the stored timers that are due after one time and up to another. If there
 // are too many, it returns an earlier end.
-func (pt *partition) appendHints(list []hint, after, to int64) ([]hint, int64, error) {
-	left, last := max(hintsMax/pt.r.rows.served, firingMax), int64(-1)
-	err := pt.r.env.Cfg.Store.Scan(rows.DuePrefix(pt.space(), after+1), rows.DuePrefix(pt.space(), to+1), func(key, _ []byte) error {
+func (r *Replica) appendHints(pt *apply.Partition, list []hint, after, to int64) ([]hint, int64, error) {
+	left, last := max(hintsMax/r.rows.Count(), firingMax), int64(-1)
+	err := r.env.Cfg.Store.Scan(rows.DuePrefix(pt.Space, after+1), rows.DuePrefix(pt.Space, to+1), func(key, _ []byte) error {
 		h, err := hintOf(key)
 		if err != nil {
 			return err
@@ -268,7 +268,7 @@ func (pt *partition) appendHints(list []hint, after, to int64) ([]hint, int64, e
 		if left <= 0 && h.due != last {
 			return rows.ErrStop
 		}
-		h.offset = pt.offset
+		h.offset = pt.Offset
 		list, left, last = append(list, h), left-1, h.due
 		return nil
 	})

@@ -36,7 +36,7 @@ func (tr *transfers) start(to uint64) {
 	if r.master == nil || tr.current != nil || to == r.env.ID {
 		return
 	}
-	if r.applied < r.master.moves.changeAt {
+	if r.rows.Applied < r.master.moves.changeAt {
 		return // no replica stands for election before the change is applied
 	}
 	progress := r.rn.Status().Progress

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -15,7 +16,7 @@ import (
 type turn struct {
 	turns.Request
 	req     *call.Request
-	pt      *partition
+	pt      *apply.Partition
 	digest  uint64
 	session *session
 	again   []*call.Request // the same request, repeated while it runs
@@ -25,7 +26,7 @@ type turn struct {
 }
 
 func (m *master) newTurn(req *call.Request) *turn {
-	return &turn{req: req, pt: m.partOf(req).partition, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
+	return &turn{req: req, pt: m.partOf(req).Partition, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
 }
 
 // turnRun is a batch of turns on its way to an activation and back.
@@ -80,7 +81,7 @@ func (m *master) abandon(t *turn, reply *messages.Reply) {
 
 func (m *master) endRunning(t *turn) {
 	if t.session != nil {
-		t.session.running.remove(t.req.Call.GetRequest().GetSequence())
+		t.session.running.Remove(t.req.Call.GetRequest().GetSequence())
 		t.session = nil
 	}
 }
@@ -246,7 +247,7 @@ func (m *master) next(a *activation) {
 // effects adds the effects of a turn to the open entry. The reply waits for its commit.
 func (m *master) effects(a *activation, t *turn, done *turns.Turn) {
 	if m.r.env.Observed() {
-		m.r.env.ObserveAt(a.pt.number, EventTurn, 0, a.ID.String(), t.Name())
+		m.r.env.ObserveAt(a.pt.Number, EventTurn, 0, a.ID.String(), t.Name())
 	}
 	if t.req.Span != nil {
 		t.req.Span.Phase(waitAfter(t, done))

@@ -25,7 +25,7 @@ func (m *master) failed(a *activation, t *turn, timeout bool, reason string) {
 func (m *master) panicked(a *activation, t *turn, p *turns.Panic) {
 	text := fmt.Sprint(p.Value)
 	m.r.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
-	m.r.env.ObserveAt(a.pt.number, EventPanic, 0, a.ID.String(), text)
+	m.r.env.ObserveAt(a.pt.Number, EventPanic, 0, a.ID.String(), text)
 	if f := m.r.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
@@ -54,7 +54,7 @@ func (m *master) abortTurn(a *activation) {
 	run.Yield()
 	culprit := run.requests[run.Current()]
 	m.r.env.LoggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
-	m.r.env.ObserveAt(a.pt.number, EventOverstay, 0, a.ID.String(), "")
+	m.r.env.ObserveAt(a.pt.Number, EventOverstay, 0, a.ID.String(), "")
 	m.failed(a, culprit, true, culprit.Name()+" did not return")
 	a.running = nil
 	m.active.End(a)

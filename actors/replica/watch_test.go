@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -70,7 +71,7 @@ func TestWatchAnswersInPieces(t *testing.T) {
 		t.Errorf("numbers %v, %d of them at first", numbers, len(first.GetEvents()))
 	}
 	// One that has seen more than there is here is not shown anything twice.
-	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.applied + 1}, WaitMs: 1000})
+	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.rows.Applied + 1}, WaitMs: 1000})
 	k.commit(emitting("a", 2))
 	if list := ahead.list(t); len(list.GetEvents()) != 1 || list.GetEvents()[0].GetPosition().GetNumber() != 1 {
 		t.Errorf("a watch from a place that was not here yet: %v", list)
@@ -90,16 +91,16 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 	a := k.watch(&messages.WatchEvents{FromNow: true, WaitMs: 1000})
 	from := k.events.lastPosition()
 
-	base := proto.CloneOf(k.rows.base)
+	base := proto.CloneOf(k.rows.Base)
 	base.Index += 10
 	base.Events++
-	k.store.Edit(rows.PutMessage(rows.EventKey(k.partitions()[0].space(), base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
-	k.rows, k.applied = newRowWriter(k.Replica, base), base.GetIndex()
+	k.store.Edit(rows.PutMessage(rows.EventKey(k.rows.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
+	k.rows.Reset(base)
 	k.stale.replaced()
-	if next := a.list(t).GetNext(); positionOf(next) != from {
+	if next := a.list(t).GetNext(); apply.PositionOf(next) != from {
 		t.Fatalf("the watch is to go on behind %v, want %v", next, from)
 	}
-	list := k.watch(&messages.WatchEvents{After: from.message(), WaitMs: 1000}).list(t)
+	list := k.watch(&messages.WatchEvents{After: from.Message(), WaitMs: 1000}).list(t)
 	if len(list.GetEvents()) != 1 || list.GetEvents()[0].GetEvent().GetType() != "y" {
 		t.Errorf("behind the snapshot there is %v", list)
 	}
@@ -113,7 +114,7 @@ func TestGuardedBuckets(t *testing.T) {
 		k.commit(&messages.Turn{Kind: "k", Key: "a", Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}}})
 	}
 	write("old")
-	p := turns.Guard(k.partitions()[0].buckets(id))
+	p := turns.Guard(k.rows.Partitions()[0].Buckets(id))
 	k.flush()
 	if v, found, err := p.Get("b", []byte("x")); string(v) != "old" || !found || err != nil || p.Stale() {
 		t.Errorf("Get: %q, %v, %v", v, found, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -36,7 +37,7 @@ const waitMax = 20000
 // wait keeps a question for which there are no events yet. Over the limit it returns the
 // answer.
 func (w *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
-	limit := w.r.forAll(w.r.env.Cfg.Limits.Watches)
+	limit := w.r.rows.ForAll(w.r.env.Cfg.Limits.Watches)
 	if len(w.list) >= limit {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
@@ -46,7 +47,7 @@ func (w *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messag
 	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)
 	w.list = append(w.list, &watch{req: req, until: w.r.env.Cfg.Steady() + int64(wait)*1e6, anywhere: anywhere, passed: passed})
 	if len(w.list) == 1 {
-		w.looked = w.r.applied // without watches it is not updated
+		w.looked = w.r.rows.Applied // without watches it is not updated
 	}
 	return nil
 }
@@ -57,34 +58,34 @@ func (w *eventLog) applied() {
 		return
 	}
 	found := map[uint64][]*messages.Event{}
-	err := w.eachWaiting(w.looked+1, w.r.serves, func(offset uint32, p position, e *messages.EventRow) error {
+	err := w.eachWaiting(w.looked+1, w.r.rows.Serves, func(offset uint32, p apply.Position, e *messages.EventRow) error {
 		number := w.r.env.Group.Partition(uint32(offset))
-		found[number] = append(found[number], &messages.Event{Position: p.message(), Event: e})
+		found[number] = append(found[number], &messages.Event{Position: p.Message(), Event: e})
 		return nil
 	})
 	shared.Invariant(err == nil, "look at new events: %v", err)
-	if skipped := w.looked < w.r.rows.base.GetIndex(); len(found) > 0 || skipped {
+	if skipped := w.looked < w.r.rows.Base.GetIndex(); len(found) > 0 || skipped {
 		w.keep(func(h *watch) bool {
 			own := found[w.r.env.PartitionOf(h.req)]
 			return len(own) == 0 && !skipped || !w.answer(h, own, skipped)
 		})
 	}
-	w.looked = w.r.applied
+	w.looked = w.r.rows.Applied
 }
 
 // answer answers a watch, if there is something for it among the new events.
 // skipped: a snapshot came and some events were not seen here.
 func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool {
 	ask := h.req.Call.GetQuestion().GetWatch()
-	g := w.newAnswer(ask, positionOf(ask.GetAfter()))
-	g.reach(position{w.looked, math.MaxUint32})
+	g := w.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
+	g.reach(apply.Position{Index: w.looked, Number: math.MaxUint32})
 	if skipped {
 		w.end(h, g) // it continues from there
 		return true
 	}
 	full := false
 	for _, e := range found {
-		if full = g.take(positionOf(e.GetPosition()), e.GetEvent()) != nil; full {
+		if full = g.take(apply.PositionOf(e.GetPosition()), e.GetEvent()) != nil; full {
 			break
 		}
 	}
@@ -101,7 +102,7 @@ func (w *eventLog) answer(h *watch, found []*messages.Event, skipped bool) bool 
 
 // end answers a watch with the events found so far.
 func (w *eventLog) end(h *watch, g *eventAnswer) {
-	g.list.Next, g.list.Passed = g.at.message(), h.passed
+	g.list.Next, g.list.Passed = g.at.Message(), h.passed
 	w.send(h, w.r.answered(g.list))
 }
 
@@ -124,8 +125,8 @@ func (w *eventLog) ticked() {
 			return true
 		}
 		ask := h.req.Call.GetQuestion().GetWatch()
-		g := w.newAnswer(ask, positionOf(ask.GetAfter()))
-		g.reach(position{w.looked, math.MaxUint32})
+		g := w.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
+		g.reach(apply.Position{Index: w.looked, Number: math.MaxUint32})
 		w.end(h, g)
 		return false
 	})

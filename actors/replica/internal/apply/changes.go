@@ -1,4 +1,4 @@
-package replica
+package apply
 
 import (
 	"bytes"
@@ -17,22 +17,22 @@ import (
 // changes collects the effects of many entries on the rows of a partition, so that each row
 // is written once. Entries are added in the order of the log.
 type changes struct {
-	r     *Replica
-	group *groupChanges
-	pt    *partition
+	env   *shared.Env
+	group *groupTotals
+	pt    *Partition
 	space uint64
 	// next is the partition's future part of the applied row.
 	next *messages.AppliedRow
 	// states are the actors' rows; ranges are the deletions of actors, which come before
 	// the operations in ops, by key.
 	states   map[actors.ActorID]stateRow
-	sessions map[string]*session
+	sessions map[string]*Session
 	ranges   []rows.Op
 	ops      map[string]rows.Op
 	sends    map[uint64]uint64
 	emitted  []emitted
 	// of is the session of the newest turn: the next one often has the same client.
-	of *session
+	of *Session
 }
 
 // stateRow is an actor's future row.
@@ -42,13 +42,13 @@ type stateRow struct {
 	gone                     bool
 }
 
-func newChanges(g *groupChanges, pt *partition) *changes {
+func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := &changes{
-		r: pt.r, group: g, pt: pt, space: pt.space(), next: g.next,
-		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
+		env: pt.env, group: g, pt: pt, space: pt.Space, next: g.next,
+		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
 	}
-	if pt.offset > 0 {
-		c.next = proto.CloneOf(pt.base)
+	if pt.Offset > 0 {
+		c.next = proto.CloneOf(pt.Base)
 	}
 	for _, d := range c.next.GetLastSends() {
 		c.sends[d.GetPartition()] = d.GetSequence()
@@ -63,7 +63,7 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if t.GetRequest() != nil {
 		c.session(t, c.group.sessionTime(), index)
 	}
-	if hasMore(t) {
+	if HasMore(t) {
 		c.more(id, t)
 		c.events(t, time, index)
 	}
@@ -82,8 +82,8 @@ func (c *changes) delivered(d *messages.Delivered) {
 	}
 }
 
-// hasMore reports whether a turn has effects besides state and answer; most have none.
-func hasMore(t *messages.Turn) bool {
+// HasMore reports whether a turn has effects besides state and answer; most have none.
+func HasMore(t *messages.Turn) bool {
 	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil
 }
 
@@ -99,14 +99,14 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	if change.GetDeleted() {
 		c.states[id] = stateRow{gone: true}
 		from := rows.BucketPrefix(c.space, id)
-		if !c.r.env.Planted("buckets-left") {
+		if !c.env.Planted("buckets-left") {
 			c.forget(from, rows.PrefixEnd(from))
 		}
 		return
 	}
 	state := change.GetWhole()
 	if d := change.GetDelta(); d != nil {
-		state = c.r.changed(id, c.before(id), d, t.GetVersion())
+		state = Patch(id, c.before(id), d, t.GetVersion())
 	}
 	known := len(c.states)
 	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion()}
@@ -118,15 +118,15 @@ func (c *changes) before(id actors.ActorID) *messages.ActorRow {
 	if s, changed := c.states[id]; changed {
 		return &messages.ActorRow{State: s.state, Version: s.version}
 	}
-	row, err := c.pt.storedActor(id)
+	row, err := c.pt.StoredActor(id)
 	if err != nil {
-		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.pt.number, id, err))
+		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.pt.Number, id, err))
 	}
 	return row
 }
 
-// changed applies a delta; the version proves that it belongs to this state.
-func (r *Replica) changed(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
+// Patch applies a delta; the version proves that it belongs to this state.
+func Patch(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
 	shared.Invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
 	state, err := rows.ApplyDelta(before.GetState(), d)
 	shared.Invariant(err == nil, "%s: %v", id, err)
@@ -134,28 +134,28 @@ func (r *Replica) changed(id actors.ActorID, before *messages.ActorRow, d *messa
 }
 
 func (c *changes) session(t *messages.Turn, time int64, index uint64) {
-	limit := c.r.env.Cfg.Limits.StoredReplyBytes
-	if s := c.of; s != nil && s.client == string(t.GetRequest().GetClient()) && !s.old(c.r, time) {
-		s.add(t, time, index, limit)
+	limit := c.env.Cfg.Limits.StoredReplyBytes
+	if s := c.of; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.old(&c.env.Cfg.Limits, time) {
+		s.Add(t, time, index, limit)
 		return
 	}
 	client := string(t.GetRequest().GetClient())
 	s := c.sessions[client]
 	if s == nil {
-		s = c.pt.storedSession(client)
+		s = c.pt.StoredSession(client)
 	}
 	// Another replica may have written its rows after this session expired and before it
 	// was used again, and removed the session's row then.
-	if s == nil || s.old(c.r, time) {
-		s = newSession(client)
+	if s == nil || s.old(&c.env.Cfg.Limits, time) {
+		s = NewSession(client)
 	}
 	c.sessions[client], c.of = s, s
-	s.add(t, time, index, limit)
+	s.Add(t, time, index, limit)
 }
 
 // old reports whether the row of a session may have been removed by now.
-func (s *session) old(r *Replica, time int64) bool {
-	return !rows.IsSendSession(s.client) && s.touched < r.rows.sessionEnd(time)
+func (s *Session) old(l *shared.Limits, time int64) bool {
+	return !rows.IsSendSession(s.Client) && s.Touched < sessionEnd(l, time)
 }
 
 func (c *changes) more(id actors.ActorID, t *messages.Turn) {
@@ -172,11 +172,11 @@ func (c *changes) more(id actors.ActorID, t *messages.Turn) {
 	}
 	for _, s := range t.GetSends() {
 		c.sends[s.GetPartition()] = max(c.sends[s.GetPartition()], s.GetSequence())
-		c.op(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), sendOf(id, s)))
+		c.op(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), SendOf(id, s)))
 	}
 	for _, w := range t.GetWorks() {
 		c.next.LastWork = max(c.next.GetLastWork(), w.GetId())
-		c.op(rows.PutMessage(rows.WorkKey(c.space, w.GetId()), workOf(id, w)))
+		c.op(rows.PutMessage(rows.WorkKey(c.space, w.GetId()), TaskOf(id, w)))
 	}
 	if w := t.GetCause().GetWork(); w != nil {
 		c.op(rows.Op{Kind: rows.Delete, Key: rows.WorkKey(c.space, w.GetId())})
@@ -198,15 +198,15 @@ func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
 
 func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 	number := uint32(0)
-	if n := len(c.emitted); n > 0 && c.emitted[n-1].at.index == index {
-		number = c.emitted[n-1].at.number + 1
+	if n := len(c.emitted); n > 0 && c.emitted[n-1].at.Index == index {
+		number = c.emitted[n-1].at.Number + 1
 	}
 	for _, e := range t.GetEvents() {
 		measured := c.group.next.GetMeasured()
 		c.op(rows.PutMessage(rows.EventKey(c.space, index, number), &messages.EventRow{
 			Kind: t.GetKind(), Key: t.GetKey(), Type: e.GetType(), Payload: e.GetPayload(), Time: time, Measured: measured,
 		}))
-		c.emitted = append(c.emitted, emitted{position{index, number}, time, measured})
+		c.emitted = append(c.emitted, emitted{Position{index, number}, time, measured})
 		number++
 	}
 }
@@ -223,9 +223,9 @@ func (c *changes) forget(from, to []byte) {
 }
 
 // finish appends the operations: the ranges, then the rows in the order of their keys.
-func (c *changes) finish(ops []rows.Op) []rows.Op {
+func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	ops = append(ops, c.ranges...)
-	first, arena := len(ops), &c.r.host.arena
+	first := len(ops)
 	for id, s := range c.states {
 		if key := arena.ActorKey(c.space, id); s.gone {
 			ops = append(ops, rows.Op{Kind: rows.Delete, Key: key})
@@ -248,8 +248,8 @@ func (c *changes) finish(ops []rows.Op) []rows.Op {
 	return ops
 }
 
-// sendOf is a send with its sender, as it is stored.
-func sendOf(from actors.ActorID, s *messages.Send) *messages.Send {
+// SendOf is a send with its sender, as it is stored.
+func SendOf(from actors.ActorID, s *messages.Send) *messages.Send {
 	return &messages.Send{
 		Partition: s.GetPartition(), Sequence: s.GetSequence(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
 		Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), FromKind: from.Kind, FromKey: from.Key,
@@ -257,8 +257,8 @@ func sendOf(from actors.ActorID, s *messages.Send) *messages.Send {
 	}
 }
 
-// workOf is a task with its actor, as it is stored.
-func workOf(of actors.ActorID, w *messages.Work) *messages.Work {
+// TaskOf is a task with its actor, as it is stored.
+func TaskOf(of actors.ActorID, w *messages.Work) *messages.Work {
 	return &messages.Work{
 		Id: w.GetId(), Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed(),
 		Kind: of.Kind, Key: of.Key, Trace: w.GetTrace(),

@@ -1,4 +1,4 @@
-package replica
+package apply
 
 import (
 	"bytes"
@@ -11,28 +11,29 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// The operations of an index change.
 const (
-	indexPut          = messages.IndexOperation_INDEX_OPERATION_PUT_UNSPECIFIED
-	indexDelete       = messages.IndexOperation_INDEX_OPERATION_DELETE
-	indexDeletePrefix = messages.IndexOperation_INDEX_OPERATION_DELETE_PREFIX
+	IndexPut          = messages.IndexOperation_INDEX_OPERATION_PUT_UNSPECIFIED
+	IndexDelete       = messages.IndexOperation_INDEX_OPERATION_DELETE
+	IndexDeletePrefix = messages.IndexOperation_INDEX_OPERATION_DELETE_PREFIX
 )
 
 // index adds a change of an index.
 func (c *changes) index(change *messages.IndexChange) {
 	switch key := rows.Key(c.space, change.GetKey()); change.GetOperation() {
-	case indexPut:
+	case IndexPut:
 		c.op(rows.Op{Kind: rows.Put, Key: key, Value: change.GetValue()})
-	case indexDelete:
+	case IndexDelete:
 		c.op(rows.Op{Kind: rows.Delete, Key: key})
-	case indexDeletePrefix:
+	case IndexDeletePrefix:
 		c.forget(key, rows.PrefixEnd(key))
 	}
 }
 
-// indexRows returns the committed IndexRows whose keys have a prefix.
-func (pt *partition) indexRows(prefix []byte) ([]*messages.IndexRow, error) {
+// IndexRows returns the committed IndexRows whose keys have a prefix.
+func (pt *Partition) IndexRows(prefix []byte) ([]*messages.IndexRow, error) {
 	var list []*messages.IndexRow
-	err := pt.scanIndex(prefix, rows.PrefixEnd(prefix), func(key, value []byte) error {
+	err := pt.ScanIndex(prefix, rows.PrefixEnd(prefix), func(key, value []byte) error {
 		row := &messages.IndexRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("index", key, err)
@@ -43,9 +44,9 @@ func (pt *partition) indexRows(prefix []byte) ([]*messages.IndexRow, error) {
 	return list, err
 }
 
-// scanIndex visits the committed rows between two relative keys, in order. They are IndexRows,
+// ScanIndex visits the committed rows between two relative keys, in order. They are IndexRows,
 // or entries of one index.
-func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) error) error {
+func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) error) error {
 	if bytes.Compare(from, to) >= 0 {
 		return nil
 	}
@@ -53,7 +54,7 @@ func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) er
 	keys := slices.Sorted(maps.Keys(waiting))
 	visitWaiting := func(before []byte) error {
 		for ; len(keys) > 0 && keys[0] < string(before); keys = keys[1:] {
-			if change := waiting[keys[0]]; change.GetOperation() == indexPut {
+			if change := waiting[keys[0]]; change.GetOperation() == IndexPut {
 				if err := visit(change.GetKey(), change.GetValue()); err != nil {
 					return err
 				}
@@ -64,8 +65,8 @@ func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) er
 	if dropped {
 		return visitWaiting(to)
 	}
-	space := pt.space()
-	err := pt.r.env.Cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
+	space := pt.Space
+	err := pt.env.Cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
 		key = rows.RelativeKey(key)
 		if err := visitWaiting(key); err != nil || waiting[string(key)] != nil {
 			return err
@@ -80,13 +81,13 @@ func (pt *partition) scanIndex(from, to []byte, visit func(key, value []byte) er
 
 // waitingIndexChanges returns the newest unwritten change of each key in a range. dropped: the
 // index was dropped before these changes, so the store's rows do not count.
-func (pt *partition) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
+func (pt *Partition) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
 	waiting = map[string]*messages.IndexChange{}
-	pt.r.rows.eachWaiting(func(e *messages.Entry, _ uint64) {
+	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, change := range e.GetIndexes() {
 			switch key := change.GetKey(); {
-			case change.GetOffset() != pt.offset:
-			case change.GetOperation() == indexDeletePrefix && bytes.HasPrefix(from, key):
+			case change.GetOffset() != pt.Offset:
+			case change.GetOperation() == IndexDeletePrefix && bytes.HasPrefix(from, key):
 				clear(waiting)
 				dropped = true
 			case bytes.Compare(key, from) >= 0 && bytes.Compare(key, to) < 0:

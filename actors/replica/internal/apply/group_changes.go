@@ -1,4 +1,4 @@
-package replica
+package apply
 
 import (
 	"maps"
@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -13,18 +14,27 @@ import (
 // groupChanges collects the effects of many entries on the rows of a group. Entries are
 // added in the order of the log.
 type groupChanges struct {
-	w *rowWriter
-	// next is the group's future applied row.
-	next *messages.AppliedRow
+	groupTotals
+	env *shared.Env
+	// base is the applied row before the changes.
+	base       *messages.AppliedRow
+	partitions []*Partition
 	// parts has the changes by offset; nil for partitions without any.
 	parts []*changes
+}
+
+// groupTotals is what the changes of all partitions of a group add to.
+type groupTotals struct {
+	// next is the group's future applied row.
+	next  *messages.AppliedRow
 	kinds map[string]uint64
 	// actors counts the changed actors.
 	actors int
 }
 
-func newGroupChanges(w *rowWriter) *groupChanges {
-	g := &groupChanges{w: w, next: proto.CloneOf(w.base), parts: make([]*changes, len(w.partitions)), kinds: map[string]uint64{}}
+func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
+	g := &groupChanges{env: env, base: base, partitions: partitions, parts: make([]*changes, len(partitions))}
+	g.next, g.kinds = proto.CloneOf(base), map[string]uint64{}
 	for _, k := range g.next.GetKinds() {
 		g.kinds[k.GetKind()] = k.GetVersion()
 	}
@@ -37,7 +47,7 @@ func (g *groupChanges) of(offset uint32) *changes {
 		return nil
 	}
 	if g.parts[offset] == nil {
-		g.parts[offset] = newChanges(g, g.w.partitions[offset])
+		g.parts[offset] = newChanges(&g.groupTotals, g.partitions[offset])
 	}
 	return g.parts[offset]
 }
@@ -63,38 +73,36 @@ func (g *groupChanges) add(e *messages.Entry, index uint64) {
 		}
 	}
 	if s := e.GetRestore(); s != nil {
-		if c := g.of(rows.RestoreOffset(s, g.w.r.env.Group.First())); c != nil {
+		if c := g.of(rows.RestoreOffset(s, g.env.Group.First())); c != nil {
 			c.restore(s, index)
 		}
 	}
 }
 
 // sessionTime is the time by which sessions age.
-func (g *groupChanges) sessionTime() int64 { return g.next.GetTime() - g.next.GetLeaps() }
+func (g *groupTotals) sessionTime() int64 { return g.next.GetTime() - g.next.GetLeaps() }
 
 // expire removes old events and sessions.
 func (g *groupChanges) expire() {
-	w := g.w
-	sweep := g.sessionTime()/sessionSweep != (w.base.GetTime()-w.base.GetLeaps())/sessionSweep
-	for _, pt := range w.partitions {
-		if g.parts[pt.offset] != nil || pt.base.GetEvents() > 0 {
-			w.expireEvents(g.of(pt.offset))
+	sweep := g.sessionTime()/sessionSweep != (g.base.GetTime()-g.base.GetLeaps())/sessionSweep
+	for _, pt := range g.partitions {
+		if g.parts[pt.Offset] != nil || pt.Base.GetEvents() > 0 {
+			g.of(pt.Offset).expireEvents()
 		}
 		if sweep {
-			w.expireSessions(g.sessionTime(), g.of(pt.offset))
+			g.of(pt.Offset).expireSessions()
 		}
 	}
 }
 
-// finish completes the applied row, makes it the base of further changes, and returns the
-// operations on the rows.
-func (g *groupChanges) finish() []rows.Op {
+// finish completes the applied row and returns the operations on the rows.
+func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 	ops := make([]rows.Op, 0, g.actors+2*len(g.parts))
 	for offset, c := range g.parts {
 		if c == nil {
 			continue
 		}
-		ops, c.pt.base = c.finish(ops), c.next
+		ops, c.pt.Base = c.finish(ops, arena), c.next
 		if offset > 0 {
 			g.next.Others[offset-1] = rows.PutMessage(nil, c.next).Value
 		}
@@ -103,6 +111,6 @@ func (g *groupChanges) finish() []rows.Op {
 	for _, kind := range slices.Sorted(maps.Keys(g.kinds)) {
 		g.next.Kinds = append(g.next.Kinds, &messages.KindVersion{Kind: kind, Version: g.kinds[kind]})
 	}
-	g.w.base, g.w.partitions[0].base = g.next, g.next
+	g.partitions[0].Base = g.next
 	return ops
 }

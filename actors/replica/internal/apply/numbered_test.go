@@ -1,4 +1,4 @@
-package replica
+package apply
 
 import (
 	"maps"
@@ -8,24 +8,24 @@ import (
 
 func TestNumberedBehavesLikeAMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	var got numbered[int]
+	var got Numbered[int]
 	want := map[uint64]*int{}
 	for step := range 5000 {
 		number := rng.Uint64N(3 * nearNumbers)
-		if got.get(number) != want[number] {
+		if got.Get(number) != want[number] {
 			t.Fatalf("step %d: get(%d) returns the wrong value", step, number)
 		}
 		if want[number] == nil && rng.IntN(2) == 0 {
 			want[number] = new(step)
-			got.add(number, want[number])
+			got.Add(number, want[number])
 		} else {
-			if got.remove(number) != want[number] {
+			if got.Remove(number) != want[number] {
 				t.Fatalf("step %d: remove(%d) returns the wrong value", step, number)
 			}
 			delete(want, number)
 		}
-		if all := maps.Collect(got.all); got.count != len(want) || !maps.Equal(all, want) {
-			t.Fatalf("step %d: count %d with %v, want %v", step, got.count, all, want)
+		if all := maps.Collect(got.All); got.Count != len(want) || !maps.Equal(all, want) {
+			t.Fatalf("step %d: count %d with %v, want %v", step, got.Count, all, want)
 		}
 	}
 }

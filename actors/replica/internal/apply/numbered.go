@@ -1,11 +1,11 @@
-package replica
+package apply
 
-// numbered maps the request numbers of a session to values. Its zero value is empty.
+// Numbered maps the request numbers of a session to values. Its zero value is empty.
 //
 // With many partitions, a session has only a few consecutive numbers at a time, and is rarely in
 // the processor's cache. They fit into near, which needs neither a hash nor other memory.
-type numbered[T any] struct {
-	count int
+type Numbered[T any] struct {
+	Count int
 	far   map[uint64]*T
 	near  [nearNumbers]struct {
 		number uint64
@@ -15,20 +15,20 @@ type numbered[T any] struct {
 
 const nearNumbers = 8
 
-// get returns the value of a number; nil if there is none.
-func (n *numbered[T]) get(number uint64) *T {
+// Get returns the value of a number; nil if there is none.
+func (n *Numbered[T]) Get(number uint64) *T {
 	if slot := &n.near[number%nearNumbers]; slot.value != nil && slot.number == number {
 		return slot.value
 	}
-	if n.count == 0 {
+	if n.Count == 0 {
 		return nil
 	}
 	return n.far[number]
 }
 
-// add adds a number that is not present.
-func (n *numbered[T]) add(number uint64, value *T) {
-	n.count++
+// Add adds a number that is not present.
+func (n *Numbered[T]) Add(number uint64, value *T) {
+	n.Count++
 	if slot := &n.near[number%nearNumbers]; slot.value == nil {
 		slot.number, slot.value = number, value
 		return
@@ -39,13 +39,13 @@ func (n *numbered[T]) add(number uint64, value *T) {
 	n.far[number] = value
 }
 
-// remove removes a number and returns its value; nil if there is none.
-func (n *numbered[T]) remove(number uint64) *T {
-	value := n.get(number)
+// Remove removes a number and returns its value; nil if there is none.
+func (n *Numbered[T]) Remove(number uint64) *T {
+	value := n.Get(number)
 	if value == nil {
 		return nil
 	}
-	n.count--
+	n.Count--
 	if slot := &n.near[number%nearNumbers]; slot.value != nil && slot.number == number {
 		slot.value = nil
 	} else {
@@ -54,8 +54,8 @@ func (n *numbered[T]) remove(number uint64) *T {
 	return value
 }
 
-// all yields the numbers and their values in no particular order. The caller may remove them.
-func (n *numbered[T]) all(yield func(uint64, *T) bool) {
+// All yields the numbers and their values in no particular order. The caller may remove them.
+func (n *Numbered[T]) All(yield func(uint64, *T) bool) {
 	for _, slot := range n.near {
 		if slot.value != nil && !yield(slot.number, slot.value) {
 			return

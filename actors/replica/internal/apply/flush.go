@@ -1,0 +1,139 @@
+package apply
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// flushProgress is how far the unwritten entries are on their way into the store.
+type flushProgress struct {
+	// writing counts the first entries, which are in a pending write.
+	writing int
+	// coming are the rows that result from the first folded entries; nil: none yet.
+	coming *groupChanges
+	folded int
+	// bytes is the size of all entries, unfolded that of the entries that are not folded.
+	bytes, unfolded int
+	// seen is what was applied when rows were last due, wroteAt the tick of the newest write.
+	seen, wroteAt uint64
+	// urgent is an entry whose effects the store needs soon; see WriteSoon.
+	urgent uint64
+}
+
+const (
+	// foldedAtOnce entries, or foldedBytes of them, are folded together. One by one, each would find
+	// the processor's caches full of other data.
+	foldedAtOnce = 100
+	foldedBytes  = 128 << 10
+	// flushedActors changed actors cause a write of rows: encoding more would block the loop.
+	flushedActors = 8192
+)
+
+// Writing reports whether a write of rows is pending.
+func (s *State) Writing() bool { return s.progress.writing > 0 }
+
+// WriteSoon makes the rows up to the applied entry due at the next tick. A new member gets no
+// snapshot until the rows have its configuration, and a partition whose partial restore was deleted
+// does not serve until the rows show that.
+func (s *State) WriteSoon() { s.progress.urgent = s.Applied }
+
+// NextIndex is the entry up to which the next write of rows reaches. New groups start from the
+// state at their split.
+func (s *State) NextIndex() uint64 {
+	if len(s.splits) > 0 {
+		return s.splits[0].Index
+	}
+	return s.Applied
+}
+
+// KeepUp folds the entries that have accumulated. It reports whether their rows should be written
+// now.
+func (s *State) KeepUp() (flush bool) {
+	p := &s.progress
+	if len(s.entries)-p.folded >= foldedAtOnce || p.unfolded >= foldedBytes {
+		s.Fold()
+	}
+	return len(s.splits) > 0 || p.coming != nil && p.coming.actors >= flushedActors
+}
+
+// Fold adds the waiting entries to the coming rows. It waits while a write is pending: the
+// store may not show that write yet, and the new rows would start from old ones.
+func (s *State) Fold() {
+	p := &s.progress
+	if p.writing > 0 || p.folded == len(s.entries) {
+		return
+	}
+	c := s.coming()
+	p.unfolded = 0
+	for ; p.folded < len(s.entries) && s.entries[p.folded].Index <= s.NextIndex(); p.folded++ {
+		entry := s.entries[p.folded]
+		s.entries[p.folded].decoded = nil // rarely needed again, and larger than the entry
+		if e := entry.effectsBy(s.buffers.decoder.Decode); e != nil {
+			c.add(e, entry.Index)
+		}
+	}
+}
+
+func (s *State) coming() *groupChanges {
+	if s.progress.coming == nil {
+		s.progress.coming = newGroupChanges(s.env, s.Base, s.partitions)
+	}
+	return s.progress.coming
+}
+
+// FlushDue reports whether the rows should be written in this tick. logBytes is the size of the
+// log in memory, which can't be cut before they are.
+func (s *State) FlushDue(logBytes int) bool {
+	p, limits := &s.progress, &s.env.Cfg.Limits
+	due := p.bytes > limits.FlushBytes || p.urgent > s.Base.GetIndex()
+	if s.env.Every(limits.FlushTicks) {
+		quiet, read := s.Applied == p.seen, s.recent.turns != nil
+		due = due || quiet || read || s.env.Tick-p.wroteAt >= limits.BusyFlushTicks || logBytes > limits.LogBytesMax
+		p.seen = s.Applied
+	}
+	return due
+}
+
+// Build returns the rows up to NextIndex, each once, in the order of their keys. term is that of
+// the entry. Their applied row becomes Base, which the caller completes and adds to the write. No
+// other write of rows may be pending.
+func (s *State) Build(term uint64) []rows.Op {
+	s.Fold()
+	p, c := &s.progress, s.coming()
+	p.coming, p.writing, p.folded, p.wroteAt = nil, p.folded, 0, s.env.Tick
+	c.expire()
+	ops := c.finish(&s.buffers.Arena)
+	s.Base = c.next
+	s.Base.Index, s.Base.Term = s.NextIndex(), term
+	return ops
+}
+
+// Written forgets the entries of a write of rows that is done. It returns false if a snapshot has
+// replaced those rows in the meantime.
+func (s *State) Written(index uint64) bool {
+	if index != s.Base.GetIndex() {
+		s.env.Reached("a snapshot came while rows were written")
+		return false
+	}
+	p := &s.progress
+	for _, e := range s.entries[:p.writing] {
+		p.bytes -= EntrySize(e.data)
+	}
+	s.entries = slices.Delete(s.entries, 0, p.writing)
+	p.writing, s.recent, s.Stored = 0, recency{}, index
+	return true
+}
+
+// Replay returns what entries change in the rows of a stopped replica, and the applied row after
+// them, without its index and term. Nothing expires. It panics if log and rows don't match.
+func Replay(env *shared.Env, base *messages.AppliedRow, entries iter.Seq2[uint64, *messages.Entry]) (*messages.AppliedRow, []rows.Op) {
+	c := newGroupChanges(env, base, newPartitions(env, base, &Unwritten{}))
+	for index, e := range entries {
+		c.add(e, index)
+	}
+	return c.next, c.finish(&rows.Arena{})
+}

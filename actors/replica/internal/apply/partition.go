@@ -1,0 +1,219 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Partition is one of the partitions that share a log. It has its own rows, sessions, sends,
+// timers, tasks and events; its methods read their committed state.
+type Partition struct {
+	Number uint64
+	// Offset is Number minus that of the group. Entries name partitions by it.
+	Offset uint32
+	// Space is the key space of its rows.
+	Space uint64
+	// Base is its part of the applied row in the store.
+	Base *messages.AppliedRow
+	// Restore is the progress of a restore as applied; nil: there is none.
+	Restore *messages.RestoreProgress
+	// Bytes estimates the size of its rows in the store.
+	Bytes uint64
+
+	env       *shared.Env
+	unwritten *Unwritten
+	// changedActors is the number of actors in the last write of rows.
+	changedActors int
+}
+
+func newPartitions(env *shared.Env, base *messages.AppliedRow, unwritten *Unwritten) []*Partition {
+	all := make([]*Partition, rows.Count(base))
+	for offset := range all {
+		part, err := rows.PartOf(base, offset)
+		shared.Invariant(err == nil, "group %d: %v", env.Group, err)
+		number := env.Group.Partition(uint32(offset))
+		all[offset] = &Partition{
+			Number: number, Offset: uint32(offset), Space: rows.Space(base.GetGeneration(), number),
+			Base: part, Restore: proto.CloneOf(part.GetRestore()), env: env, unwritten: unwritten,
+		}
+	}
+	return all
+}
+
+// Actor is the committed state of an actor; nil if there is none.
+func (pt *Partition) Actor(id actors.ActorID) (*messages.ActorRow, error) {
+	var turns []*messages.Turn
+	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
+		if change := t.GetState(); change != nil {
+			if change.GetDelta() == nil {
+				turns = turns[:0] // earlier changes do not count
+			}
+			turns = append(turns, t)
+		}
+	})
+	var row *messages.ActorRow
+	if len(turns) == 0 || turns[0].GetState().GetDelta() != nil {
+		var err error
+		if row, err = pt.StoredActor(id); err != nil {
+			return nil, err
+		}
+		turns = slices.DeleteFunc(turns, func(t *messages.Turn) bool { return t.GetVersion() <= row.GetVersion() })
+	}
+	for _, t := range turns {
+		change := t.GetState()
+		if change.GetDeleted() {
+			row = nil
+			continue
+		}
+		state := change.GetWhole()
+		if d := change.GetDelta(); d != nil {
+			state = Patch(id, row, d, t.GetVersion())
+		}
+		row = &messages.ActorRow{State: state, BehaviorVersion: t.GetBehaviorVersion(), Version: t.GetVersion()}
+	}
+	return row, nil
+}
+
+// Timers are the timers of an actor that are set, by name.
+func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) {
+	timers := map[string]*messages.TimerChange{}
+	from := rows.TimerPrefix(pt.Space, id)
+	err := pt.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
+		timer := &messages.TimerChange{}
+		if err := proto.Unmarshal(value, timer); err != nil {
+			return rows.Corrupt("timer", key, err)
+		}
+		timers[timer.GetName()] = timer
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("partition %d: read the timers of %s: %w", pt.Number, id, err)
+	}
+	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
+		if t.GetState().GetDeleted() {
+			clear(timers)
+		}
+		for _, change := range t.GetTimers() {
+			timers[change.GetName()] = change
+			if change.GetTimer() == nil {
+				delete(timers, change.GetName())
+			}
+		}
+	})
+	list := make([]*messages.TimerChange, 0, len(timers))
+	for _, name := range slices.Sorted(maps.Keys(timers)) {
+		list = append(list, timers[name])
+	}
+	return list, nil
+}
+
+// Buckets are the buckets of an actor as they are now. Later commits do not show until they
+// are in the store.
+func (pt *Partition) Buckets(id actors.ActorID) *rows.Buckets {
+	over := &rows.Overlay{}
+	pt.unwritten.eachTurn(id, func(t *messages.Turn, index uint64) {
+		if t.GetState().GetDeleted() {
+			over.Clear(&index)
+		}
+		over.Add(t.GetBuckets(), &index)
+	})
+	return rows.NewBuckets(pt.env.Cfg.Store, pt.Space, id, over)
+}
+
+// StoredActor reads an actor's row.
+func (pt *Partition) StoredActor(id actors.ActorID) (*messages.ActorRow, error) {
+	return ReadActorRow(pt.env.Cfg.Store, rows.ActorKey(pt.Space, id), id)
+}
+
+// ReadActorRow reads the row at an actor's key; nil if there is none. Any goroutine may call it.
+func ReadActorRow(store rows.Store, key []byte, id actors.ActorID) (*messages.ActorRow, error) {
+	value, found, err := store.Get(key)
+	if err != nil || !found {
+		return nil, err
+	}
+	row := &messages.ActorRow{}
+	if err := proto.Unmarshal(value, row); err != nil {
+		return nil, rows.Corrupt("state of "+id.String(), key, err)
+	}
+	return row, nil
+}
+
+// ScanActors visits the rows of the actors in a list.
+func (pt *Partition) ScanActors(ask *messages.ListActors, visit func(key string, value []byte) error) error {
+	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
+	from := append(slices.Clone(base), ask.GetPrefix()...)
+	to := rows.PrefixEnd(from)
+	if ask.GetAfter() >= ask.GetPrefix() && ask.GetAfter() != "" {
+		from = append(append(slices.Clone(base), ask.GetAfter()...), 0)
+	}
+	if string(from) >= string(to) {
+		return nil
+	}
+	return pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		return visit(string(key[len(base):]), value)
+	})
+}
+
+// Anything names something in the partition; empty: there is nothing.
+func (pt *Partition) Anything() (what string, err error) {
+	from, to := rows.SpaceSpan(pt.Space)
+	err = pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		p, err := rows.Parse(&messages.Row{Key: rows.RelativeKey(key), Value: value})
+		if err != nil {
+			return err
+		}
+		switch {
+		case p.Sort == "session":
+			what = "answers to earlier requests"
+		case p.Key == "":
+			what = "a row of type " + p.Sort
+		default:
+			what = fmt.Sprintf("the %s %s/%s", p.Sort, p.Kind, p.Key)
+		}
+		return rows.ErrStop
+	})
+	if err != nil && !errors.Is(err, rows.ErrStop) {
+		return "", fmt.Errorf("partition %d: check that it is empty: %w", pt.Number, err)
+	}
+	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
+		for _, t := range e.GetTurns() {
+			if t.GetOffset() == pt.Offset {
+				what = fmt.Sprintf("the actor %s/%s", t.GetKind(), t.GetKey())
+			}
+		}
+	})
+	return what, nil
+}
+
+// Senders returns the partitions whose sends this one has committed.
+func (pt *Partition) Senders() (*messages.Senders, error) {
+	found := map[uint64]bool{}
+	from := rows.SessionKey(pt.Space, string(rows.SendSession(0)))
+	to := rows.SessionKey(pt.Space, string(rows.SendSession(1<<rows.PartitionBits)))
+	err := pt.env.Cfg.Store.Scan(from, to, func(key, _ []byte) error {
+		if p, ok := rows.SenderOf(rows.RelativeKey(key)); ok {
+			found[p] = true
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("partition %d: read the sessions of sends: %w", pt.Number, err)
+	}
+	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
+		for _, t := range e.GetTurns() {
+			if d := t.GetCause().GetDelivery(); d != nil && t.GetOffset() == pt.Offset {
+				found[d.GetSource()] = true
+			}
+		}
+	})
+	return &messages.Senders{Partitions: slices.Sorted(maps.Keys(found))}, nil
+}

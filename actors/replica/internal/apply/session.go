@@ -1,0 +1,193 @@
+package apply
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Session has the answers to a client's requests that it may still repeat.
+//
+// The idea is that of RIFL (Lee et al., 2015): the answer is stored with the effects, in
+// one entry, and forgotten once the client's own low-water mark confirms that it arrived.
+// Numbers count per client and partition, so a gap always means a pending request.
+type Session struct {
+	Client   string
+	Touched  int64
+	LowWater uint64
+	Answers  Numbered[Answer]
+	// replyBytes is the size of the replies and rejections in answers.
+	replyBytes int
+}
+
+// Answer is one stored answer.
+type Answer struct {
+	Sequence  uint64
+	Index     uint64
+	Reply     []byte
+	Rejection *messages.Rejection
+	// Digest is of the request's bytes, content of its message where that differs.
+	Digest, Content uint64
+	Dropped         bool
+	// Fenced: the request did not run and never will.
+	Fenced bool
+	// Method is the command that used an idempotency key, which any caller can guess.
+	Method string
+	// Batch is the master's number for the batch that has the answer; 0 once that is committed.
+	Batch uint64
+}
+
+func (a *Answer) bytes() int { return len(a.Reply) + len(a.Rejection.GetMessage()) }
+
+// NewSession returns an empty session.
+func NewSession(client string) *Session {
+	return &Session{Client: client, LowWater: 1}
+}
+
+func sessionOf(client string, row *messages.SessionRow) *Session {
+	s := NewSession(client)
+	s.Touched, s.LowWater = row.GetTouched(), row.GetLowWater()
+	for _, a := range row.GetAnswers() {
+		known := &Answer{
+			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(),
+			Rejection: a.GetRejection(), Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
+			Method: a.GetMethod(),
+		}
+		s.Answers.Add(a.GetSequence(), known)
+		s.replyBytes += known.bytes()
+	}
+	return s
+}
+
+// Add stores the answer in a turn's effects.
+func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
+	s.Touched = max(s.Touched, time)
+	s.Raise(t.GetRequest().GetLowWater())
+	a := &Answer{
+		Sequence: t.GetRequest().GetSequence(), Index: index, Reply: t.GetReply(),
+		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(),
+	}
+	if a.Sequence == 0 {
+		a.Method = t.GetMethod()
+	}
+	s.forget(a.Sequence)
+	if rows.IsSendSession(s.Client) {
+		a.Reply = nil // never requested
+	} else if len(a.Reply) > replyMax || s.replyBytes+a.bytes() > sessionBytes {
+		a.Reply, a.Dropped = nil, true
+		if a.Rejection != nil { // programs need the code
+			a.Rejection = &messages.Rejection{Code: a.Rejection.GetCode()}
+		}
+	}
+	if a.Sequence >= s.LowWater || a.Sequence == 0 {
+		s.Answers.Add(a.Sequence, a)
+		s.replyBytes += a.bytes()
+	}
+	return a
+}
+
+// forget drops the answer to a request, if there is one.
+func (s *Session) forget(sequence uint64) {
+	if a := s.Answers.Remove(sequence); a != nil {
+		s.replyBytes -= a.bytes()
+	}
+}
+
+// Raise forgets the answers that the client has confirmed.
+func (s *Session) Raise(lowWater uint64) {
+	if lowWater <= s.LowWater {
+		return
+	}
+	if lowWater-s.LowWater <= uint64(s.Answers.Count) {
+		for q := s.LowWater; q < lowWater; q++ {
+			s.forget(q)
+		}
+	} else {
+		for q := range s.Answers.All {
+			if q != 0 && q < lowWater {
+				s.forget(q)
+			}
+		}
+	}
+	s.LowWater = lowWater
+}
+
+func (s *Session) row() *messages.SessionRow {
+	row := &messages.SessionRow{Touched: s.Touched, LowWater: s.LowWater}
+	for q, a := range s.Answers.All {
+		row.Answers = append(row.Answers, &messages.Answer{
+			Sequence: q, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index, ReplyDropped: a.Dropped, Fenced: a.Fenced,
+			Method: a.Method,
+		})
+	}
+	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })
+	return row
+}
+
+// sessionBytes limits the stored replies of one session. A session is one row, which has to fit into
+// a piece of a snapshot even if its client never confirms an answer.
+const sessionBytes = 8 << 20
+
+// SessionAnswers limits the answers of a session, each of which takes about 50 bytes besides its
+// reply. The clients of this module start a new session long before.
+const SessionAnswers = 50_000
+
+// StoredSession reads a session's row; nil if there is none.
+func (pt *Partition) StoredSession(client string) *Session {
+	key := rows.SessionKey(pt.Space, client)
+	value, found, err := pt.env.Cfg.Store.Get(key)
+	if err != nil {
+		panic(fmt.Errorf("partition %d: read a session: %w", pt.Number, err))
+	}
+	if !found {
+		return nil
+	}
+	row := &messages.SessionRow{}
+	if err := proto.Unmarshal(value, row); err != nil {
+		panic(rows.Corrupt("session", key, err))
+	}
+	return sessionOf(client, row)
+}
+
+// sessionSweep is the interval, by the log's clock, at which the rows of old sessions are
+// removed.
+const sessionSweep = int64(600e9)
+
+// sessionEnd returns the time, by the log's clock, before which a session must have been
+// used last for its row to be removed: after twice its lifetime no master answers from it.
+func sessionEnd(l *shared.Limits, now int64) int64 {
+	return now/sessionSweep*sessionSweep - 2*l.SessionTTL
+}
+
+// expireSessions removes the rows of old sessions. A session that was used again has
+// started again; see changes.session.
+func (c *changes) expireSessions() {
+	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
+	from, to := rows.SessionSpan(c.space)
+	err := c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		row := &messages.SessionRow{}
+		if err := proto.Unmarshal(value, row); err != nil {
+			return rows.Corrupt("session", key, err)
+		}
+		client := string(key[len(from):])
+		if c.sessions[client] == nil && !rows.IsSendSession(client) && row.GetTouched() < before {
+			c.op(rows.Op{Kind: rows.Delete, Key: append([]byte(nil), key...)})
+		}
+		return nil
+	})
+	if err != nil {
+		panic(fmt.Errorf("partition %d: look for old sessions: %w", c.pt.Number, err))
+	}
+	for client, s := range c.sessions {
+		if !rows.IsSendSession(client) && s.Touched < before {
+			delete(c.sessions, client)
+			c.op(rows.Op{Kind: rows.Delete, Key: rows.SessionKey(c.space, client)})
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package apply
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Split is a split that is applied, but not in the store yet.
+type Split struct {
+	Index uint64
+	// Starts are the first partitions of the new groups, in order.
+	Starts []uint64
+	// Members gets the configuration at the entry from the caller of Add.
+	Members *messages.AppliedRow
+}
+
+// NewGroup is a group that a split creates.
+type NewGroup struct {
+	ID      group.ID
+	Applied *messages.AppliedRow
+}
+
+func (s *State) noteSplit(e *Entry) *Split {
+	if s.served == 1 || !rows.HasSplit(e.data) {
+		return nil
+	}
+	starts := slices.DeleteFunc(slices.Clone(e.Effects().GetSplit()), func(p uint64) bool { return s.PartitionAt(p) == nil })
+	if len(starts) == 0 {
+		return nil
+	}
+	split := &Split{Index: e.Index, Starts: starts, Members: &messages.AppliedRow{}}
+	s.splits = append(s.splits, split)
+	return split
+}
+
+// KeepOnly stops serving all but the first partitions.
+func (s *State) KeepOnly(count int) { s.served = count }
+
+// Splitting reports whether a split is applied, but not written.
+func (s *State) Splitting() bool { return len(s.splits) > 0 }
+
+// Divide removes the partitions that the oldest split moves from Base, which Build has just
+// advanced to that split. It returns the new groups, the last one first.
+func (s *State) Divide() (created []NewGroup) {
+	split, whole := s.splits[0], s.Base
+	s.splits = s.splits[1:]
+	m := split.Members
+	whole.Voters, whole.VotersOutgoing, whole.AutoLeave = m.GetVoters(), m.GetVotersOutgoing(), m.GetAutoLeave()
+	whole.Learners, whole.LearnersNext = m.GetLearners(), m.GetLearnersNext()
+	whole.Peers, whole.TableEpoch = m.GetPeers(), m.GetTableEpoch()
+	whole.Splits = append(whole.Splits, &messages.LogSplit{
+		Index: split.Index, Term: whole.GetTerm(), First: split.Starts[0], Last: s.partitions[len(s.partitions)-1].Number,
+	})
+	for _, start := range slices.Backward(split.Starts) {
+		offset := s.env.Group.Offset(start)
+		applied := rows.Standalone(whole, s.partitions[offset].Base)
+		applied.Others, whole.Others, s.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], s.partitions[:offset]
+		created = append(created, NewGroup{group.ID(start), applied})
+	}
+	return created
+}
