@@ -37,11 +37,6 @@ type Restore struct {
 	Reply func(*messages.RestoreState)
 }
 
-// refuseRestoring rejects a request to a partition that is shut.
-func (r *Replica) refuseRestoring(req *call.Request, why string) {
-	req.Answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.env.PartitionOf(req), Term: r.env.Term})
-}
-
 // shutTicked opens a restored partition.
 func (m *master) shutTicked() {
 	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.r.rows.WaitsForRestore() == "" {

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,14 +30,6 @@ type sessionClock struct {
 // now is the partition's time on its master.
 func (k *clock) now() int64 {
 	return max(k.last, k.partition.Read(k.m.r.env.ClusterTime(), k.m.r.env.Cfg.Steady()))
-}
-
-// now is the partition's time as any replica knows it.
-func (r *Replica) now() int64 {
-	if r.master != nil && !r.master.mode.Is(mode.Loading) {
-		return r.master.clock.now()
-	}
-	return r.rows.Now()
 }
 
 // sessionTime is the time by which sessions age.

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -241,7 +242,7 @@ func (fw *failingWork) answer(op *operation) {
 		}
 		op.result.Work = append(op.result.Work, w)
 	}
-	fw.m.answer(op.req, fw.m.r.answered(op.result))
+	fw.m.answer(op.req, query.Encode(op.result, fw.m.r.rows.Applied))
 }
 
 // ticked answers the operations that have all results or are out of time. None delays a transfer

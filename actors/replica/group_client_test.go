@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -78,4 +80,13 @@ func (g *testGroup) verify() {
 			g.t.Fatalf("%s is %d, and %d were acknowledged; %s", key, c.GetValue(), g.added[key], g.describe())
 		}
 	}
+}
+
+// countRows counts the rows between two keys.
+func countRows(t rapid.TB, s rows.Store, from, to []byte) (n int) {
+	t.Helper()
+	if err := s.Scan(from, to, func([]byte, []byte) error { n++; return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return n
 }

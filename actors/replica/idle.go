@@ -56,12 +56,12 @@ func (r *Replica) idle() bool {
 		return false
 	case r.lead == 0, r.election.standAt != 0, r.transfers.current != nil:
 		return false
-	case r.rows.Waiting()+len(r.snapshots.outgoing)+len(r.snapshots.trailing)+len(r.events.list) > 0, r.snapshots.incoming != nil:
+	case r.rows.Waiting()+len(r.snapshots.outgoing)+len(r.snapshots.trailing) > 0, r.reader.Watching(), r.snapshots.incoming != nil:
 		return false
 	case r.role == raft.StateLeader:
 		return r.master != nil && r.master.quiet()
 	}
-	return r.env.Tick-r.election.heardAt <= r.host.RestTicks()+uint64(r.env.Cfg.Limits.HeartbeatTicks) && len(r.stale.waiting) == 0 && r.stale.asked == 0
+	return r.env.Tick-r.election.heardAt <= r.host.RestTicks()+uint64(r.env.Cfg.Limits.HeartbeatTicks) && !r.reader.Reading()
 }
 
 func (m *master) quiet() bool {

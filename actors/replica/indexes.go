@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -38,8 +39,7 @@ type liveIndex struct {
 	row *messages.IndexRow
 	// unused: this program serves the kind but does not declare the index.
 	unused bool
-	// complete is the committed row once a lookup has found it ready. It changes no more.
-	complete *messages.IndexRow
+	cache  query.IndexCache
 }
 
 // load reads the committed indexes and compares them with the declared ones.

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -251,7 +252,7 @@ func (r *Replica) dropMaster() {
 	r.env.At("replica.stepDown")
 	r.env.ObserveEach(0, r.rows.Count(), EventSlave, r.rows.Applied, "")
 	m.reset()
-	r.events.drop(false)
+	r.reader.SetMaster(nil)
 	r.transfers.current = nil
 }
 
@@ -302,35 +303,16 @@ func (m *master) hint() string {
 
 // request handles a call. A slave only names the likely master.
 func (r *Replica) request(req *call.Request) {
-	m := r.master
-	if r.rows.PartitionOf(req) == nil {
-		r.env.Reached("a request came for a partition that was split off")
-		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
-		return
-	}
-	if why := r.rows.WaitsForRestore(); why != "" {
-		r.refuseRestoring(req, why)
-		return
-	}
-	// A master that waited for a restore has not loaded the pending work of the partition
-	// yet.
-	if m == nil || !m.mode.Allows(mode.Serve) {
+	switch m := r.master; {
+	case r.reader.Reject(req):
+	case m == nil || !m.mode.Allows(mode.Serve):
 		r.noteUnready()
-		if r.stale.take(req) {
-			return
-		}
-		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.env.PartitionOf(req), Term: r.env.Term}
-		if m == nil && r.lead != 0 {
-			reply.MasterNode = r.peers.node[r.lead]
-		}
-		req.Answer(reply)
-		return
-	}
-	if req.Call.GetQuestion() != nil {
+		r.reader.WithoutMaster(req)
+	case req.Call.GetQuestion() != nil:
 		m.question(req)
-		return
+	default:
+		m.take(req)
 	}
-	m.take(req)
 }
 
 // answer ends a request.
@@ -540,4 +522,27 @@ func (m *master) ticked() {
 	if m.r.env.Tick%20 == 0 {
 		m.passivateExpired()
 	}
+}
+
+// Now returns the time of the group's partitions; false while the master is loading.
+func (m *master) Now() (int64, bool) {
+	if m.mode.Is(mode.Loading) {
+		return 0, false
+	}
+	return m.clock.now(), true
+}
+
+// PendingSends returns the undelivered sends of an actor.
+func (m *master) PendingSends(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
+	return m.outbox.pendingOf(pt, id)
+}
+
+// IndexCache returns the cache of an index that the master maintains, or nil.
+func (m *master) IndexCache(pt *apply.Partition, kind string, id uint64) *query.IndexCache {
+	for _, x := range m.parts[pt.Offset].indexes.all {
+		if x.id == id && x.row.GetKind() == kind {
+			return &x.cache
+		}
+	}
+	return nil
 }

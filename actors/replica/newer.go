@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -103,7 +104,7 @@ func (n *newerActors) ticked() {
 		if k.scan == nil && k.changed && n.m.r.env.Tick%20 == 0 {
 			k.scan, k.changed = &newerScan{}, false
 		}
-		for rows, partitions := 0, 0; k.scan != nil && rows < listMax && partitions < newerPartitionsPerTick; partitions++ {
+		for rows, partitions := 0, 0; k.scan != nil && rows < query.ListMax && partitions < newerPartitionsPerTick; partitions++ {
 			rows += n.scanPage(k)
 		}
 	}
@@ -112,7 +113,7 @@ func (n *newerActors) ticked() {
 // scanPage reads the next actors of a kind, and returns how many.
 func (n *newerActors) scanPage(k *newerKind) int {
 	r, s := n.m.r, k.scan
-	list, err := r.listActors(r.rows.Partitions()[s.offset], &messages.ListActors{Kind: k.name, After: s.after})
+	list, err := query.ListActors(r.rows.Partitions()[s.offset], &messages.ListActors{Kind: k.name, After: s.after}, r.env.Budget())
 	if err != nil {
 		panic(err)
 	}

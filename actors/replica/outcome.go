@@ -3,6 +3,7 @@ package replica
 import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,12 +83,12 @@ func (m *master) tryOutcome(req *call.Request) bool {
 		}
 		// A master that was cut off may not know what its successor does.
 		m.reads.arriveQuestion(req, func() {
-			m.answer(req, m.r.answered(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}))
+			m.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}, m.r.rows.Applied))
 		})
 		return true
 	}
 	if m.r.env.Planted("fence-forgotten") {
-		m.answer(req, m.r.answered(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED}))
+		m.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED}, m.r.rows.Applied))
 		return true
 	}
 	if s.full() {
@@ -121,7 +122,7 @@ func (m *master) sendOutcome(req *call.Request, a *apply.Answer) {
 	case a.Rejection != nil:
 		out.State, out.Rejection = messages.OutcomeState_OUTCOME_STATE_REJECTED, a.Rejection
 	}
-	m.answer(req, m.r.answered(out))
+	m.answer(req, query.Encode(out, m.r.rows.Applied))
 }
 
 // fence takes a request's number, so that the request can never run.

@@ -6,6 +6,7 @@ import (
 	"go.etcd.io/raft/v3"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -88,7 +89,7 @@ func (rs *reads) ask() {
 
 func (rs *reads) question() {
 	rs.context++
-	rs.askedAt, rs.askedTime = rs.m.r.env.Tick, rs.m.r.stale.now()
+	rs.askedAt, rs.askedTime = rs.m.r.env.Tick, rs.m.r.reader.CheckTime()
 	if !rs.m.r.env.Fails("replica.loseQuestion") {
 		name := rs.name()
 		rs.m.r.onceSettled(func() { rs.m.r.rn.ReadIndex(name) })
@@ -127,7 +128,7 @@ func (m *master) readConfirmed(context string, index uint64) {
 	if context != string(rs.name()) {
 		return
 	}
-	m.r.stale.learned(rs.askedTime, index)
+	m.r.reader.Learned(rs.askedTime, index)
 	for _, rd := range rs.asked {
 		rd.confirmed, rd.index = true, index
 		rs.tryAnswer(rd)
@@ -200,7 +201,7 @@ func (m *master) conclude(t *turn, reply *messages.Reply) {
 // ticked repeats a check whose answer is late: messages get lost.
 func (rs *reads) ticked() {
 	rs.advance() // without commits nothing else removes answered reads
-	if len(rs.asked) > 0 && rs.m.r.env.Tick-rs.askedAt > 10 {
+	if len(rs.asked) > 0 && rs.m.r.env.Tick-rs.askedAt > shared.ReadIndexTicks {
 		rs.m.r.env.Reached("a majority was asked again")
 		rs.question()
 	}

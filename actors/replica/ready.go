@@ -22,7 +22,7 @@ func (r *Replica) ready() {
 		rd := r.rn.Ready()
 		r.roleChanged(rd.SoftState, rd.HardState)
 		for _, s := range rd.ReadStates {
-			if r.stale.confirmed(string(s.RequestCtx), s.Index) || r.master == nil {
+			if r.reader.Confirmed(s.RequestCtx, s.Index) || r.master == nil {
 				continue
 			}
 			r.master.readConfirmed(string(s.RequestCtx), s.Index)
@@ -78,6 +78,7 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 	if r.role == raft.StateLeader && r.master == nil {
 		r.env.At("replica.elected")
 		r.master = newMaster(r)
+		r.reader.SetMaster(r.master)
 		r.election.standAt = 0
 	}
 	if soft != nil {
@@ -129,7 +130,8 @@ func (r *Replica) append(m *pb.Message) {
 	sync := false
 	if s := m.GetSnapshot(); s != nil && !raft.IsEmptySnap(s) {
 		ops, sync = r.snapshots.install(ops, s), true
-		r.stale.replaced()
+		r.loadedAt = r.host.submitted + 1
+		r.reader.RowsReplaced()
 	}
 	if m.Term != nil && (m.GetTerm() != r.log.term || m.GetVote() != r.log.vote) {
 		r.log.term, r.log.vote = m.GetTerm(), m.GetVote()
@@ -187,7 +189,7 @@ func (r *Replica) apply(entries []*pb.Entry) {
 			if len(e.GetData()) > 0 {
 				restores, split := r.rows.Add(e.GetTerm(), e.GetData(), r.decodedOf(e))
 				if restores {
-					r.stale.readers.dropAll()
+					r.reader.RowsRestored()
 				}
 				if split != nil {
 					r.splitApplied(split)
@@ -204,8 +206,7 @@ func (r *Replica) apply(entries []*pb.Entry) {
 	if m := r.master; m != nil && len(entries) > 0 {
 		m.committed(r.rows.Applied, entries[len(entries)-1].GetTerm())
 	}
-	r.stale.applied()
-	r.events.applied()
+	r.reader.Applied()
 }
 
 func (r *Replica) observeApplied(e *pb.Entry) {

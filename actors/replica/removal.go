@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -138,7 +139,7 @@ func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
 func (rm *removal) whileMuted(message any) bool {
 	r := rm.r
 	switch m := message.(type) {
-	case *actor.Stopping, *actor.Restarting, *readRun:
+	case *actor.Stopping, *actor.Restarting, *query.Batch:
 		return true
 	case *shared.Wakeup:
 		r.env.Woken = false

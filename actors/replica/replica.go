@@ -33,6 +33,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -66,10 +67,11 @@ type Replica struct {
 	transfers transfers
 	snapshots snapshots
 
-	rows   *apply.State
-	events eventLog
-	stale  staleReads
-	master *master // nil unless this replica is the master
+	rows *apply.State
+	// loadedAt is the number of the write that brings the rows of the newest snapshot.
+	loadedAt uint64
+	reader   *query.Reader
+	master   *master // nil unless this replica is the master
 }
 
 // inbox is what waits for the replica's next wake-up.
@@ -118,9 +120,9 @@ func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 
 // own links the parts of a replica to it.
 func (r *Replica) own() {
-	r.removal.r, r.election.r, r.transfers.r, r.events.r = r, r, r, r
+	r.removal.r, r.election.r, r.transfers.r = r, r, r
 	r.snapshots = snapshots{r: r, outgoing: map[uint64]*outgoing{}, trailing: map[uint64]*trailing{}}
-	r.stale.r, r.stale.readers.s = r, &r.stale
+	r.reader = query.New(r.env, r.rows, replicaLog{r}, &r.host.turns)
 }
 
 // Receive implements actor.Actor.
@@ -144,8 +146,8 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.env.Wake()
 	case *statesRead:
 		r.statesRead(m)
-	case *readRun:
-		r.readsDone(m)
+	case *query.Batch:
+		r.reader.Finished(m)
 		r.env.Wake()
 	case *sendEnded:
 		r.sendEnded(m)
@@ -300,7 +302,7 @@ func (r *Replica) stop() {
 		delete(r.host.present, r.env.Group)
 	}
 	r.dropMaster()
-	r.stale.stop()
+	r.reader.Stop()
 	r.snapshots.stop()
 	if r.snapshots.incoming != nil && !r.snapshots.incoming.parked {
 		r.host.streams.receiving--
@@ -322,7 +324,7 @@ func (r *Replica) work() {
 		r.appendDone(a)
 	}
 	r.ready()
-	r.stale.work()
+	r.reader.Work()
 	if r.master != nil {
 		r.master.readStates()
 	}
@@ -427,8 +429,7 @@ func (r *Replica) nextTick() {
 		r.master.ticked()
 	}
 	r.removal.ticked()
-	r.stale.ticked()
-	r.events.ticked()
+	r.reader.Tick()
 	r.snapshots.ticked()
 	if r.rows.FlushDue(r.log.bytes) {
 		r.flush()

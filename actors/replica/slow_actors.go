@@ -82,15 +82,10 @@ func (m *master) slow(a *activation) bool {
 	return a != nil && a.running != nil && a.Started < m.r.env.Tick
 }
 
-// queryCommitted answers a query from the committed state, without waiting for the slow
-// turn of its actor. A majority is asked after the query came, so the answer is as
-// linearizable as any.
+// queryCommitted answers a query without waiting for the slow turn of its actor.
 func (m *master) queryCommitted(req *call.Request, method *actors.Method) {
 	m.finished(req)
-	s := &m.r.stale
-	now := s.now()
-	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, slept: s.ages.slept, until: now + staleTimeout})
-	m.r.env.Wake()
+	m.r.reader.Query(req, method)
 }
 
 // freeQueries takes the queries out of the queue of a slow actor.

@@ -98,8 +98,7 @@ func (r *Replica) advanceSplit() {
 func (r *Replica) keepOnly(count int) {
 	moved := r.rows.Partitions()[count:]
 	r.rows.KeepOnly(count)
-	r.events.drop(true)
-	r.stale.readers.dropAll()
+	r.reader.Shrunk()
 	if r.master != nil {
 		r.env.ObserveEach(count, count+len(moved), EventSlave, r.rows.Applied, "")
 	}
@@ -125,7 +124,7 @@ func (r *Replica) divide() (ops []rows.Op, done *Resized) {
 	done = &Resized{Master: r.role == raft.StateLeader}
 	for _, g := range r.rows.Divide() {
 		if r.env.Planted("split-late-clock") {
-			g.Applied.Time = r.now()
+			g.Applied.Time = r.reader.Now()
 		}
 		row := r.replicaRow(g.ID, g.Applied)
 		ops, done.Created = append(ops, creation(row, term, g.Applied)...), append(done.Created, row)

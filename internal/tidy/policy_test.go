@@ -42,6 +42,7 @@ var importRules = []importRule{
 	{"actors/internal/group", nil},
 	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
 	{"actors/replica/internal/apply", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/..."}},
+	{"actors/replica/internal/query", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/..."}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call", "internal/window"}},
 	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/call"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},

@@ -236,3 +236,7 @@ func set[T int | int64 | uint64 | time.Duration](field *T, value T) {
 		*field = value
 	}
 }
+
+// ReadIndexTicks is how long a replica waits for the answer to a ReadIndex before it counts as
+// lost. That is three heartbeats, and less than an election timeout.
+const ReadIndexTicks = 10

@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"bytes"
@@ -14,10 +14,21 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// lookup finds actors by their indexes.
+type lookup struct {
+	env    *shared.Env
+	state  *apply.State
+	master Master // may be nil
+}
+
+// IndexCache has the committed row of an index once a lookup has found it ready. That row changes
+// only if the master drops the index, and the cache with it.
+type IndexCache struct{ ready *messages.IndexRow }
+
 // findActors lists or counts the actors that match a filter. If the index is not ready, the
 // answer has only its status.
-func (r *Replica) findActors(pt *apply.Partition, ask *messages.FindActors) (*messages.FoundActors, error) {
-	b := r.env.Cfg.Behaviors[ask.GetKind()]
+func (l lookup) findActors(pt *apply.Partition, ask *messages.FindActors) (*messages.FoundActors, error) {
+	b := l.env.Cfg.Behaviors[ask.GetKind()]
 	if b == nil {
 		return nil, &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
 			"no behavior of kind %q on the node that serves partition %d; run the same program on every node", ask.GetKind(), pt.Number)}
@@ -26,17 +37,17 @@ func (r *Replica) findActors(pt *apply.Partition, ask *messages.FindActors) (*me
 	if err != nil {
 		return nil, err
 	}
-	left := &lookupBudget{entries: r.env.Budget(), states: r.env.Budget(), bytes: r.env.Cfg.Limits.AnswerBytes}
-	found, err := r.findIn(pt, ask, matching, left)
+	left := &lookupBudget{entries: l.env.Budget(), states: l.env.Budget(), bytes: l.env.Cfg.Limits.AnswerBytes}
+	found, err := l.findIn(pt, ask, matching, left)
 	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	others := r.rows.Partitions()[pt.Offset+1:]
+	others := l.state.Partitions()[pt.Offset+1:]
 	for _, other := range others[:min(uint64(len(others)), uint64(ask.GetOthers()))] {
 		if left.entries.Spent() || left.states.Spent() || left.bytes < 0 {
 			break
 		}
-		more, err := r.findIn(other, ask, matching, left)
+		more, err := l.findIn(other, ask, matching, left)
 		if err != nil || !more.GetIndex().GetReady() {
 			return found, err
 		}
@@ -52,12 +63,12 @@ type lookupBudget struct {
 }
 
 // findIn returns the answer of one partition.
-func (r *Replica) findIn(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
+func (l lookup) findIn(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
 	found = &messages.FoundActors{}
-	if found.Index, err = r.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
+	if found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	if err := r.collect(pt, ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
+	if err := l.collect(pt, ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
 		found.Next = nil
 		return found, err
 	}
@@ -65,10 +76,10 @@ func (r *Replica) findIn(pt *apply.Partition, ask *messages.FindActors, matching
 }
 
 // collect adds the actors of a range to an answer. It returns rows.ErrStop if there are more.
-func (r *Replica) collect(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
-	kind, limit := ask.GetKind(), listMax
+func (l lookup) collect(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
+	kind, limit := ask.GetKind(), ListMax
 	if n := int(ask.GetLimit()); n > 0 {
-		limit = min(n, listMax)
+		limit = min(n, ListMax)
 	}
 	head := len(rows.IndexEntryKey(kind, nil))
 	var entries [][]byte
@@ -106,8 +117,8 @@ func (r *Replica) collect(pt *apply.Partition, ask *messages.FindActors, matchin
 }
 
 // declaredIndex returns the status of an index that this program declares.
-func (r *Replica) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (*messages.IndexStatus, error) {
-	stored, err := r.indexRow(pt, kind, x.ID)
+func (l lookup) declaredIndex(pt *apply.Partition, kind string, x *index.Index) (*messages.IndexStatus, error) {
+	stored, err := l.indexRow(pt, kind, x.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -117,29 +128,26 @@ func (r *Replica) declaredIndex(pt *apply.Partition, kind string, x *index.Index
 		return status, nil
 	}
 	// A kind without actors has no IndexRows, and nothing to build.
-	first, err := r.listActors(pt, &messages.ListActors{Kind: kind, Limit: 1})
+	first, err := ListActors(pt, &messages.ListActors{Kind: kind, Limit: 1}, l.env.Budget())
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
-	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !r.env.WritesLevel2()}, err
+	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesLevel2()}, err
 }
 
 // indexRow returns the committed row of an index; nil: there is none.
-func (r *Replica) indexRow(pt *apply.Partition, kind string, id uint64) (*messages.IndexRow, error) {
-	live := &liveIndex{}
-	if m := r.master; m != nil {
-		all := m.parts[pt.Offset].indexes.all
-		if i := slices.IndexFunc(all, func(x *liveIndex) bool { return x.id == id && x.row.GetKind() == kind }); i >= 0 {
-			live = all[i]
-		}
+func (l lookup) indexRow(pt *apply.Partition, kind string, id uint64) (*messages.IndexRow, error) {
+	var cache *IndexCache
+	if l.master != nil {
+		cache = l.master.IndexCache(pt, kind, id)
 	}
-	if live.complete != nil {
-		return live.complete, nil
+	if cache != nil && cache.ready != nil {
+		return cache.ready, nil
 	}
 	stored, err := pt.IndexRows(rows.IndexKey(kind, id))
 	if err != nil || len(stored) == 0 {
 		return nil, err
 	}
-	if stored[0].GetReady() {
-		live.complete = stored[0]
+	if cache != nil && stored[0].GetReady() {
+		cache.ready = stored[0]
 	}
 	return stored[0], nil
 }
@@ -149,11 +157,11 @@ func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {
 }
 
 // listIndexes returns the status of the declared and the stored indexes of a kind.
-func (r *Replica) listIndexes(pt *apply.Partition, kind string) (*messages.IndexList, error) {
+func (l lookup) listIndexes(pt *apply.Partition, kind string) (*messages.IndexList, error) {
 	list := &messages.IndexList{}
-	if b := r.env.Cfg.Behaviors[kind]; b != nil {
+	if b := l.env.Cfg.Behaviors[kind]; b != nil {
 		for _, x := range b.Indexes() {
-			status, err := r.declaredIndex(pt, kind, x)
+			status, err := l.declaredIndex(pt, kind, x)
 			if err != nil {
 				return nil, err
 			}

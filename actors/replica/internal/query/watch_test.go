@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -25,7 +26,7 @@ func (k *keeper) watch(ask *messages.WatchEvents) *asked {
 	a := &asked{}
 	a.Call = &messages.Call{Question: &messages.Question{Question: &messages.Question_Watch{Watch: ask}}}
 	a.Done = func(r *messages.Reply) { a.reply = r }
-	if reply := k.answerTo(&a.Request, true); reply != nil {
+	if reply := k.answer(&a.Request, true); reply != nil {
 		a.Answer(reply)
 	}
 	return a
@@ -54,7 +55,7 @@ func emitting(key string, n int) *messages.Turn {
 // TestWatchAnswersInPieces commits more than one answer takes: the rest follows
 // behind the position that the answer names.
 func TestWatchAnswersInPieces(t *testing.T) {
-	k := newKeeper(t, Limits{})
+	k := newKeeper(t, shared.Limits{})
 	a := k.watch(&messages.WatchEvents{Key: "a", Limit: 3, WaitMs: 1000})
 	b := k.watch(&messages.WatchEvents{Key: "b", WaitMs: 1000})
 	k.commit(emitting("a", 2), emitting("c", 1), emitting("a", 2))
@@ -71,7 +72,7 @@ func TestWatchAnswersInPieces(t *testing.T) {
 		t.Errorf("numbers %v, %d of them at first", numbers, len(first.GetEvents()))
 	}
 	// One that has seen more than there is here is not shown anything twice.
-	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.rows.Applied + 1}, WaitMs: 1000})
+	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.state.Applied + 1}, WaitMs: 1000})
 	k.commit(emitting("a", 2))
 	if list := ahead.list(t); len(list.GetEvents()) != 1 || list.GetEvents()[0].GetPosition().GetNumber() != 1 {
 		t.Errorf("a watch from a place that was not here yet: %v", list)
@@ -85,18 +86,18 @@ func TestWatchAnswersInPieces(t *testing.T) {
 
 // TestWatchAcrossSnapshot lets a snapshot bring what a waiting watch has not seen.
 func TestWatchAcrossSnapshot(t *testing.T) {
-	k := newKeeper(t, Limits{})
+	k := newKeeper(t, shared.Limits{})
 	k.commit(emitting("a", 1))
 	k.flush()
 	a := k.watch(&messages.WatchEvents{FromNow: true, WaitMs: 1000})
 	from := k.events.lastPosition()
 
-	base := proto.CloneOf(k.rows.Base)
+	base := proto.CloneOf(k.state.Base)
 	base.Index += 10
 	base.Events++
-	k.store.Edit(rows.PutMessage(rows.EventKey(k.rows.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
-	k.rows.Reset(base)
-	k.stale.replaced()
+	k.store.Edit(rows.PutMessage(rows.EventKey(k.state.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
+	k.state.Reset(base)
+	k.RowsReplaced()
 	if next := a.list(t).GetNext(); apply.PositionOf(next) != from {
 		t.Fatalf("the watch is to go on behind %v, want %v", next, from)
 	}
@@ -108,13 +109,13 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 
 // TestGuardedBuckets closes the buckets while a handler reads: nothing newer is given out.
 func TestGuardedBuckets(t *testing.T) {
-	k := newKeeper(t, Limits{})
+	k := newKeeper(t, shared.Limits{})
 	id := actors.ActorID{Kind: "k", Key: "a"}
 	write := func(value string) {
 		k.commit(&messages.Turn{Kind: "k", Key: "a", Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}}})
 	}
 	write("old")
-	p := turns.Guard(k.rows.Partitions()[0].Buckets(id))
+	p := turns.Guard(k.state.Partitions()[0].Buckets(id))
 	k.flush()
 	if v, found, err := p.Get("b", []byte("x")); string(v) != "old" || !found || err != nil || p.Stale() {
 		t.Errorf("Get: %q, %v, %v", v, found, err)

@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,7 +19,7 @@ import (
 // because it is too old or too much, is for the log to say, not for the moment of a
 // write.
 func TestRowsFollowFromTheLog(t *testing.T) {
-	limits := Limits{EventsKept: 40, EventTTL: int64(300e9), SessionTTL: int64(900e9), StoredReplyBytes: 30}
+	limits := shared.Limits{EventsKept: 40, EventTTL: int64(300e9), SessionTTL: int64(900e9), StoredReplyBytes: 30}
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			a, b := newKeeper(t, limits), newKeeper(t, limits)
@@ -55,8 +56,8 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 			}
 			a.flush()
 			b.flush()
-			if !proto.Equal(a.rows.Base, b.rows.Base) {
-				t.Errorf("the applied rows differ:\n%v\n%v", a.rows.Base, b.rows.Base)
+			if !proto.Equal(a.state.Base, b.state.Base) {
+				t.Errorf("the applied rows differ:\n%v\n%v", a.state.Base, b.state.Base)
 			}
 			keys := map[string]bool{}
 			for _, k := range []*keeper{a, b} {

@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"errors"
@@ -29,13 +29,13 @@ const eventsMax = 256
 const eventOverhead = 192
 
 // lastPosition is the position after everything that is applied.
-func (w *eventLog) lastPosition() apply.Position {
-	return apply.Position{Index: w.r.rows.Applied, Number: math.MaxUint32}
+func (l *eventLog) lastPosition() apply.Position {
+	return apply.Position{Index: l.state.Applied, Number: math.MaxUint32}
 }
 
 // atEnd reports whether nothing applied comes after a position.
-func (w *eventLog) atEnd(p *messages.EventPosition) bool {
-	return !w.lastPosition().Behind(apply.PositionOf(p))
+func (l *eventLog) atEnd(p *messages.EventPosition) bool {
+	return !l.lastPosition().Behind(apply.PositionOf(p))
 }
 
 // eventAnswer is an answer to a watch that is being built.
@@ -50,53 +50,52 @@ type eventAnswer struct {
 }
 
 // read returns the available events for a watch.
-func (w *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents) (*messages.EventList, error) {
-	r := w.r
+func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster bool) (*messages.EventList, error) {
 	if ask.GetFromNow() {
-		return &messages.EventList{Next: w.lastPosition().Message()}, nil
+		return &messages.EventList{Next: l.lastPosition().Message()}, nil
 	}
-	g := w.newAnswer(ask, apply.PositionOf(rows.RestoredPosition(pt.Restore, ask.GetAfter())))
+	a := l.newAnswer(ask, apply.PositionOf(rows.RestoredPosition(pt.Restore, ask.GetAfter())))
 	cut := apply.EventsCut(pt.Base)
 	// A master has applied every entry that a position can come from. A later one belongs
 	// to another cluster's log, so the watch starts over.
-	elsewhere := r.master != nil && g.at.Index > r.rows.Applied
-	if elsewhere || cut.Behind(g.at) {
-		g.at, g.list.Gap = cut, !r.env.Planted("gap-untold")
+	elsewhere := onMaster && a.at.Index > l.state.Applied
+	if elsewhere || cut.Behind(a.at) {
+		a.at, a.list.Gap = cut, !l.env.Planted("gap-untold")
 	}
-	err := pt.ScanEvents(g.at, g.stored)
+	err := pt.ScanEvents(a.at, a.stored)
 	if err == nil {
-		err = w.eachWaiting(g.at.Index, func(offset uint32) bool { return offset == pt.Offset }, func(_ uint32, p apply.Position, e *messages.EventRow) error {
-			return g.take(p, e)
+		err = l.eachWaiting(a.at.Index, func(offset uint32) bool { return offset == pt.Offset }, func(_ uint32, p apply.Position, e *messages.EventRow) error {
+			return a.take(p, e)
 		})
 	}
 	switch {
 	case err == nil:
-		g.reach(w.lastPosition())
+		a.reach(l.lastPosition())
 	case !errors.Is(err, rows.ErrStop):
 		return nil, fmt.Errorf("partition %d: read events: %w", pt.Number, err)
 	}
-	g.list.Next = g.at.Message()
-	return g.list, nil
+	a.list.Next = a.at.Message()
+	return a.list, nil
 }
 
-func (w *eventLog) newAnswer(ask *messages.WatchEvents, after apply.Position) *eventAnswer {
-	g := &eventAnswer{
-		ask: ask, limit: eventsMax, bytes: w.r.env.Cfg.Limits.AnswerBytes, budget: w.r.env.Budget(),
+func (l *eventLog) newAnswer(ask *messages.WatchEvents, after apply.Position) *eventAnswer {
+	a := &eventAnswer{
+		ask: ask, limit: eventsMax, bytes: l.env.Cfg.Limits.AnswerBytes, budget: l.env.Budget(),
 		list: &messages.EventList{}, at: after,
 	}
 	if n := int(ask.GetLimit()); n > 0 {
-		g.limit = min(n, eventsMax)
+		a.limit = min(n, eventsMax)
 	}
 	if n := int(ask.GetMaxBytes()); n > 0 {
-		g.bytes = min(n, g.bytes)
+		a.bytes = min(n, a.bytes)
 	}
-	return g
+	return a
 }
 
 // eachWaiting visits the events of the waiting entries from an index on, for the
 // partitions that wants selects.
-func (w *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visit func(offset uint32, p apply.Position, e *messages.EventRow) error) error {
-	entries := w.r.rows.WaitingFrom(from)
+func (l *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visit func(offset uint32, p apply.Position, e *messages.EventRow) error) error {
+	entries := l.state.WaitingFrom(from)
 	for i := range entries {
 		c := &entries[i]
 		e, numbers := c.Effects(), map[uint32]uint32{}
@@ -117,17 +116,17 @@ func (w *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visi
 }
 
 // stored handles a row of the store.
-func (g *eventAnswer) stored(p apply.Position, value []byte) error {
+func (a *eventAnswer) stored(p apply.Position, value []byte) error {
 	kind, key, err := rows.EventActor(value)
 	if err != nil {
 		return fmt.Errorf("the event %d.%d cannot be read: %w; the store is damaged", p.Index, p.Number, err)
 	}
-	if g.budget.Spent() {
+	if a.budget.Spent() {
 		return rows.ErrStop
 	}
-	g.budget.Spend(len(value))
-	if !g.wants(string(kind), string(key)) {
-		g.pass(p)
+	a.budget.Spend(len(value))
+	if !a.wants(string(kind), string(key)) {
+		a.pass(p)
 		return nil
 	}
 	row := &messages.EventRow{}
@@ -135,47 +134,47 @@ func (g *eventAnswer) stored(p apply.Position, value []byte) error {
 		return fmt.Errorf("the event %d.%d cannot be read: %w; the store is damaged", p.Index, p.Number, err)
 	}
 	row.Measured = 0 // internal to the partition
-	return g.take(p, row)
+	return a.take(p, row)
 }
 
 // reach records that everything up to a position was read.
-func (g *eventAnswer) reach(p apply.Position) {
-	if p.Behind(g.at) {
-		g.at = p
+func (a *eventAnswer) reach(p apply.Position) {
+	if p.Behind(a.at) {
+		a.at = p
 	}
 }
 
-func (g *eventAnswer) wants(kind, key string) bool {
-	return kind == g.ask.GetKind() && (g.ask.GetKey() == "" || key == g.ask.GetKey())
+func (a *eventAnswer) wants(kind, key string) bool {
+	return kind == a.ask.GetKind() && (a.ask.GetKey() == "" || key == a.ask.GetKey())
 }
 
 // take adds the next event, unless it was read before.
-func (g *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
-	if !p.Behind(g.at) {
+func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
+	if !p.Behind(a.at) {
 		return nil
 	}
-	if !g.wants(e.GetKind(), e.GetKey()) {
-		g.pass(p)
+	if !a.wants(e.GetKind(), e.GetKey()) {
+		a.pass(p)
 		return nil
 	}
 	size := len(e.GetPayload()) + len(e.GetKey()) + len(e.GetType())
-	if g.ask.GetMaxBytes() > 0 {
+	if a.ask.GetMaxBytes() > 0 {
 		size += eventOverhead
 	}
-	if n := len(g.list.GetEvents()); n >= g.limit || (n > 0 || g.ask.GetStrict()) && size > g.bytes {
-		g.list.NextBytes = uint32(size)
+	if n := len(a.list.GetEvents()); n >= a.limit || (n > 0 || a.ask.GetStrict()) && size > a.bytes {
+		a.list.NextBytes = uint32(size)
 		return rows.ErrStop
 	}
-	g.bytes -= size
-	g.list.Events = append(g.list.Events, &messages.Event{Position: p.Message(), Event: e})
-	g.at = p
+	a.bytes -= size
+	a.list.Events = append(a.list.Events, &messages.Event{Position: p.Message(), Event: e})
+	a.at = p
 	return nil
 }
 
 // pass moves past an event that the watch does not want.
-func (g *eventAnswer) pass(p apply.Position) {
-	g.at = p
-	if g.ask.GetCountPassed() {
-		g.list.Passed++
+func (a *eventAnswer) pass(p apply.Position) {
+	a.at = p
+	if a.ask.GetCountPassed() {
+		a.list.Passed++
 	}
 }

@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"cmp"
@@ -12,10 +12,10 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/testing/protocmp"
-	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -100,7 +100,7 @@ func (m *truth) commit() { m.k.commit(m.entry()...) }
 // entry draws the turns of the next entry.
 func (m *truth) entry() []*messages.Turn {
 	turns := make([]*messages.Turn, 0, 4)
-	index, number := m.k.rows.Applied+1, uint32(0)
+	index, number := m.k.state.Applied+1, uint32(0)
 	for range 1 + m.rng.IntN(4) {
 		t := m.turn()
 		for range m.rng.IntN(3) {
@@ -144,7 +144,7 @@ func (m *truth) checkList() {
 	ask := &messages.ListActors{Kind: "k", Prefix: prefix, Limit: uint32(1 + m.rng.IntN(5))}
 	var got []*messages.ListedActor
 	for {
-		page, err := k.listActors(k.rows.Partitions()[0], ask)
+		page, err := ListActors(k.state.Partitions()[0], ask, k.env.Budget())
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -167,7 +167,7 @@ func (m *truth) checkList() {
 	ask = &messages.ListActors{Kind: "k", Prefix: prefix, Count: true}
 	count := uint64(0)
 	for more := true; more; {
-		page, err := k.listActors(k.rows.Partitions()[0], ask)
+		page, err := ListActors(k.state.Partitions()[0], ask, k.env.Budget())
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -183,7 +183,7 @@ func (m *truth) checkRead() {
 	k := m.k
 	k.t.Helper()
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
-	got, err := k.readActor(k.rows.Partitions()[0], actors.ActorID{Kind: "k", Key: key})
+	got, err := readActor(k.state.Partitions()[0], actors.ActorID{Kind: "k", Key: key}, k.env.Budget())
 	want := &messages.ActorState{}
 	a := m.actors[key]
 	if a != nil {
@@ -219,7 +219,7 @@ func (m *truth) checkEvents() {
 	if m.rng.IntN(2) == 0 {
 		ask.Key = "a1"
 	}
-	cut := apply.EventsCut(k.rows.Base)
+	cut := apply.EventsCut(k.state.Base)
 	from := apply.PositionOf(ask.GetAfter())
 	gap := cut.Behind(from)
 	if gap {
@@ -232,7 +232,7 @@ func (m *truth) checkEvents() {
 		}
 	}
 	for first := true; first || !k.events.atEnd(ask.GetAfter()); first = false {
-		list, err := k.events.read(k.rows.Partitions()[0], ask)
+		list, err := k.events.read(k.state.Partitions()[0], ask, false)
 		if err != nil {
 			k.t.Fatal(err)
 		}
@@ -254,18 +254,16 @@ func (m *truth) checkEvents() {
 func (m *truth) checkKept() {
 	k := m.k
 	k.t.Helper()
-	from, to := rows.EventSpan(k.rows.Partitions()[0].Space)
-	stored := uint64(countRows(k.t, k.store, from, to))
-	if kept := k.rows.Base.GetEvents(); k.heard && k.rows.Base.GetIndex() == k.rows.Applied && kept != stored {
+	stored := k.countEvents()
+	if kept := k.state.Base.GetEvents(); k.heard && k.state.Base.GetIndex() == k.state.Applied && kept != stored {
 		k.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
 	}
 }
 
-// countRows counts the rows between two keys.
-func countRows(t rapid.TB, s rows.Store, from, to []byte) (n int) {
-	t.Helper()
-	if err := s.Scan(from, to, func([]byte, []byte) error { n++; return nil }); err != nil {
-		t.Fatal(err)
+// countEvents counts the events in the store.
+func (k *keeper) countEvents() (n uint64) {
+	if err := k.state.Partitions()[0].ScanEvents(apply.Position{}, func(apply.Position, []byte) error { n++; return nil }); err != nil {
+		k.t.Fatal(err)
 	}
 	return n
 }
@@ -275,7 +273,7 @@ func countRows(t rapid.TB, s rows.Store, from, to []byte) (n int) {
 func TestCommittedState(t *testing.T) {
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			k := newKeeper(t, Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
+			k := newKeeper(t, shared.Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
 			m := &truth{k: k, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			for range 150 {
 				k.now += int64(m.rng.IntN(30)) * 1e9
@@ -297,26 +295,26 @@ func TestCommittedState(t *testing.T) {
 // TestEventsKept checks both bounds: events go when they are too many, and when they
 // are too old.
 func TestEventsKept(t *testing.T) {
-	k := newKeeper(t, Limits{EventsKept: 100, EventTTL: int64(3600e9)})
+	k := newKeeper(t, shared.Limits{EventsKept: 100, EventTTL: int64(3600e9)})
 	m := &truth{k: k, rng: rand.New(rand.NewPCG(1, 1)), actors: map[string]*trueActor{}}
 	for len(m.events) < 1000 {
 		m.commit()
 		k.flush()
 	}
-	if kept := k.rows.Base.GetEvents(); kept != 100 {
+	if kept := k.state.Base.GetEvents(); kept != 100 {
 		t.Errorf("%d events are kept, want 100", kept)
 	}
 	k.now += int64(3661e9)
 	k.commit(&messages.Turn{Kind: "k", Key: "a", Events: []*messages.Emitted{{Type: "x"}}})
 	k.flush()
-	if kept := k.rows.Base.GetEvents(); kept != 1 {
+	if kept := k.state.Base.GetEvents(); kept != 1 {
 		t.Errorf("%d events are kept when all but one are too old", kept)
 	}
-	list, err := k.events.read(k.rows.Partitions()[0], &messages.WatchEvents{Kind: "k"})
+	list, err := k.events.read(k.state.Partitions()[0], &messages.WatchEvents{Kind: "k"}, false)
 	if err != nil || !list.GetGap() || len(list.GetEvents()) != 1 {
 		t.Errorf("from the beginning: %v, %v", list, err)
 	}
-	if last := m.events[len(m.events)-1]; cmp.Compare(k.rows.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
-		t.Errorf("the cut is at %d, and the newest that went at %v", k.rows.Base.GetEventsCutIndex(), last.GetPosition())
+	if last := m.events[len(m.events)-1]; cmp.Compare(k.state.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
+		t.Errorf("the cut is at %d, and the newest that went at %v", k.state.Base.GetEventsCutIndex(), last.GetPosition())
 	}
 }

@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"errors"
@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -15,8 +14,8 @@ import (
 )
 
 const (
-	// listMax is the most actors in one list.
-	listMax = 1000
+	// ListMax is the most actors in one list.
+	ListMax = 1000
 	// countedMax limits the entries counted in a bucket, and bucketsMax the buckets of an
 	// actor.
 	countedMax = 1000
@@ -36,13 +35,13 @@ type listing struct {
 	keys []string
 }
 
-// listActors lists or counts the actors of a kind.
-func (r *Replica) listActors(pt *apply.Partition, ask *messages.ListActors) (*messages.ActorList, error) {
-	l := &listing{ask: ask, limit: listMax, budget: r.env.Budget(), list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
+// ListActors lists or counts the actors of a kind.
+func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Budget) (*messages.ActorList, error) {
+	l := &listing{ask: ask, limit: ListMax, budget: budget, list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
 	if n := int(ask.GetLimit()); n > 0 {
-		l.limit = min(n, listMax)
+		l.limit = min(n, ListMax)
 	}
-	r.rows.EachWaiting(func(e *messages.Entry, _ uint64) {
+	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			if t.GetOffset() == pt.Offset && t.GetState() != nil && l.wants(t) {
 				l.over[t.GetKey()] = listed(t)
@@ -129,58 +128,4 @@ func listed(t *messages.Turn) *messages.ListedActor {
 		size = d.GetPrefix() + d.GetSuffix() + uint64(len(d.GetMiddle()))
 	}
 	return &messages.ListedActor{Key: t.GetKey(), Version: t.GetVersion(), StateBytes: size, BehaviorVersion: t.GetBehaviorVersion()}
-}
-
-// readActor reads the committed state of an actor.
-func (r *Replica) readActor(pt *apply.Partition, id actors.ActorID) (*messages.ActorState, error) {
-	row, err := pt.Actor(id)
-	if err != nil {
-		return nil, err
-	}
-	timers, err := pt.Timers(id)
-	if err != nil {
-		return nil, err
-	}
-	buckets, err := r.bucketSizes(pt, pt.Buckets(id))
-	if err != nil {
-		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", pt.Number, id, err)
-	}
-	if row == nil && len(timers) == 0 && len(buckets) == 0 {
-		return nil, &actors.Error{
-			Code:    messages.Code_CODE_NOT_FOUND,
-			Message: fmt.Sprintf("%s does not exist: no command has changed it yet, or it was deleted", id),
-		}
-	}
-	return &messages.ActorState{
-		State: row.GetState(), Version: row.GetVersion(), BehaviorVersion: row.GetBehaviorVersion(), Timers: timers, Buckets: buckets,
-	}, nil
-}
-
-// bucketSizes counts the entries of each bucket, as far as the budget reaches.
-func (r *Replica) bucketSizes(pt *apply.Partition, s *rows.Buckets) ([]*messages.BucketSize, error) {
-	names, err := s.Names(bucketsMax)
-	if err != nil {
-		return nil, err
-	}
-	left := r.env.Budget()
-	var sizes []*messages.BucketSize
-	for _, name := range names {
-		size := &messages.BucketSize{Bucket: name}
-		err := s.Each(name, func(_, value []byte) bool {
-			if size.GetEntries() == countedMax || left.Spent() {
-				size.More = true
-				return false
-			}
-			size.Entries++
-			left.Spend(len(value))
-			return true
-		})
-		if err != nil {
-			return nil, err
-		}
-		if size.GetEntries() > 0 || size.GetMore() {
-			sizes = append(sizes, size)
-		}
-	}
-	return sizes, nil
 }

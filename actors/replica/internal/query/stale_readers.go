@@ -1,4 +1,4 @@
-package replica
+package query
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -16,8 +17,12 @@ import (
 // committed state of an actor, and is dropped when an entry changes that. Limits.Readers
 // bounds them.
 type staleReaders struct {
-	s    *staleReads
-	pool turns.Pool[*staleReader]
+	env   *shared.Env
+	state *apply.State
+	stale *staleReads
+	turns *turns.Config
+	now   func() int64
+	pool  turns.Pool[*staleReader]
 	// queued counts the requests that wait for a reader or run on it.
 	queued int
 	// looked is the newest entry for which the readers were looked through.
@@ -30,13 +35,13 @@ type staleReader struct {
 	buckets *turns.GuardedBuckets
 	version uint64
 	queue   []*staleRead
-	running *readRun
+	running *Batch
 	// start is what the activation starts from; nil once it was sent.
 	start *turns.Start
 }
 
-// readRun is a batch of queries on its way to a reader and back.
-type readRun struct {
+// Batch is a batch of queries on its way to a reader and back.
+type Batch struct {
 	turns.Batch
 	reader *staleReader
 	reads  []*staleRead // in the order of Batch.Turns
@@ -52,9 +57,9 @@ const readTries = 3
 func (rs *staleReaders) run(rd *staleRead) {
 	c := rd.req.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
-	pt := rs.s.r.rows.PartitionOf(rd.req)
-	if pt == nil || rs.s.r.rows.WaitsForRestore() != "" {
-		rs.s.notMaster(rd)
+	pt := rs.state.PartitionOf(rd.req)
+	if pt == nil || rs.state.WaitsForRestore() != "" {
+		rs.stale.notMaster(rd)
 		return
 	}
 	rs.applied()
@@ -62,7 +67,7 @@ func (rs *staleReaders) run(rd *staleRead) {
 	if a == nil {
 		var problem *messages.Reply
 		if a, problem = rs.activate(pt, id); problem != nil {
-			rs.s.answer(rd, problem, 0, 0)
+			rs.stale.answer(rd, problem, 0, 0)
 			return
 		}
 	}
@@ -74,8 +79,7 @@ func (rs *staleReaders) run(rd *staleRead) {
 
 // activate makes the reader of an actor from its committed state.
 func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*staleReader, *messages.Reply) {
-	r := rs.s.r
-	b := r.env.Cfg.Behaviors[id.Kind]
+	b := rs.env.Cfg.Behaviors[id.Kind]
 	row, err := pt.Actor(id)
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
@@ -88,7 +92,7 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	for rs.pool.Len() >= r.rows.ForAll(r.env.Cfg.Limits.Readers) {
+	for rs.pool.Len() >= rs.state.ForAll(rs.env.Cfg.Limits.Readers) {
 		oldest, ok := rs.pool.LeastRecent()
 		if !ok {
 			break
@@ -112,34 +116,35 @@ func (rs *staleReaders) start(a *staleReader) {
 	if a.running != nil || len(a.queue) == 0 {
 		return
 	}
-	r := rs.s.r
 	a.queue = slices.DeleteFunc(a.queue, func(rd *staleRead) bool {
-		if rs.s.freshFor(rd) {
+		if rs.stale.freshFor(rd) {
 			return false
 		}
 		rs.queued--
-		rs.s.waiting = append(rs.s.waiting, rd)
-		r.env.Wake()
+		rs.stale.waiting = append(rs.stale.waiting, rd)
+		rs.env.Wake()
 		return true
 	})
 	if len(a.queue) == 0 {
-		rs.pool.Idle(a, r.env.Cfg.Steady())
+		rs.pool.Idle(a, rs.env.Cfg.Steady())
 		return
 	}
-	run := &readRun{reader: a, reads: a.queue, index: r.rows.Applied, fresh: rs.s.fresh}
-	run.Start, run.Now, run.Seed = a.start, time.Unix(0, r.now()), r.env.Cfg.Rand.Uint64()
+	run := &Batch{reader: a, reads: a.queue, index: rs.state.Applied, fresh: rs.stale.age.fresh}
+	run.Start, run.Now, run.Seed = a.start, time.Unix(0, rs.now()), rs.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
 		run.Turns[i].Request, run.Turns[i].Span = turns.Request{Method: rd.method, Payload: rd.req.Call.GetPayload()}, rd.req.Span
 	}
 	a.queue, a.start, a.running = nil, nil, run
-	rs.pool.Start(a, r.env.Tick)
-	r.host.turns.Run(&a.Activation, run, r.env.PID)
+	rs.pool.Start(a, rs.env.Tick)
+	rs.turns.Run(&a.Activation, run, rs.env.PID)
 }
 
-// readsDone takes what a reader answered.
-func (r *Replica) readsDone(run *readRun) {
-	rs, a := &r.stale.readers, run.reader
+// Finished takes a batch that has returned.
+func (r *Reader) Finished(run *Batch) { r.readers.finished(run) }
+
+func (rs *staleReaders) finished(run *Batch) {
+	a := run.reader
 	if a.running != run {
 		return // aborted
 	}
@@ -151,11 +156,11 @@ func (r *Replica) readsDone(run *readRun) {
 			rd.tries--
 		}
 		if !t.Ran || a.buckets.Stale() {
-			rs.again(rd)
+			rs.stale.again(rd)
 			continue
 		}
 		failed = failed || t.Panic != nil
-		r.stale.answer(rd, rs.reply(a, t), run.index, run.fresh)
+		rs.stale.answer(rd, rs.reply(a, t), run.index, run.fresh)
 	}
 	if failed || a.buckets.Closed() {
 		rs.drop(a)
@@ -163,7 +168,7 @@ func (r *Replica) readsDone(run *readRun) {
 	}
 	rs.start(a)
 	if a.running == nil {
-		rs.pool.Idle(a, r.env.Cfg.Steady())
+		rs.pool.Idle(a, rs.env.Cfg.Steady())
 	}
 }
 
@@ -173,22 +178,11 @@ func (rs *staleReaders) end(a *staleReader) {
 	rs.pool.End(a)
 }
 
-// again retries a query, or leaves it to the master.
-func (rs *staleReaders) again(rd *staleRead) {
-	rd.tries++
-	if rd.tries > readTries || rs.s.r.env.Stopped {
-		rs.s.notMaster(rd)
-		return
-	}
-	rs.s.waiting = append(rs.s.waiting, rd)
-	rs.s.r.env.Wake()
-}
-
 func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 	if t.Panic != nil {
 		text := fmt.Sprint(t.Panic.Value)
-		rs.s.r.env.Logger.Error("handler panicked in a query", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
-		rs.s.r.env.Observe(EventPanic, 0, a.ID.String(), text)
+		rs.env.Logger.Error("handler panicked in a query", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
+		rs.env.Observe(shared.EventPanic, 0, a.ID.String(), text)
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax))}
 	}
 	if t.Err != nil {
@@ -203,12 +197,11 @@ func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 
 // applied drops the readers whose actors were changed by newly applied entries.
 func (rs *staleReaders) applied() {
-	r := rs.s.r
-	if rs.pool.Len() == 0 || rs.looked == r.rows.Applied {
-		rs.looked = r.rows.Applied
+	if rs.pool.Len() == 0 || rs.looked == rs.state.Applied {
+		rs.looked = rs.state.Applied
 		return
 	}
-	entries := r.rows.WaitingFrom(rs.looked + 1)
+	entries := rs.state.WaitingFrom(rs.looked + 1)
 	for i := range slices.Backward(entries) {
 		for _, t := range entries[i].Effects().GetTurns() {
 			if a := rs.pool.Get(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}); a != nil {
@@ -216,7 +209,7 @@ func (rs *staleReaders) applied() {
 			}
 		}
 	}
-	rs.looked = r.rows.Applied
+	rs.looked = rs.state.Applied
 }
 
 // drop ends a reader. Its queued queries run on another one; those that run are answered
@@ -229,7 +222,7 @@ func (rs *staleReaders) drop(a *staleReader) {
 	rs.queued -= len(queue)
 	for _, rd := range queue {
 		rd.tries-- // it did not run
-		rs.again(rd)
+		rs.stale.again(rd)
 	}
 	if a.running == nil {
 		a.Stop()
@@ -240,10 +233,10 @@ func (rs *staleReaders) dropAll() {
 	for _, a := range rs.pool.Sorted() {
 		rs.drop(a)
 	}
-	if rs.s.r.env.Stopped {
+	if rs.env.Stopped {
 		for _, a := range slices.Clone(rs.pool.Running()) {
 			for _, rd := range rs.abort(a) {
-				rs.s.notMaster(rd)
+				rs.stale.notMaster(rd)
 			}
 		}
 	}
@@ -252,26 +245,25 @@ func (rs *staleReaders) dropAll() {
 // ticked ends slow batches after their current query, and aborts the queries that exceed the
 // time limit.
 func (rs *staleReaders) ticked() {
-	r := rs.s.r
-	limits := &r.env.Cfg.Limits
+	limits := &rs.env.Cfg.Limits
 	for _, a := range slices.Clone(rs.pool.Running()) {
 		run, limit := a.running, turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
 		if run.Begun() {
 			run.Yield()
 		}
-		if a.Ran(&run.Batch, r.env.Tick) <= limit {
+		if a.Ran(&run.Batch, rs.env.Tick) <= limit {
 			continue
 		}
 		culprit := run.Current()
 		name := run.Turns[culprit].Name()
-		r.env.Logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
-		r.env.Observe(EventOverstay, 0, a.ID.String(), "")
+		rs.env.Logger.Error("handler timed out in a query; query aborted", "actor", a.ID.String(), "method", name)
+		rs.env.Observe(shared.EventOverstay, 0, a.ID.String(), "")
 		for i, rd := range rs.abort(a) {
 			if i != culprit {
-				rs.again(rd)
+				rs.stale.again(rd)
 				continue
 			}
-			rs.s.answer(rd, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+			rs.stale.answer(rd, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 				"%s of %s timed out after %v", name, a.ID, time.Duration(limit)*limits.Tick)}, 0, 0)
 		}
 	}

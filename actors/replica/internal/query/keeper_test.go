@@ -1,12 +1,12 @@
-package replica
+package query
 
 import (
-	"log/slog"
-	"math/rand/v2"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/messages"
@@ -15,7 +15,7 @@ import (
 // keeper is a replica without raft: entries are committed to it by hand, and their
 // rows are written in the three steps in which that happens.
 type keeper struct {
-	*Replica
+	*Reader
 	t     *testing.T
 	store *memstore.Store
 	now   int64
@@ -27,31 +27,33 @@ type keeper struct {
 	leap int64
 }
 
-func newKeeper(t *testing.T, limits Limits) *keeper {
+func newKeeper(t *testing.T, limits shared.Limits) *keeper {
 	k := &keeper{t: t, store: memstore.New(), now: 1e18, heard: true}
-	h := NewHost(Config{
-		NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Rand: rand.New(rand.NewPCG(1, 2)),
-		Logger: slog.New(slog.DiscardHandler), Limits: limits,
-	})
-	k.Replica = newReplica(h, &messages.ReplicaRow{Partition: 7, ReplicaId: 1, Peers: []*messages.ReplicaAddress{{ReplicaId: 1, NodeId: "N1"}}})
-	k.env.Term, k.env.Woken = 2, true
-	k.rows.Reset(&messages.AppliedRow{Index: originIndex, Term: originTerm})
+	env := shared.NewEnv(shared.NewNode(shared.Config{NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Limits: limits}), 7, 1)
+	env.Term, env.Woken = 2, true
+	state := apply.New(env, &apply.Buffers{})
+	state.Reset(&messages.AppliedRow{Index: 10, Term: 1})
+	k.Reader = New(env, state, noMaster{}, nil)
 	return k
 }
+
+// noMaster is the log of a replica that knows no master.
+type noMaster struct{ Log }
+
+func (noMaster) MasterNode() string { return "" }
 
 // commit applies an entry.
 func (k *keeper) commit(turns ...*messages.Turn) {
 	k.t.Helper()
-	k.rows.Applied++
+	k.state.Applied++
 	data, err := proto.Marshal(&messages.Entry{Term: k.env.Term, Time: k.now, Leap: k.leap, Turns: turns})
 	if err != nil {
 		k.t.Fatal(err)
 	}
 	k.leap = 0
-	k.rows.Add(k.env.Term, data, nil)
-	k.rows.Fold()
-	k.stale.applied()
-	k.events.applied()
+	k.state.Add(k.env.Term, data, nil)
+	k.state.Fold()
+	k.Applied()
 }
 
 // step takes the next step of a write of rows: it is submitted, the store shows it, the replica
@@ -62,15 +64,15 @@ func (k *keeper) step() {
 		k.store.Edit(k.submitted...)
 		k.submitted = nil
 	case !k.heard:
-		k.heard = k.rows.Written(k.rows.Base.GetIndex())
-	case k.rows.Applied > k.rows.Base.GetIndex():
-		k.submitted, k.heard = append(k.rows.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
+		k.heard = k.state.Written(k.state.Base.GetIndex())
+	case k.state.Applied > k.state.Base.GetIndex():
+		k.submitted, k.heard = append(k.state.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
 	}
 }
 
 // flush writes all rows.
 func (k *keeper) flush() {
-	for k.submitted != nil || !k.heard || k.rows.Applied > k.rows.Base.GetIndex() {
+	for k.submitted != nil || !k.heard || k.state.Applied > k.state.Base.GetIndex() {
 		k.step()
 	}
 }

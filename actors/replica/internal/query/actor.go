@@ -1,0 +1,64 @@
+package query
+
+import (
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// readActor reads the committed state of an actor.
+func readActor(pt *apply.Partition, id actors.ActorID, budget *shared.Budget) (*messages.ActorState, error) {
+	row, err := pt.Actor(id)
+	if err != nil {
+		return nil, err
+	}
+	timers, err := pt.Timers(id)
+	if err != nil {
+		return nil, err
+	}
+	buckets, err := bucketSizes(pt.Buckets(id), budget)
+	if err != nil {
+		return nil, fmt.Errorf("partition %d: count the entries of %s: %w", pt.Number, id, err)
+	}
+	if row == nil && len(timers) == 0 && len(buckets) == 0 {
+		return nil, &actors.Error{
+			Code:    messages.Code_CODE_NOT_FOUND,
+			Message: fmt.Sprintf("%s does not exist: no command has changed it yet, or it was deleted", id),
+		}
+	}
+	return &messages.ActorState{
+		State: row.GetState(), Version: row.GetVersion(), BehaviorVersion: row.GetBehaviorVersion(), Timers: timers, Buckets: buckets,
+	}, nil
+}
+
+// bucketSizes counts the entries of each bucket, as far as the budget reaches.
+func bucketSizes(s *rows.Buckets, left *shared.Budget) ([]*messages.BucketSize, error) {
+	names, err := s.Names(bucketsMax)
+	if err != nil {
+		return nil, err
+	}
+	var sizes []*messages.BucketSize
+	for _, name := range names {
+		size := &messages.BucketSize{Bucket: name}
+		err := s.Each(name, func(_, value []byte) bool {
+			if size.GetEntries() == countedMax || left.Spent() {
+				size.More = true
+				return false
+			}
+			size.Entries++
+			left.Spend(len(value))
+			return true
+		})
+		if err != nil {
+			return nil, err
+		}
+		if size.GetEntries() > 0 || size.GetMore() {
+			sizes = append(sizes, size)
+		}
+	}
+	return sizes, nil
+}

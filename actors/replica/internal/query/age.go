@@ -1,0 +1,132 @@
+package query
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+)
+
+// stateAge knows how old the applied state is.
+//
+// A check is raft's ReadIndex: the master returns what was committed, once a majority has confirmed
+// it. When that index is applied here, the state shows every command that was answered before the
+// check started. So the age counts from that start, by this node's own clock. One check serves every
+// request that accepts its age, and at most one is in flight.
+type stateAge struct {
+	env   *shared.Env
+	state *apply.State
+	log   Log
+	// nonce and context name the newest check. The name is never reused, not even after a
+	// restart: a late answer to an old check would make an old state look fresh.
+	nonce, context uint64
+	// asked is when the check in flight started, 0 if there is none; askedAt is its tick.
+	// Once it is confirmed, index is what must be applied.
+	asked       int64
+	askedAt     uint64
+	isConfirmed bool
+	index       uint64
+	// fresh is when the newest check started whose index is applied; 0: none.
+	fresh int64
+	// clock measures ages; seen is its newest reading.
+	clock ageClock
+	seen  int64
+}
+
+// ageClock never runs slower than real time. A steady clock may: it stops while the machine
+// sleeps, and then the wall clock is further ahead of it than before.
+type ageClock struct {
+	// lead is the wall clock minus the steady one, slept the sum by which it grew.
+	lead, slept int64
+	read        bool
+}
+
+func (c *ageClock) now(clock, steady int64) (now int64, leapt bool) {
+	lead := clock - steady
+	leapt = c.read && lead-c.lead > apply.LeapMin
+	if leapt {
+		c.slept += lead - c.lead
+	}
+	if leapt || !c.read || c.lead-lead > apply.LeapMin {
+		c.lead, c.read = lead, true
+	}
+	return steady + c.slept, leapt
+}
+
+func (a *stateAge) now() int64 {
+	now, leapt := a.clock.now(a.env.Cfg.Clock(), a.env.Cfg.Steady())
+	if leapt {
+		a.env.Reached("a clock leapt ahead under a copy that counts ages")
+	}
+	a.seen = now
+	return now
+}
+
+func (a *stateAge) forgetCheck() { a.asked, a.isConfirmed, a.index = 0, false, 0 }
+
+// settle records that the state has reached the confirmed index.
+func (a *stateAge) settle() {
+	guessed := a.asked != 0 && a.env.Planted("slave-unconfirmed")
+	if (a.isConfirmed || guessed) && a.state.Applied >= a.index {
+		a.fresh = max(a.fresh, a.asked)
+		a.forgetCheck()
+	}
+}
+
+func (a *stateAge) ask() {
+	if a.nonce == 0 {
+		a.nonce = a.env.Cfg.Rand.Uint64() | 1
+	}
+	a.context++
+	a.asked, a.askedAt, a.isConfirmed = a.now(), a.env.Tick, false
+	if !a.env.Fails("replica.loseSlaveQuestion") {
+		a.log.ReadIndex(a.name())
+	}
+	a.log.Advance()
+}
+
+// name is longer than that of a master's check, so the two cannot be confused.
+func (a *stateAge) name() []byte {
+	b := binary.BigEndian.AppendUint64(nil, a.env.ID)
+	b = binary.BigEndian.AppendUint64(b, a.nonce)
+	return binary.BigEndian.AppendUint64(b, a.context)
+}
+
+// checkNameBytes is the length of such a name.
+const checkNameBytes = 24
+
+// ticked gives up on a check whose answer is late, and starts one now and then: after the majority
+// is lost, it is too late to ask.
+func (a *stateAge) ticked() {
+	if a.asked != 0 && !a.isConfirmed && a.env.Tick-a.askedAt > shared.ReadIndexTicks {
+		a.forgetCheck()
+	}
+	if a.env.Every(a.env.Cfg.Limits.AgeTicks) && a.asked == 0 && a.log.HasMaster() {
+		a.ask()
+	}
+}
+
+// Confirmed takes the answer to a ReadIndex. It reports whether the Reader had asked.
+func (r *Reader) Confirmed(context []byte, index uint64) bool {
+	if len(context) != checkNameBytes {
+		return false
+	}
+	if a := &r.stale.age; a.asked != 0 && bytes.Equal(context, a.name()) {
+		a.isConfirmed, a.index = true, index
+		r.env.Wake()
+	}
+	return true
+}
+
+// CheckTime returns the current time, for Learned.
+func (r *Reader) CheckTime() int64 { return r.stale.age.now() }
+
+// Learned takes the result of a ReadIndex that the master started at a CheckTime. So a master
+// that has just lost its majority still knows the age of its state.
+func (r *Reader) Learned(asked int64, index uint64) {
+	if a := &r.stale.age; a.asked == 0 && asked <= a.seen {
+		a.asked, a.askedAt, a.isConfirmed, a.index = asked, r.env.Tick, true, index
+		a.settle()
+	}
+}

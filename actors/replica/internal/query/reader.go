@@ -1,0 +1,192 @@
+package query
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Log is what a Reader needs from the replicated log.
+type Log interface {
+	// HasMaster reports whether a master is known. MasterNode is its node, or empty.
+	HasMaster() bool
+	MasterNode() string
+	// ReadIndex asks what is committed. The answer goes to Reader.Confirmed, unless it is lost.
+	ReadIndex(context []byte)
+	// Advance carries out what the log has pending.
+	Advance()
+	// RowsLoaded reports whether the store has the rows of the newest snapshot.
+	RowsLoaded() bool
+}
+
+// Master is what only the master knows.
+type Master interface {
+	// Now returns the time of the group's partitions; false while the master is loading.
+	Now() (int64, bool)
+	// PendingSends returns the undelivered sends of an actor.
+	PendingSends(*apply.Partition, actors.ActorID) *messages.PendingSends
+	// IndexCache returns the cache of an index that the master maintains, or nil.
+	IndexCache(pt *apply.Partition, kind string, id uint64) *IndexCache
+}
+
+// Reader answers the questions and stale reads of one replica.
+type Reader struct {
+	env   *shared.Env
+	state *apply.State
+	log   Log
+	// master is nil unless this replica is the master.
+	master Master
+
+	events  eventLog
+	stale   staleReads
+	readers staleReaders
+}
+
+// New returns the Reader of a replica. Its queries run by the configuration run.
+func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reader {
+	r := &Reader{env: env, state: state, log: log}
+	r.events = eventLog{env: env, state: state, log: log}
+	r.stale = staleReads{env: env, log: log, age: stateAge{env: env, state: state, log: log}}
+	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now}
+	return r
+}
+
+// SetMaster is called when this replica becomes the master, and with nil when that ends.
+func (r *Reader) SetMaster(m Master) {
+	if r.master = m; m == nil {
+		r.events.drop(false)
+	}
+}
+
+// Now returns the time of the group's partitions, as well as this replica knows it.
+func (r *Reader) Now() int64 {
+	if r.master != nil {
+		if now, known := r.master.Now(); known {
+			return now
+		}
+	}
+	return r.state.Now()
+}
+
+// Reject answers a request that no replica of the group may serve, and reports whether it did.
+func (r *Reader) Reject(req *call.Request) bool {
+	if r.state.PartitionOf(req) == nil {
+		r.env.Reached("a request came for a partition that was split off")
+		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
+		return true
+	}
+	why := r.state.WaitsForRestore()
+	if why != "" {
+		req.Answer(&messages.Reply{
+			Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.env.PartitionOf(req), Term: r.env.Term,
+		})
+	}
+	return why != ""
+}
+
+// WithoutMaster handles a request while no master serves here. It takes a stale read, and
+// redirects anything else to the likely master.
+func (r *Reader) WithoutMaster(req *call.Request) {
+	if r.takeStale(req) {
+		return
+	}
+	reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.env.PartitionOf(req), Term: r.env.Term}
+	if r.master == nil {
+		reply.MasterNode = r.log.MasterNode()
+	}
+	req.Answer(reply)
+}
+
+// Answer answers a valid question on the master. It returns nil for a watch that waits for events;
+// the Reader answers that one later.
+func (r *Reader) Answer(req *call.Request) *messages.Reply { return r.answer(req, false) }
+
+// answer answers from the applied state. anywhere: the question need not be answered by the master.
+func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
+	q, pt := req.Call.GetQuestion(), r.state.PartitionOf(req)
+	if pt == nil {
+		return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
+	}
+	var answer proto.Message
+	var err error
+	switch {
+	case q.GetList() != nil:
+		answer, err = ListActors(pt, q.GetList(), r.env.Budget())
+	case q.GetFind() != nil:
+		answer, err = lookup{r.env, r.state, r.master}.findActors(pt, q.GetFind())
+	case q.GetIndexes() != nil:
+		answer, err = lookup{r.env, r.state, r.master}.listIndexes(pt, q.GetIndexes().GetKind())
+	case q.GetRead() != nil:
+		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
+		var state *messages.ActorState
+		if state, err = readActor(pt, id, r.env.Budget()); err == nil && r.master != nil && !anywhere {
+			state.Sends = r.master.PendingSends(pt, id)
+		}
+		answer = state
+	default:
+		var list *messages.EventList
+		list, err = r.events.read(pt, q.GetWatch(), r.master != nil)
+		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) && q.GetWatch().GetWaitMs() > 0 {
+			return r.events.wait(req, anywhere, list.GetPassed())
+		}
+		answer = list
+	}
+	if err != nil {
+		return actors.ToReply(rows.ReadError(err))
+	}
+	return Encode(answer, r.state.Applied)
+}
+
+// Applied follows newly applied entries.
+func (r *Reader) Applied() {
+	r.readers.applied()
+	if len(r.stale.waiting) > 0 {
+		r.env.Wake()
+	}
+	r.events.applied()
+}
+
+// RowsReplaced follows a snapshot, which replaces all rows.
+func (r *Reader) RowsReplaced() {
+	r.readers.dropAll()
+	r.events.applied()
+}
+
+// RowsRestored follows a step of a restore, which changes actors without turns.
+func (r *Reader) RowsRestored() { r.readers.dropAll() }
+
+// Shrunk follows a split. All watches start again, in the group that has their partition now.
+func (r *Reader) Shrunk() {
+	r.events.drop(true)
+	r.readers.dropAll()
+}
+
+// Tick ends what has waited too long.
+func (r *Reader) Tick() {
+	r.readers.ticked()
+	r.stale.age.ticked()
+	r.stale.ticked()
+	r.events.ticked()
+}
+
+// Watching reports whether a watch waits for events.
+func (r *Reader) Watching() bool { return len(r.events.list) > 0 }
+
+// Reading reports whether a stale read or a check of the state's age is pending.
+func (r *Reader) Reading() bool { return len(r.stale.waiting) > 0 || r.stale.age.asked != 0 }
+
+// Stop redirects all waiting requests.
+func (r *Reader) Stop() {
+	r.readers.dropAll()
+	for _, rd := range r.stale.waiting {
+		r.stale.notMaster(rd)
+	}
+	r.stale.waiting = nil
+	r.events.drop(true)
+}

@@ -1,0 +1,156 @@
+package query
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// eventLog reads the events of a group. list are the watches: questions that wait for
+// events. They are answered when an entry with such an event is applied, at their timeout,
+// or, with another node to ask, when the mastership ends.
+type eventLog struct {
+	env   *shared.Env
+	state *apply.State
+	log   Log
+	list  []*watch
+	// looked is the newest entry that was checked for all watches.
+	looked uint64
+}
+
+// watch is one question that waits.
+type watch struct {
+	req   *call.Request
+	until int64
+	// anywhere: it need not be answered by the master.
+	anywhere bool
+	// passed counts the unwanted events so far; see messages.WatchEvents.count_passed.
+	passed uint64
+}
+
+// waitMax bounds how long a watch waits, in milliseconds.
+const waitMax = 20000
+
+// wait keeps a question for which there are no events yet. Over the limit it returns the
+// answer.
+func (l *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
+	limit := l.state.ForAll(l.env.Cfg.Limits.Watches)
+	if len(l.list) >= limit {
+		return &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
+			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, l.env.PartitionOf(req)),
+		}
+	}
+	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)
+	l.list = append(l.list, &watch{req: req, until: l.env.Cfg.Steady() + int64(wait)*1e6, anywhere: anywhere, passed: passed})
+	if len(l.list) == 1 {
+		l.looked = l.state.Applied // without watches it is not updated
+	}
+	return nil
+}
+
+// applied checks the newly applied entries for events that watches wait for.
+func (l *eventLog) applied() {
+	if len(l.list) == 0 {
+		return
+	}
+	found := map[uint64][]*messages.Event{}
+	err := l.eachWaiting(l.looked+1, l.state.Serves, func(offset uint32, p apply.Position, e *messages.EventRow) error {
+		number := l.env.Group.Partition(uint32(offset))
+		found[number] = append(found[number], &messages.Event{Position: p.Message(), Event: e})
+		return nil
+	})
+	shared.Invariant(err == nil, "look at new events: %v", err)
+	if skipped := l.looked < l.state.Base.GetIndex(); len(found) > 0 || skipped {
+		l.keep(func(w *watch) bool {
+			own := found[l.env.PartitionOf(w.req)]
+			return len(own) == 0 && !skipped || !l.answer(w, own, skipped)
+		})
+	}
+	l.looked = l.state.Applied
+}
+
+// answer answers a watch, if there is something for it among the new events.
+// skipped: a snapshot came and some events were not seen here.
+func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool {
+	ask := w.req.Call.GetQuestion().GetWatch()
+	a := l.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
+	a.reach(apply.Position{Index: l.looked, Number: math.MaxUint32})
+	if skipped {
+		l.end(w, a) // it continues from there
+		return true
+	}
+	full := false
+	for _, e := range found {
+		if full = a.take(apply.PositionOf(e.GetPosition()), e.GetEvent()) != nil; full {
+			break
+		}
+	}
+	w.passed += a.list.GetPassed()
+	if !full && len(a.list.GetEvents()) == 0 && w.passed <= uint64(l.env.Cfg.Limits.EventsKept/4) {
+		return false
+	}
+	if !full {
+		a.reach(l.lastPosition())
+	}
+	l.end(w, a)
+	return true
+}
+
+// end answers a watch with the events found so far.
+func (l *eventLog) end(w *watch, a *eventAnswer) {
+	a.list.Next, a.list.Passed = a.at.Message(), w.passed
+	l.send(w, Encode(a.list, l.state.Applied))
+}
+
+func (l *eventLog) send(w *watch, reply *messages.Reply) {
+	reply.Partition, reply.Term = l.env.PartitionOf(w.req), l.env.Term
+	if reply.GetCode() == messages.Code_CODE_OK {
+		reply.MasterNode = l.log.MasterNode()
+	}
+	w.req.Answer(reply)
+}
+
+// ticked ends the watches whose time is over.
+func (l *eventLog) ticked() {
+	if len(l.list) == 0 {
+		return
+	}
+	now := l.env.Cfg.Steady()
+	l.keep(func(w *watch) bool {
+		if now < w.until && !w.req.Answered() {
+			return true
+		}
+		ask := w.req.Call.GetQuestion().GetWatch()
+		a := l.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
+		a.reach(apply.Position{Index: l.looked, Number: math.MaxUint32})
+		l.end(w, a)
+		return false
+	})
+}
+
+// drop redirects the watches to another node: all of them, or those that only the master
+// answers.
+func (l *eventLog) drop(all bool) {
+	l.keep(func(w *watch) bool {
+		if w.anywhere && !all {
+			return true
+		}
+		reply := &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
+		if lead := l.log.MasterNode(); lead != l.env.Cfg.NodeID {
+			reply.MasterNode = lead
+		}
+		l.send(w, reply)
+		return false
+	})
+}
+
+// keep drops the watches for which stay is false.
+func (l *eventLog) keep(stay func(*watch) bool) {
+	l.list = slices.DeleteFunc(l.list, func(w *watch) bool { return !stay(w) })
+}
