@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -218,9 +219,7 @@ func TestTimerSetAgainForTheSameTime(t *testing.T) {
 	// The next hint is due before the master has handled the end of the timer's turn.
 	j.crash = func(_, point string) bool {
 		if point == "replica.timerEnded" {
-			if err := r.master.timers.ticked(); err != nil {
-				t.Error(err)
-			}
+			r.master().StartWork()
 		}
 		return false
 	}
@@ -273,7 +272,7 @@ func TestMasterTransfersForANewerVersion(t *testing.T) {
 	j.deploy("C", 2)
 	j.until("the newer node is the master", func() bool { return j.master() != nil && j.masterNode() == "C" })
 	j.do(jobCall("x", "Run", 1))
-	if r := j.master(); !r.keepsFrom(1) {
+	if r := j.master(); !r.host.masters.Downgrades("A", r.rows.Base.GetKinds()) {
 		t.Error("an older node may get the mastership for balance")
 	}
 }
@@ -317,7 +316,11 @@ func TestMasterReportsWhyItDoesNotServe(t *testing.T) {
 		t.Fatalf("a master that serves reports %q", why)
 	}
 	// Heartbeats pass, so it stays the master, but nothing is committed.
-	r.master.inFlight = append(r.master.inFlight, &batch{index: 1 << 60, began: j.now})
+	j.lost = func(_, _ string, message any) bool {
+		j.editFrame(message, func(m *pb.Message) bool { return len(m.GetEntries()) == 0 })
+		return false
+	}
+	j.try(jobCall("x", "Run", 1))
 	if j.ticks(100); !strings.Contains(r.report(true).GetBlocked(), "can't commit") {
 		t.Errorf("got %q", r.report(true).GetBlocked())
 	}

@@ -168,7 +168,7 @@ func TestReadAfterRestartOfASingleCopy(t *testing.T) {
 	n := g.nodes["A"]
 	leads := func() *Replica {
 		r := n.host.replicas[groupPartition]
-		if r != nil && r.master != nil && r.master.mode.Is(mode.Loading) {
+		if r != nil && r.leading != nil && r.leading.mode.Is(mode.Loading) {
 			return r
 		}
 		return nil

@@ -27,7 +27,7 @@ func TestTurnBeforeTheFirstTickKeepsItsTimeLimit(t *testing.T) {
 	g.kill("A")
 	g.start("A")
 	n, workers := g.nodes["A"], &heldWorkers{}
-	n.host.turns.Workers = workers
+	n.host.masters.Turns.Workers = workers
 	n.system.Root.Send(n.pid, &Campaign{})
 	g.passes()
 	reply := g.try(command(t, "x", "Add", 1, 1))

@@ -7,18 +7,13 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A node whose disk is nearly full reports that in its frames. While the voters with space
 // are a majority, the group works without the full ones: they get no entries, and a full
 // master transfers its mastership. Otherwise the master rejects whatever adds data, and
 // sends the remaining entries to all replicas, so that deletions still commit.
-
-// fullRetryMs is how long callers and timers wait before they try a full disk again.
-const fullRetryMs = 1000
 
 // noteDisk records what a frame reports about its sender's disk.
 func (h *Host) noteDisk(node string, full bool) {
@@ -62,7 +57,7 @@ func (r *Replica) leaveFullDisk() {
 
 // blockingDisks names the nodes whose full disks make this master reject writes.
 func (r *Replica) blockingDisks() []string {
-	if len(r.host.fullPeers) == 0 && !r.env.DiskFull() || r.master == nil || r.majorityHasSpace() {
+	if len(r.host.fullPeers) == 0 && !r.env.DiskFull() || r.leading == nil || r.majorityHasSpace() {
 		return nil
 	}
 	table := r.env.Table()
@@ -97,22 +92,4 @@ func (r *Replica) noSpace() string {
 		return ""
 	}
 	return "the disk is nearly full on " + strings.Join(names, ", ")
-}
-
-// refuseForSpace refuses a turn that may add data to a full disk. Sends, timers and task
-// results are retried, unless an operator discards them. The engine's own actors keep running,
-// so that nodes can be added.
-func (m *master) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
-	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil || actors.ReservedKind(id.Kind) {
-		return nil
-	}
-	why := m.r.noSpace()
-	if why == "" {
-		return nil
-	}
-	m.r.env.Reached("a write was refused for a full disk")
-	return &messages.Reply{
-		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: fullRetryMs,
-		Message: "the command did not run: " + why + "; free space there or delete actors, then retry",
-	}
 }

@@ -69,14 +69,20 @@ func TestIndexBuildWaitsForSpace(t *testing.T) {
 	j.nodes["A"].host.node.Cfg.Behaviors["job"] = actors.Define("job", actors.Index("value"),
 		actors.On(jobRun, func(jobTx, delta) (*counterpb.Count, error) { return &counterpb.Count{}, nil }))
 	j.setDiskFull(true)
-	j.until("the index exists", func() bool { return j.master() != nil && len(j.master().master.parts[0].indexes.all) == 1 })
-	row := j.master().master.parts[0].indexes.all[0].row
-	if j.ticks(200); row.GetReady() {
+	status := func() *messages.IndexStatus {
+		ask, list := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "job"}}}, &messages.IndexList{}
+		if err := proto.Unmarshal(j.do(&messages.Call{Question: ask, Partition: groupPartition}).GetPayload(), list); err != nil {
+			t.Fatal(err)
+		}
+		return list.GetIndexes()[0]
+	}
+	j.until("the index exists", func() bool { return status().GetBuilt() > 0 })
+	if j.ticks(200); status().GetReady() {
 		t.Error("the index was built on a full disk")
 	}
 	j.setDiskFull(false)
-	j.until("the index is ready", row.GetReady)
-	if row.GetBuilt() != count {
-		t.Errorf("the index has %d actors, want %d", row.GetBuilt(), count)
+	j.until("the index is ready", func() bool { return status().GetReady() })
+	if got := status().GetBuilt(); got != count {
+		t.Errorf("the index has %d actors, want %d", got, count)
 	}
 }

@@ -447,8 +447,8 @@ func (g *testGroup) observe(n *groupNode, e Event) {
 // checkJoin looks at who is about to get a vote.
 func (g *testGroup) checkJoin(r *Replica) {
 	for id, p := range r.rn.Status().Progress {
-		if p.IsLearner && p.Match+r.env.Cfg.Limits.PromoteLag < r.master.moves.commitBefore {
-			g.violate("replica %d gets a vote with %d of %d entries", id, p.Match, r.master.moves.commitBefore)
+		if p.IsLearner && p.Match+r.env.Cfg.Limits.PromoteLag < r.leading.moves.commitBefore {
+			g.violate("replica %d gets a vote with %d of %d entries", id, p.Match, r.leading.moves.commitBefore)
 		}
 	}
 }
@@ -540,8 +540,8 @@ func (g *testGroup) describe() string {
 		s += fmt.Sprintf("\n  %s up=%v row=%d", id, n.up, n.row.GetReplicaId())
 		if r := n.host.replicas[groupPartition]; r != nil && n.up {
 			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.env.Term, r.lead, r.rows.Applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
-			if r.master != nil {
-				s += fmt.Sprintf(" step %v %v", r.master.moves.progress.step.kind, r.master.moves.progress.step.why)
+			if r.leading != nil {
+				s += fmt.Sprintf(" step %v %v", r.leading.moves.progress.step.kind, r.leading.moves.progress.step.why)
 			}
 		}
 	}
@@ -553,7 +553,7 @@ func (g *testGroup) master() *Replica {
 	var newest *Replica
 	for _, id := range g.order {
 		n := g.nodes[id]
-		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.master != nil && !r.master.mode.Is(mode.Loading) && (newest == nil || r.env.Term > newest.env.Term) {
+		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.leading != nil && !r.leading.mode.Is(mode.Loading) && (newest == nil || r.env.Term > newest.env.Term) {
 			newest = r
 		}
 	}

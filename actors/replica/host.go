@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -40,12 +41,9 @@ type Host struct {
 	// rows of those that ended, which the store may not show yet.
 	present map[group.ID]*Replica
 	ended   map[group.ID]*messages.AppliedRow
-	// turns is what activations share, activeBytes about the memory that they take.
-	turns       turns.Config
-	activeBytes int
-	spareRuns   spareRuns
-	streams     streams
-	buffers     apply.Buffers
+	masters *master.Host
+	streams streams
+	buffers apply.Buffers
 	// idle: nothing happens on the node, and its masters send fewer heartbeats. ticked:
 	// this pass has a tick.
 	idle, ticked bool
@@ -53,12 +51,6 @@ type Host struct {
 	heardAt int64
 	// fullPeers are the nodes whose newest frame reported a full disk.
 	fullPeers map[string]bool
-
-	rounds         rounds
-	waitingBatches []waitingBatch
-	// checksRound: a roundCheck is on its way. roundTimer is the next timer; nil: none.
-	checksRound bool
-	roundTimer  *roundTimer
 }
 
 // peer is the outgoing frame to one node.
@@ -101,12 +93,7 @@ func NewHost(cfg Config) *Host {
 	node := shared.NewNode(cfg)
 	h := &Host{node: node, replicas: map[group.ID]*Replica{}, present: map[group.ID]*Replica{}, ended: map[group.ID]*messages.AppliedRow{}}
 	h.fullPeers = map[string]bool{}
-	h.rounds.limits = &h.node.Cfg.Limits
-	h.turns = turns.Config{
-		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
-		Elsewhere: func(kind string) bool { return len(h.nodesWith(kind)) > 0 }, Replies: h.replies,
-		Costs: turns.NewCosts(cfg.Behaviors, node.Cfg.Steady), Workers: cfg.Workers,
-	}
+	h.masters = master.NewHost(node, func() int { return len(h.present) })
 	return h
 }
 
@@ -117,24 +104,16 @@ func (h *Host) Inbox() *actor.Props {
 }
 
 // Costs returns the measured times of the node's handlers.
-func (h *Host) Costs() *turns.Costs { return h.turns.Costs }
+func (h *Host) Costs() *turns.Costs { return h.masters.Turns.Costs }
 
 func (h *Host) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		h.node.Inbox, h.checksRound, h.roundTimer = ctx.Self(), false, nil
-		h.checkRound() // a predecessor may have lost the message
+		h.node.Inbox = ctx.Self()
+		h.masters.Rounds.Receive(m)
 	case *messages.RaftBatch:
 		if !h.stale(ctx.Sender(), m) {
 			h.batch(m, senderOf(ctx))
-		}
-	case *roundCheck:
-		h.checksRound = false
-		h.startRound()
-	case *roundTimer:
-		if h.roundTimer == m {
-			h.roundTimer = nil
-			h.startRound()
 		}
 	case *passDone:
 		h.durable(m)
@@ -149,6 +128,8 @@ func (h *Host) receive(ctx actor.Context) {
 		h.toReplica(m.GetPartition(), m)
 	case *messages.ReplicaGone:
 		h.mayRemove(m)
+	default:
+		h.masters.Rounds.Receive(m)
 	}
 }
 

@@ -1,13 +1,6 @@
 package replica
 
-import (
-	"time"
-
-	"go.etcd.io/raft/v3"
-)
-
-// idleWindow is how far away the next timer must be for a partition to be idle.
-const idleWindow = int64(time.Second)
+import "go.etcd.io/raft/v3"
 
 // Roused reports to the node's root actor that a replica needs its next tick on time.
 type Roused struct{}
@@ -24,7 +17,7 @@ func (h *Host) Resting() bool {
 			return false
 		}
 	}
-	return h.write == nil && len(h.waitingBatches) == 0
+	return h.write == nil && h.masters.Rounds.Idle()
 }
 
 // Rest sets, at each tick, whether the node is idle.
@@ -59,26 +52,7 @@ func (r *Replica) idle() bool {
 	case r.rows.Waiting()+len(r.snapshots.outgoing)+len(r.snapshots.trailing) > 0, r.reader.Watching(), r.snapshots.incoming != nil:
 		return false
 	case r.role == raft.StateLeader:
-		return r.master != nil && r.master.quiet()
+		return r.leading != nil && r.leading.moves.possible() && r.leading.moves.progress.step.kind == stepNone && r.leading.master.Idle()
 	}
 	return r.env.Tick-r.election.heardAt <= r.host.RestTicks()+uint64(r.env.Cfg.Limits.HeartbeatTicks) && !r.reader.Reading()
-}
-
-func (m *master) quiet() bool {
-	switch {
-	case !m.canReconfigure(), m.newer.counting(), m.moves.progress.step.kind != stepNone:
-		return false
-	case m.requests+len(m.active.Running())+len(m.inFlight)+len(m.queue)+len(m.retries.at)+len(m.timers.ready)+len(m.failing.operations)+len(m.tasks.open) > 0:
-		return false
-	case len(m.reads.arrived)+len(m.reads.asked)+len(m.reads.confirmed) > 0:
-		return false
-	case len(m.timers.near) > 0 && m.timers.near[0].due < m.clock.now()+idleWindow:
-		return false
-	}
-	for _, st := range m.outbox.streams {
-		if len(st.sends) > 0 {
-			return false
-		}
-	}
-	return len(m.outbox.delivered) == 0
 }

@@ -67,19 +67,3 @@ func TestTurnsAreNotLargerThanALinkCarries(t *testing.T) {
 		t.Errorf("the new copy has %d bytes of the largest state (%v)", len(row.GetState()), err)
 	}
 }
-
-// An entry is closed by the estimated size of its turns. What the estimate left out could
-// make it larger than a link carries.
-func TestEntriesCountAllEffects(t *testing.T) {
-	text := strings.Repeat("x", 1<<10)
-	for name, turn := range map[string]*messages.Turn{
-		"compensation": {Sends: []*messages.Send{{IfRejected: &messages.Compensation{Payload: []byte(text)}}}},
-		"timer":        {Timers: []*messages.TimerChange{{Name: text, WasDue: 1 << 60}}},
-		"event":        {Events: []*messages.Emitted{{Type: text}}},
-		"work":         {Works: []*messages.Work{{Payload: []byte(text)}}},
-	} {
-		if got, want := 96+moreBytes(turn), proto.Size(turn); got < want { // seal adds 96
-			t.Errorf("%s: counted for %d bytes, and has %d", name, got, want)
-		}
-	}
-}

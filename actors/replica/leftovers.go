@@ -3,9 +3,6 @@ package replica
 import (
 	"slices"
 
-	"google.golang.org/protobuf/types/known/emptypb"
-
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -43,26 +40,4 @@ func (r *Replica) stores(kind string) bool {
 		})
 		return found
 	})
-}
-
-// standIn returns a behavior with which an actor of a kind that this node lacks can be deleted,
-// or missing if there is no such actor. A deletion runs no handler, and an empty message accepts
-// any state.
-func (m *master) standIn(pt *apply.Partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
-	if a := m.active.Get(id); a != nil {
-		return a.Behavior, nil
-	}
-	row, err := m.actorRow(pt, id)
-	switch {
-	case err != nil:
-		return nil, actors.ToReply(rows.ReadError(err))
-	case row.GetVersion() == 0:
-		return nil, missing
-	}
-	unused := actors.NewQuery[*emptypb.Empty, *emptypb.Empty](id.Kind, "Unused")
-	return actors.Define(id.Kind, actors.Version(max(row.GetBehaviorVersion(), 1)),
-		actors.Read(unused, func(actors.View[*emptypb.Empty], *emptypb.Empty) (*emptypb.Empty, error) {
-			return &emptypb.Empty{}, nil
-		}),
-	), nil
 }

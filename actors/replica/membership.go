@@ -170,7 +170,7 @@ func (r *Replica) configured() {
 			delete(r.peers.repliedAt, id)
 		}
 	}
-	if m := r.master; m != nil {
+	if m := r.leading; m != nil {
 		m.moves.progress = moveProgress{}
 	}
 }
@@ -319,8 +319,8 @@ func (r *Replica) mayKnow(m *pb.Message) bool {
 	for _, index := range r.conf.changes {
 		note(index)
 	}
-	if r.master != nil {
-		note(r.master.moves.changeAt)
+	if r.leading != nil {
+		note(r.leading.moves.changeAt)
 	}
 	for _, e := range m.GetEntries() {
 		if t := e.GetType(); t == pb.EntryConfChange || t == pb.EntryConfChangeV2 {

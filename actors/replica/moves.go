@@ -28,7 +28,8 @@ import (
 
 // groupMoves brings the group of a master to where the table wants it.
 type groupMoves struct {
-	m *master
+	r  *Replica
+	of *leadership
 	// changeAt is the newest split or change of the configuration that was proposed here: until
 	// it is applied there is no other one. commitBefore is what was committed a tick ago.
 	changeAt, commitBefore uint64
@@ -53,19 +54,19 @@ type moveProgress struct {
 // caughtUpTicks is for how many ticks in a row a learner must have caught up.
 const caughtUpTicks = 2
 
-// canReconfigure reports whether the configuration may be changed now.
-func (m *master) canReconfigure() bool {
-	return m.mode.Allows(mode.Reconfigure) && m.r.rows.Applied >= m.moves.changeAt
+// possible reports whether the configuration may be changed now.
+func (mv *groupMoves) possible() bool {
+	return mv.of.mode.Allows(mode.Reconfigure) && mv.r.rows.Applied >= mv.changeAt
 }
 
 // ticked takes the next step of the group, if there is one.
 func (mv *groupMoves) ticked() {
-	r := mv.m.r
+	r := mv.r
 	if r.placement.assignment == nil || r.placement.epoch < r.conf.epoch || r.splitDue() || mv.done() {
 		mv.progress.step = step{}
 		return
 	}
-	if !mv.m.canReconfigure() {
+	if !mv.possible() {
 		return
 	}
 	s := mv.groupState()
@@ -88,11 +89,10 @@ func (mv *groupMoves) ticked() {
 
 // done reports whether the group is where the table wants it.
 func (mv *groupMoves) done() bool {
-	m := mv.m
 
-	cs := m.r.conf.state
-	want := m.r.destination()
-	if m.r.conf.isJoint() || len(cs.GetLearners()) > 0 || len(want) != len(cs.GetVoters()) {
+	cs := mv.r.conf.state
+	want := mv.r.destination()
+	if mv.r.conf.isJoint() || len(cs.GetLearners()) > 0 || len(want) != len(cs.GetVoters()) {
 		return false
 	}
 	for _, a := range want {
@@ -105,7 +105,7 @@ func (mv *groupMoves) done() bool {
 
 // groupState collects what decides the next step.
 func (mv *groupMoves) groupState() *groupState {
-	r := mv.m.r
+	r := mv.r
 	s := &groupState{
 		self: r.env.ID, incoming: r.conf.state.GetVoters(), outgoing: r.conf.state.GetVotersOutgoing(), learners: r.conf.state.GetLearners(),
 		node: r.peers.node, live: map[uint64]bool{}, caught: map[uint64]bool{},
@@ -129,7 +129,7 @@ func (mv *groupMoves) groupState() *groupState {
 // caughtUp reports whether a replica has about everything that was committed a tick ago,
 // and receives new entries directly.
 func (mv *groupMoves) caughtUp(p *tracker.Progress) bool {
-	return p.State == tracker.StateReplicate && p.Match+mv.m.r.env.Cfg.Limits.PromoteLag >= mv.commitBefore
+	return p.State == tracker.StateReplicate && p.Match+mv.r.env.Cfg.Limits.PromoteLag >= mv.commitBefore
 }
 
 func single(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
@@ -145,7 +145,7 @@ func (mv *groupMoves) join(st step) {
 	for _, id := range st.remove {
 		removes = append(removes, single(pb.ConfChangeRemoveNode, id))
 	}
-	if mv.m.r.env.Planted("single-step-change") {
+	if mv.r.env.Planted("single-step-change") {
 		for _, c := range slices.Concat(adds, removes) {
 			mv.change("join", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{c}})
 		}
@@ -158,7 +158,7 @@ func (mv *groupMoves) join(st step) {
 
 // change proposes a change of the configuration; added are the replicas that it adds.
 func (mv *groupMoves) change(name string, cc *pb.ConfChangeV2, added ...uint64) {
-	r := mv.m.r
+	r := mv.r
 	context := &messages.ChangeContext{Epoch: r.placement.epoch}
 	for _, id := range added {
 		context.Added = append(context.Added, &messages.ReplicaAddress{ReplicaId: id, NodeId: r.peers.node[id]})
@@ -167,7 +167,7 @@ func (mv *groupMoves) change(name string, cc *pb.ConfChangeV2, added ...uint64) 
 	shared.Invariant(err == nil, "marshal the context of a change: %v", err)
 	cc.Context = b
 	r.ready() // lastIndex is exact only when raft has nothing pending
-	if r.master != mv.m {
+	if r.leading != mv.of {
 		return
 	}
 	r.env.At("replica.before-" + name)
@@ -184,7 +184,7 @@ func (mv *groupMoves) change(name string, cc *pb.ConfChangeV2, added ...uint64) 
 // transfer moves the mastership to one of the candidates. They must know that they have a
 // vote, or they would not stand for election.
 func (mv *groupMoves) transfer(candidates []uint64) {
-	r := mv.m.r
+	r := mv.r
 	if r.env.Tick < mv.transferAt {
 		return
 	}
@@ -212,12 +212,12 @@ func (mv *groupMoves) transfer(candidates []uint64) {
 // addWitness appends an empty entry, unless another one was appended since the
 // configuration was applied.
 func (mv *groupMoves) addWitness() {
-	r := mv.m.r
+	r := mv.r
 	if mv.progress.witness != 0 || r.transfers.current != nil {
 		return
 	}
 	r.ready()
-	if r.master != mv.m {
+	if r.leading != mv.of {
 		return
 	}
 	if err := r.rn.Propose(nil); err != nil {
@@ -231,12 +231,11 @@ func (mv *groupMoves) addWitness() {
 // of voters that could elect a master then has one that will not return to an earlier
 // configuration, where votes would be missing.
 func (mv *groupMoves) known() bool {
-	m := mv.m
 
 	if mv.progress.witness == 0 {
 		return false
 	}
-	progress := m.r.rn.Status().Progress
+	progress := mv.r.rn.Status().Progress
 	has := func(id uint64) bool { return progress[id].Match >= mv.progress.witness }
-	return most(m.r.conf.state.GetVoters(), has) && most(m.r.conf.state.GetVotersOutgoing(), has)
+	return most(mv.r.conf.state.GetVoters(), has) && most(mv.r.conf.state.GetVotersOutgoing(), has)
 }

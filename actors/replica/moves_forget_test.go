@@ -110,24 +110,16 @@ func learnerAhead(t *failing, defect string) {
 		}
 	}
 	g.lost = func(from, to string, message any) bool {
-		_, body, _ := actor.UnwrapEnvelope(message)
-		batch, ok := body.(*messages.RaftBatch)
-		if !ok || from != master || change == 0 {
+		if from != master || change == 0 {
 			return false
 		}
-		var kept []byte
-		if err := decodeMessages(batch.GetFrames(), func(partition uint64, m *pb.Message) {
+		// The new replica gets the entries after the change, but not its commit. The others get
+		// the commit, but not those entries.
+		g.editFrame(message, func(m *pb.Message) bool {
 			entries := m.GetEntries()
-			behind := len(entries) > 0 && entries[len(entries)-1].GetIndex() > change
-			// To the new one comes what is behind the change, but not that it is committed;
-			// to the others the other way around.
-			if to == "D" && m.GetCommit() < change || to != "D" && !behind {
-				kept = appendMessage(kept, partition, m)
-			}
-		}); err != nil {
-			t.Fatal(err)
-		}
-		batch.Frames = kept
+			after := len(entries) > 0 && entries[len(entries)-1].GetIndex() > change
+			return to == "D" && m.GetCommit() < change || to != "D" && !after
+		})
 		return false
 	}
 	g.move(master, slaves[0], "D")
@@ -142,4 +134,22 @@ func learnerAhead(t *failing, defect string) {
 	g.lost = nil
 	g.kill(master)
 	g.until("another master", func() bool { return g.master() != nil })
+}
+
+// editFrame removes the raft messages of a frame that keep rejects. It ignores other messages.
+func (g *testGroup) editFrame(message any, keep func(*pb.Message) bool) {
+	_, body, _ := actor.UnwrapEnvelope(message)
+	batch, ok := body.(*messages.RaftBatch)
+	if !ok {
+		return
+	}
+	var kept []byte
+	if err := decodeMessages(batch.GetFrames(), func(partition uint64, m *pb.Message) {
+		if keep(m) {
+			kept = appendMessage(kept, partition, m)
+		}
+	}); err != nil {
+		g.t.Fatal(err)
+	}
+	batch.Frames = kept
 }

@@ -22,10 +22,10 @@ func (r *Replica) ready() {
 		rd := r.rn.Ready()
 		r.roleChanged(rd.SoftState, rd.HardState)
 		for _, s := range rd.ReadStates {
-			if r.reader.Confirmed(s.RequestCtx, s.Index) || r.master == nil {
+			if r.reader.Confirmed(s.RequestCtx, s.Index) || r.leading == nil {
 				continue
 			}
-			r.master.readConfirmed(string(s.RequestCtx), s.Index)
+			r.leading.master.Confirmed(s.RequestCtx, s.Index)
 		}
 		var asked []*pb.Message
 		for _, m := range rd.Messages {
@@ -72,14 +72,11 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 		clear(r.snapshots.trailing)
 		r.unsettled = nil // their senders repeat them
 	}
-	if m := r.master; m != nil && (r.role != raft.StateLeader || m.term != r.env.Term) {
-		r.dropMaster()
+	if m := r.leading; m != nil && (r.role != raft.StateLeader || m.term != r.env.Term) {
+		r.endTerm()
 	}
-	if r.role == raft.StateLeader && r.master == nil {
-		r.env.At("replica.elected")
-		r.master = newMaster(r)
-		r.reader.SetMaster(r.master)
-		r.election.standAt = 0
+	if r.role == raft.StateLeader && r.leading == nil {
+		r.beginTerm()
 	}
 	if soft != nil {
 		r.announce()
@@ -90,7 +87,7 @@ func (r *Replica) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 func (r *Replica) announce() {
 	m := &call.MasterChanged{Partition: r.env.Group.First(), Others: r.rows.Count() - 1, Term: r.env.Term}
 	if r.role == raft.StateLeader {
-		if r.master != nil && !r.master.mode.Is(mode.Loading) {
+		if r.leading != nil && !r.leading.mode.Is(mode.Loading) {
 			m.Node = r.env.Cfg.NodeID
 		}
 	} else if r.lead != 0 {
@@ -187,7 +184,11 @@ func (r *Replica) apply(entries []*pb.Entry) {
 		switch e.GetType() {
 		case pb.EntryNormal:
 			if len(e.GetData()) > 0 {
-				restores, split := r.rows.Add(e.GetTerm(), e.GetData(), r.decodedOf(e))
+				var decoded *messages.Entry
+				if r.leading != nil {
+					decoded = r.leading.master.Proposed(e.GetIndex(), e.GetTerm())
+				}
+				restores, split := r.rows.Add(e.GetTerm(), e.GetData(), decoded)
 				if restores {
 					r.reader.RowsRestored()
 				}
@@ -203,8 +204,8 @@ func (r *Replica) apply(entries []*pb.Entry) {
 	if r.appliedTerm == r.env.Term {
 		r.settled()
 	}
-	if m := r.master; m != nil && len(entries) > 0 {
-		m.committed(r.rows.Applied, entries[len(entries)-1].GetTerm())
+	if m := r.leading; m != nil && len(entries) > 0 {
+		m.master.Committed(r.rows.Applied, entries[len(entries)-1].GetTerm())
 	}
 	r.reader.Applied()
 }
@@ -239,4 +240,25 @@ func localOnly(ms []*pb.Message, self uint64) []*pb.Message {
 		}
 	}
 	return local
+}
+
+// onceSettled calls ask when raft can tell what is committed. A leader can once an entry of
+// its own term is committed. Raft waits for that, except with a single voter: after a
+// restart that voter would report the commit index on its disk, which may be old.
+func (r *Replica) onceSettled(ask func()) {
+	if st := r.rn.BasicStatus(); st.RaftState == raft.StateLeader && r.appliedTerm != st.HardState.GetTerm() {
+		r.env.Reached("a new master was asked what is committed before it knew")
+		r.unsettled = append(r.unsettled, ask)
+		return
+	}
+	ask()
+}
+
+// settled runs the questions that waited.
+func (r *Replica) settled() {
+	waiting := r.unsettled
+	r.unsettled = nil
+	for _, ask := range waiting {
+		ask()
+	}
 }

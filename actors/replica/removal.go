@@ -78,7 +78,7 @@ func (rm *removal) announce() {
 // replica did since.
 func (rm *removal) answered(m *messages.ReplicaGone) {
 	r := rm.r
-	if m.GetReplicaId() == r.env.ID && rm.due() && r.master == nil && m.GetTerm() >= r.env.Term {
+	if m.GetReplicaId() == r.env.ID && rm.due() && r.leading == nil && m.GetTerm() >= r.env.Term {
 		rm.announce()
 	}
 }
@@ -86,12 +86,12 @@ func (rm *removal) answered(m *messages.ReplicaGone) {
 // check answers a replica that asks whether it may be removed.
 func (rm *removal) check(c *messages.ReplicaCheck) {
 	r := rm.r
-	m := r.master
+	m := r.leading
 	id := c.GetReplicaId()
 	if m == nil || r.placement.assignment == nil || r.placement.epoch < r.conf.epoch {
 		return
 	}
-	if r.placement.wanted(id) || slices.Contains(members(r.conf.state), id) || !m.canReconfigure() {
+	if r.placement.wanted(id) || slices.Contains(members(r.conf.state), id) || !m.moves.possible() {
 		return
 	}
 	if c.GetTableEpoch() > r.placement.epoch && !r.env.Planted("gone-by-old-table") {

@@ -32,6 +32,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -71,7 +72,7 @@ type Replica struct {
 	// loadedAt is the number of the write that brings the rows of the newest snapshot.
 	loadedAt uint64
 	reader   *query.Reader
-	master   *master // nil unless this replica is the master
+	leading  *leadership // nil unless this replica is the master
 }
 
 // inbox is what waits for the replica's next wake-up.
@@ -122,7 +123,7 @@ func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 func (r *Replica) own() {
 	r.removal.r, r.election.r, r.transfers.r = r, r, r
 	r.snapshots = snapshots{r: r, outgoing: map[uint64]*outgoing{}, trailing: map[uint64]*trailing{}}
-	r.reader = query.New(r.env, r.rows, replicaLog{r}, &r.host.turns)
+	r.reader = query.New(r.env, r.rows, replicaLog{r}, &r.host.masters.Turns)
 }
 
 // Receive implements actor.Actor.
@@ -133,7 +134,7 @@ func (r *Replica) Receive(ctx actor.Context) {
 	if r.removal.muted && !r.removal.whileMuted(ctx.Message()) {
 		return
 	}
-	if r.master != nil && r.master.postpone(ctx.Message()) {
+	if m := r.master(); m != nil && m.Postpone(ctx.Message()) {
 		return
 	}
 	switch m := ctx.Message().(type) {
@@ -141,23 +142,11 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.work()
 	case *call.Request:
 		r.request(m)
-	case *turnRun:
-		r.turnsDone(m)
-		r.env.Wake()
-	case *statesRead:
-		r.statesRead(m)
+	case master.Result:
+		m.Deliver()
 	case *query.Batch:
 		r.reader.Finished(m)
 		r.env.Wake()
-	case *sendEnded:
-		r.sendEnded(m)
-	case *timerEnded:
-		r.timerEnded(m)
-		r.env.Wake()
-	case *taskEnded:
-		r.taskEnded(m)
-	case *resultTaken:
-		r.resultTaken(m)
 	case *call.Tick:
 		r.ticked(m)
 	case *call.PeerChanged:
@@ -175,14 +164,14 @@ func (r *Replica) Receive(ctx actor.Context) {
 	case *messages.TransferMastership:
 		// The next master would restart the snapshots in progress, and may lack the entries
 		// after one. A transfer for balance is requested again later.
-		if len(r.snapshots.outgoing)+len(r.snapshots.trailing) == 0 && !r.keepsFrom(m.GetToReplica()) {
+		if len(r.snapshots.outgoing)+len(r.snapshots.trailing) == 0 && !r.host.masters.Downgrades(r.peers.node[m.GetToReplica()], r.rows.Base.GetKinds()) {
 			r.transfers.start(m.GetToReplica())
 		}
 		r.env.Wake()
 	case *Handover:
 		r.transfers.leaving = !m.Off
-		if r.master != nil {
-			r.master.mode.Set(mode.Leaving, !m.Off)
+		if r.leading != nil {
+			r.leading.mode.Set(mode.Leaving, !m.Off)
 		}
 		if r.transfers.leaving {
 			r.transfers.start(0)
@@ -198,9 +187,9 @@ func (r *Replica) Receive(ctx actor.Context) {
 	case *Report:
 		m.Reply(r.report(m.Totals))
 	case *Hold:
-		r.pauseForBackup(m)
+		r.hold(m)
 	case *Release:
-		r.resumeFromBackup(m)
+		r.release(m)
 	case *Restore:
 		r.restore(m)
 	case *AskCopy:
@@ -301,7 +290,7 @@ func (r *Replica) stop() {
 	if r.host.present[r.env.Group] == r {
 		delete(r.host.present, r.env.Group)
 	}
-	r.dropMaster()
+	r.endTerm()
 	r.reader.Stop()
 	r.snapshots.stop()
 	if r.snapshots.incoming != nil && !r.snapshots.incoming.parked {
@@ -325,16 +314,17 @@ func (r *Replica) work() {
 	}
 	r.ready()
 	r.reader.Work()
-	if r.master != nil {
-		r.master.readStates()
+	if m := r.master(); m != nil {
+		m.Work()
 	}
-	r.propose()
 	if r.rows.KeepUp() {
 		r.flush()
 	}
 	r.leaveFullDisk()
 	r.transfers.advance()
-	r.advancePause()
+	if m := r.master(); m != nil {
+		m.AdvancePause()
+	}
 	r.advanceSplit()
 	if r.host.idle && !r.idle() {
 		r.host.endIdle()
@@ -425,8 +415,10 @@ func (r *Replica) nextTick() {
 			r.election.stand()
 		}
 	}
-	if r.master != nil {
-		r.master.ticked()
+	if l := r.leading; l != nil {
+		l.master.Tick()
+		l.moves.ticked()
+		l.master.StartWork()
 	}
 	r.removal.ticked()
 	r.reader.Tick()
@@ -469,17 +461,19 @@ func (r *Replica) report(totals bool) *messages.ReplicaReport {
 	rep := &messages.ReplicaReport{
 		Partition: r.env.Group.First(), ReplicaId: r.env.ID, Term: r.env.Term, Applied: r.rows.Applied,
 		Master: r.lead, Role: r.roleName(), Commit: r.rn.BasicStatus().HardState.GetCommit(),
+		Bytes: r.size(), Others: uint32(r.rows.Count() - 1),
 	}
-	if m := r.master; m != nil {
-		rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(r.env.Tick, m.backoffOf), m.blocked(), m.backlog()
-		rep.Established = r.appliedTerm == r.env.Term && r.placement.assignment.GetSplitting()
-	}
-	r.reportTotals(rep)
 	if !totals && rep.GetOthers() > 0 {
-		rep.Figures = r.figures()
+		for _, pt := range r.rows.Partitions() {
+			rep.Figures = append(rep.Figures, &messages.PartitionFigures{Bytes: pt.Bytes + uint64(r.log.bytes/r.rows.Count())})
+		}
 	}
 	if !totals {
 		rep.UnservedKinds = r.unservedKinds()
+	}
+	if m := r.master(); m != nil {
+		m.Report(rep)
+		rep.Established = r.appliedTerm == r.env.Term && r.placement.assignment.GetSplitting()
 	}
 	r.reportMembers(rep)
 	return rep
@@ -494,5 +488,22 @@ func (r *Replica) roleName() string {
 		return "slave"
 	default:
 		return "candidate"
+	}
+}
+
+// master returns the master; nil unless this replica is it.
+func (r *Replica) master() *master.Master {
+	if r.leading == nil {
+		return nil
+	}
+	return r.leading.master
+}
+
+// request handles a call or a question. A slave takes only stale reads.
+func (r *Replica) request(req *call.Request) {
+	if m := r.master(); m != nil {
+		m.Request(req)
+	} else if !r.reader.Reject(req) {
+		r.reader.WithoutMaster(req)
 	}
 }

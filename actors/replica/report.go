@@ -9,47 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// reportTotals adds the size and the counts of the group to a report.
-func (r *Replica) reportTotals(rep *messages.ReplicaReport) {
-	rep.Bytes, rep.Others = r.size(), uint32(r.rows.Count()-1)
-	if m := r.master; m != nil {
-		rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.Len()), uint64(m.outbox.count()), uint64(len(m.tasks.open))
-		for i := range r.rows.Count() {
-			rep.Turns += m.parts[i].turns
-			rep.Reads += m.parts[i].queries
-		}
-	}
-}
-
-// figures returns the size and the counts of each partition.
-func (r *Replica) figures() []*messages.PartitionFigures {
-	var all []*messages.PartitionFigures
-	for _, pt := range r.rows.Partitions() {
-		all = append(all, &messages.PartitionFigures{Bytes: pt.Bytes + uint64(r.log.bytes/r.rows.Count())})
-	}
-	m := r.master
-	if m == nil {
-		return all
-	}
-	for i, f := range all {
-		f.LiveActors, f.Turns, f.Reads = m.parts[i].active, m.parts[i].turns, m.parts[i].queries
-	}
-	for id, st := range m.outbox.streams {
-		if r.rows.Serves(id.from) {
-			all[id.from].SendsWaiting += st.undelivered
-		}
-	}
-	for id := range m.tasks.open {
-		if r.rows.Serves(id.offset) {
-			all[id.offset].WorksOpen++
-		}
-	}
-	return all
-}
-
 // reportMembers adds what a master knows about its group to a report.
 func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
-	m := r.master
+	m := r.leading
 	if r.role != raft.StateLeader || m == nil {
 		return
 	}
@@ -63,7 +25,7 @@ func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
 		if id == r.env.ID || r.active(id) && p.Match+r.env.Cfg.Limits.PromoteLag >= r.lastIndex {
 			rep.CaughtUp = append(rep.CaughtUp, id)
 		}
-		if id == r.env.ID || r.active(id) && p.Match > 0 && p.Match+r.env.Cfg.Limits.PromoteLag >= m.followed() {
+		if id == r.env.ID || r.active(id) && p.Match > 0 && p.Match+r.env.Cfg.Limits.PromoteLag >= r.followed() {
 			rep.Current = append(rep.Current, id)
 		}
 	}
@@ -75,8 +37,8 @@ func (r *Replica) reportMembers(rep *messages.ReplicaReport) {
 
 // followed is the index that every voter should have by now: what was committed at least an
 // election timeout ago. Right after the election it is the whole log.
-func (m *master) followed() uint64 {
-	r, f := m.r, &m.following
+func (r *Replica) followed() uint64 {
+	f := &r.leading.following
 	if f.at == 0 {
 		*f = following{at: r.env.Tick, due: r.lastIndex, next: r.lastIndex}
 	}
@@ -109,7 +71,7 @@ func (r *Replica) copyOf(id uint64, p *tracker.Progress) *messages.CopyProgress 
 	default:
 		c.Step = "waiting for a snapshot"
 	}
-	if m := r.master; m.moves.progress.steady[id] >= caughtUpTicks {
+	if m := r.leading; m.moves.progress.steady[id] >= caughtUpTicks {
 		c.Step = "caught up"
 	}
 	return c

@@ -41,8 +41,8 @@ func (r *Replica) rowsWritten(index uint64) {
 		return
 	}
 	r.setWritten(index, r.rows.Base.GetTerm(), confStateOf(r.rows.Base))
-	if r.master != nil {
-		r.master.written(index)
+	if r.leading != nil {
+		r.leading.master.RowsWritten(index)
 	}
 	r.env.Observe(EventFlush, index, "", "")
 	r.cutLog()

@@ -270,7 +270,7 @@ func (g *testGroup) observeScenario(n *groupNode, e Event) {
 			g.log("%s transfers the mastership", n.id)
 		}
 	case EventConfiguration:
-		if r := n.host.replicas[groupPartition]; r != nil && r.master != nil {
+		if r := n.host.replicas[groupPartition]; r != nil && r.leading != nil {
 			g.log("%s applied the configuration: %s", n.id, g.names(e.Detail))
 		}
 	}

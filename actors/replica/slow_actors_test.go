@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
@@ -43,7 +44,7 @@ func newTickedWorkers(t *testing.T, nodes int, limits Limits) *tickedWorkers {
 		}))
 	for _, n := range w.nodes {
 		n.host.node.Cfg.Behaviors["job"], n.host.node.Cfg.Behaviors["coupon"], n.host.node.Cfg.Work = job, coupon(), func(func()) {}
-		n.host.turns.Workers, n.host.turns.Costs = w, turns.NewCosts(nil, func() int64 { return 0 })
+		n.host.masters.Turns.Workers, n.host.masters.Turns.Costs = w, turns.NewCosts(nil, func() int64 { return 0 })
 	}
 	w.until("a master", func() bool { return w.master() != nil })
 	return w
@@ -127,7 +128,7 @@ func TestBusyActorDoesNotBlockATransfer(t *testing.T) {
 
 func TestBusyActorsDoNotDelayOtherTimers(t *testing.T) {
 	w := newTickedWorkers(t, 1, Limits{})
-	for i := range 2 * firingMax / firingPerActor {
+	for i := range 2 * timers.PerKind / timers.PerActor {
 		w.do(jobCall(fmt.Sprint(i), "Plan", 100))
 	}
 	w.run(2)
@@ -142,7 +143,7 @@ func TestBusyActorsDoNotDelayOtherTimers(t *testing.T) {
 }
 
 func TestBusyActorDoesNotFillItsPartition(t *testing.T) {
-	const limit = 2 * batchTurnsMax
+	const limit = 512 // two full batches of turns
 	w := newTickedWorkers(t, 1, Limits{QueuedRequests: limit})
 	replies := w.queue("x", slices.Repeat([]int64{1}, limit+1)...)
 	other := w.queue("y", 0)

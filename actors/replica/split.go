@@ -54,7 +54,7 @@ func (r *Replica) splitDue() bool {
 
 // advanceSplit takes the master's next step.
 func (r *Replica) advanceSplit() {
-	m := r.master
+	m := r.leading
 	switch {
 	case m == nil:
 		return
@@ -67,42 +67,26 @@ func (r *Replica) advanceSplit() {
 		r.env.Observe(EventSplit, r.lastIndex, "", "drain")
 	}
 	if r.env.Tick+r.env.Cfg.Limits.TransferTicks >= m.drainUntil+drainTicks {
-		m.returnTurns()
+		m.master.ReturnTurns()
 	}
 	undrained := r.env.Planted("split-undrained")
-	if m.requests > 0 && r.env.Tick < m.drainUntil && !undrained {
+	if m.master.Pending() > 0 && r.env.Tick < m.drainUntil && !undrained {
 		return
 	}
-	if r.ready(); r.master != m { // lastIndex is exact only when raft has nothing pending
+	if r.ready(); r.leading != m { // lastIndex is exact only when raft has nothing pending
 		return
 	}
-	entry := &messages.Entry{Term: m.term}
+	var starts []uint64
 	for _, pt := range r.rows.Partitions()[1:] {
 		if !ring.AssignmentOf(r.placement.table, pt.Number).GetShared() {
-			entry.Split = append(entry.Split, pt.Number)
+			starts = append(starts, pt.Number)
 		}
 	}
 	m.mode.Set(mode.Draining, false)
-	if !undrained {
-		m.reset()
-		m.resumeAt = r.lastIndex + 1
-		m.mode.Set(mode.Resetting, true)
+	if index, ok := m.master.ProposeSplit(starts); ok {
+		m.moves.changeAt = index
+		r.env.Observe(EventSplit, index, "", "propose")
 	}
-	if b := (&batch{entry: entry}); m.proposeBatch(b) {
-		m.moves.changeAt = b.index
-		r.env.Observe(EventSplit, b.index, "", "propose")
-	}
-}
-
-// keepOnly stops serving all but the first partitions.
-func (r *Replica) keepOnly(count int) {
-	moved := r.rows.Partitions()[count:]
-	r.rows.KeepOnly(count)
-	r.reader.Shrunk()
-	if r.master != nil {
-		r.env.ObserveEach(count, count+len(moved), EventSlave, r.rows.Applied, "")
-	}
-	r.env.ToParent(&call.MasterChanged{Partition: moved[0].Number, Others: len(moved) - 1, Term: r.env.Term})
 }
 
 // splitApplied stops serving the partitions that a split moves.
@@ -173,4 +157,15 @@ func (sn *snapshots) applySplits(c *messages.SnapshotChunk) bool {
 		return true
 	}
 	return r.rows.Splitting()
+}
+
+// keepOnly stops serving all but the first partitions.
+func (r *Replica) keepOnly(count int) {
+	moved := r.rows.Partitions()[count:]
+	r.rows.KeepOnly(count)
+	r.reader.Shrunk()
+	if r.leading != nil {
+		r.env.ObserveEach(count, count+len(moved), EventSlave, r.rows.Applied, "")
+	}
+	r.env.ToParent(&call.MasterChanged{Partition: moved[0].Number, Others: len(moved) - 1, Term: r.env.Term})
 }

@@ -33,10 +33,10 @@ type transfer struct {
 // start begins a transfer to a replica; 0 selects the most caught-up one.
 func (tr *transfers) start(to uint64) {
 	r := tr.r
-	if r.master == nil || tr.current != nil || to == r.env.ID {
+	if r.leading == nil || tr.current != nil || to == r.env.ID {
 		return
 	}
-	if r.rows.Applied < r.master.moves.changeAt {
+	if r.rows.Applied < r.leading.moves.changeAt {
 		return // no replica stands for election before the change is applied
 	}
 	progress := r.rn.Status().Progress
@@ -47,7 +47,7 @@ func (tr *transfers) start(to uint64) {
 		return
 	}
 	tr.current = &transfer{to: to, began: r.env.Tick}
-	r.master.mode.Set(mode.Transferring, true)
+	r.leading.mode.Set(mode.Transferring, true)
 }
 
 // mostCaughtUp is the voter with the longest log whose node stays. Nodes that must not have
@@ -92,9 +92,9 @@ func (tr *transfers) advance() {
 		return
 	}
 	if !t.handing && r.env.Tick-t.began >= drainTicks {
-		r.master.returnTurns()
+		r.leading.master.ReturnTurns()
 	}
-	if t.handing || r.master.requests > 0 {
+	if t.handing || r.leading.master.Pending() > 0 {
 		return
 	}
 	t.handing = true
@@ -122,6 +122,10 @@ func (tr *transfers) abort() {
 		r.rn.TransferLeader(r.env.ID)
 	}
 	tr.current = nil
-	r.master.mode.Set(mode.Transferring, false)
+	r.leading.mode.Set(mode.Transferring, false)
 	r.announce()
 }
+
+// drainTicks is how long a transfer or a split waits for handlers. All other actors of the
+// group wait with it.
+const drainTicks = 3

@@ -1,0 +1,78 @@
+// Package clock gives the entries of a master their time.
+//
+// Sessions expire by replicated time, because a session that ends early lets a request run
+// twice. That time is not what clocks show but what masters measured: an entry records by
+// how much the clock leapt, and sessions age by the rest. Time that no master measured,
+// because all nodes were down, is a leap too.
+package clock
+
+import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Clock is the time of a group's partitions on its master. It never goes backwards.
+type Clock struct {
+	env   *shared.Env
+	state *apply.State
+	// last is the time of the newest entry.
+	last      int64
+	sessions  sessionClock
+	partition apply.PartitionTime
+}
+
+// sessionClock measures the time by which sessions age.
+type sessionClock struct {
+	// time was that time when the steady clock showed at.
+	time, at int64
+	// leaps is the sum of all leaps in the log.
+	leaps int64
+}
+
+// Now is the partition's time on its master.
+func (c *Clock) Now() int64 {
+	return max(c.last, c.partition.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
+}
+
+// SessionTime is the time by which sessions age.
+func (c *Clock) SessionTime() int64 { return c.last - c.sessions.leaps }
+
+// Load reads the time of the log from the rows.
+func (c *Clock) Load() {
+	base := c.state.Base
+	c.last, c.sessions = base.GetTime(), sessionClock{leaps: base.GetLeaps()}
+}
+
+// Pass advances to the time of the next entry of the log.
+func (c *Clock) Pass(e *messages.Entry) {
+	c.last = max(c.last, e.GetTime())
+	c.sessions.leaps += e.GetLeap()
+}
+
+// Start measures from the newest entry on: it was created before it was applied here.
+func (c *Clock) Start() {
+
+	c.sessions.time, c.sessions.at = c.SessionTime(), c.state.EffectsAt
+	c.partition = apply.PartitionTime{Shown: c.last, At: c.state.EffectsAt}
+	if c.last == 0 { // the log has no entry yet: its time starts now
+		c.sessions.time, _ = c.env.Cfg.ClusterTime()
+		c.sessions.at = c.env.Cfg.Steady()
+		c.partition = apply.PartitionTime{Shown: c.sessions.time, At: c.sessions.at}
+	}
+}
+
+// Stamp gives the next entry its time.
+func (c *Clock) Stamp(e *messages.Entry) {
+	c.last = max(c.last+1, c.Now())
+	e.Time = c.last
+	leap := c.SessionTime() - (c.sessions.time + c.env.Cfg.Steady() - c.sessions.at)
+	if leap > apply.LeapMin || leap < -apply.LeapMin {
+		c.env.Reached("the time of a log leapt")
+		e.Leap = leap
+		c.sessions.leaps += leap
+	}
+}
+
+// New returns the clock of a new master, which must Load and Start it.
+func New(env *shared.Env, state *apply.State) *Clock { return &Clock{env: env, state: state} }

@@ -1,0 +1,193 @@
+// Package failing lists the timers, sends and tasks of a group whose newest attempt failed, retries
+// them with growing pauses, and lets an operator retry or discard them.
+//
+// The work itself stays in its rows until it succeeds or is discarded. The list is only in the
+// master's memory: a new master tries all work at once, and so lists it again if it still fails.
+package failing
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// List has the failing work of one master.
+type List struct {
+	env   *shared.Env
+	state *apply.State
+	// reply answers the request of an operator.
+	reply func(*call.Request, *messages.Reply)
+	// byID has the records by the offset of their partition.
+	byID    map[uint32]map[string]*Record
+	retries retries
+	// operations wait for the results of their retries and discards.
+	operations []*operation
+}
+
+// NewList returns an empty list.
+func NewList(env *shared.Env, state *apply.State, reply func(*call.Request, *messages.Reply)) *List {
+	return &List{env: env, state: state, reply: reply}
+}
+
+// Record is the record of one timer, send or task. Its methods accept nil: no attempt failed.
+type Record struct {
+	Work *messages.FailingWork
+	// Failures counts the attempts that did not wait for another program.
+	Failures int
+	// RetryNow ends the pause before the next attempt.
+	RetryNow func()
+	// Behind returns the later sends that wait for this one; nil for timers and tasks.
+	Behind func() []*Record
+
+	offset uint32
+	// discard makes the attempt after a failed one end the work without a handler.
+	discard bool
+	waiting []*operation
+}
+
+// Discarded is the rejection of work that an operator discarded.
+const Discarded = "discarded by an operator"
+
+// pauseDoublings limits the pause between attempts to 8,192 ticks, about seven minutes.
+const pauseDoublings = 13
+
+// NewRecord returns the record of some work. number tells it from other work of the same name.
+func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number uint64) *Record {
+	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d", w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
+	w.Id = fmt.Sprintf("%d-%012x", partition, digest>>16)
+	if len(w.GetPayload()) > listedPayloadMax {
+		w.Payload = nil
+	}
+	return &Record{Work: w, offset: offset}
+}
+
+// Discarding reports whether the next attempt ends the work without a handler.
+func (r *Record) Discarding() bool { return r != nil && r.discard && r.Work.GetAttempts() > 0 }
+
+// Hurry ends the pause before the next attempt.
+func (r *Record) Hurry() {
+	if r != nil && r.RetryNow != nil {
+		r.RetryNow()
+	}
+}
+
+// Reason is why the newest attempt failed.
+func (r *Record) Reason() string {
+	if r == nil {
+		return ""
+	}
+	return r.Work.GetReason()
+}
+
+// Pause is the number of ticks before the next attempt.
+func (r *Record) Pause() uint64 {
+	if r.discard {
+		return 1
+	}
+	return 1 << min(r.Work.GetAttempts(), pauseDoublings)
+}
+
+// Ends reports whether a reply is the committed end of a timer or task.
+func Ends(reply *messages.Reply) bool {
+	return reply.GetCode() == messages.Code_CODE_OK || reply.GetCode() == messages.Code_CODE_REJECTED
+}
+
+// Fails reports whether a reply blames the work or the program, not a busy or missing master.
+func Fails(reply *messages.Reply) bool {
+	switch reply.GetCode() {
+	case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND, messages.Code_CODE_CONFLICT:
+		return true
+	}
+	return reply.GetNeedsProgram()
+}
+
+// Failed records a failed attempt.
+func (l *List) Failed(r *Record, reply *messages.Reply) {
+	w := r.Work
+	if w.Attempts++; w.GetAttempts() == 1 {
+		if l.byID == nil {
+			l.byID = map[uint32]map[string]*Record{}
+		}
+		if l.byID[r.offset] == nil {
+			l.byID[r.offset] = map[string]*Record{}
+		}
+		l.byID[r.offset][w.GetId()], w.Since = r, l.env.Cfg.Clock()
+	}
+	w.Reason, w.NeedsProgram = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes), reply.GetNeedsProgram()
+	if !w.GetNeedsProgram() {
+		if r.Failures++; r.Failures == l.env.Cfg.Limits.SendFailures {
+			l.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
+				"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
+		}
+	}
+	if !r.discard {
+		l.report(r, func(result *messages.FailingList) { result.Failed++ })
+	}
+}
+
+// RetryLater handles an attempt of a timer or task that changed nothing, and schedules the next
+// one. r may be nil unless the attempt failed.
+func (l *List) RetryLater(r *Record, reply *messages.Reply, attempt func()) {
+	pause := PauseOf(l.env, reply, 1)
+	if Fails(reply) {
+		l.Failed(r, reply)
+		pause = r.Pause()
+	}
+	next := l.retries.add(l.env.Tick, pause, attempt)
+	if r == nil {
+		return
+	}
+	r.RetryNow = func() {
+		if next.run != nil {
+			next.run = nil
+			next = l.retries.add(l.env.Tick, 1, attempt)
+		}
+	}
+}
+
+// Ended records the end of some work.
+func (l *List) Ended(r *Record, wasDiscarded bool) {
+	if r == nil {
+		return
+	}
+	w := r.Work
+	delete(l.byID[r.offset], w.GetId())
+	if wasDiscarded {
+		l.env.Logger.Warn("an operator discarded a timer, send or task", "id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())
+		l.report(r, func(result *messages.FailingList) { result.Discarded++ })
+	} else {
+		l.report(r, func(result *messages.FailingList) { result.Succeeded++ })
+	}
+}
+
+// PauseOf is how many ticks to wait after a refusal, at least so many.
+func PauseOf(env *shared.Env, reply *messages.Reply, least uint64) uint64 {
+	return max(least, uint64(reply.GetRetryAfterMs())/uint64(env.Cfg.Limits.Tick/time.Millisecond))
+}
+
+// Retry makes the attempts that are due.
+func (l *List) Retry() { l.retries.run(l.env.Tick) }
+
+// Idle reports whether no attempt is planned and no operator waits.
+func (l *List) Idle() bool { return len(l.retries.at)+len(l.operations) == 0 }
+
+// Reported yields the work that needs an operator: it has failed Limits.SendFailures times, or
+// waits for another program.
+func (l *List) Reported(yield func(*messages.FailingWork) bool) {
+	for _, ofPartition := range l.byID {
+		for _, r := range ofPartition {
+			if (r.Failures >= l.env.Cfg.Limits.SendFailures || r.Work.GetNeedsProgram()) && !yield(r.Work) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package master
+
+import (
+	"cmp"
+	"maps"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// activations has the active actors of a group, and the states that the store does not have yet.
+type activations struct {
+	env    *shared.Env
+	state  *apply.State
+	host   *Host
+	ledger *ledger
+	pool   turns.Pool[*activation]
+	// counts has the number of activations of each partition, by offset.
+	counts []uint64
+	live   liveRows
+	// buckets are the writes of turns to buckets that are not in the store yet.
+	buckets map[actors.ActorID]*rows.Overlay
+}
+
+func newActivations(env *shared.Env, state *apply.State, host *Host, l *ledger) *activations {
+	return &activations{
+		env: env, state: state, host: host, ledger: l, counts: make([]uint64, len(l.parts)), buckets: map[actors.ActorID]*rows.Overlay{},
+	}
+}
+
+// activation is the master's record of one active actor.
+type activation struct {
+	turns.Activation
+	pt *apply.Partition
+	// warm: the actor is activated, and continues from its own state.
+	warm bool
+	// stored is the read of its state in the background, until it is activated.
+	stored  *stateRead
+	version uint64
+	// state and timers are as the newest recorded turn left them.
+	state   []byte
+	timers  []*messages.TimerChange
+	queue   []*turn
+	running *turnRun
+	backoff turns.Backoff
+	warned  bool // of a large state
+	weight  int  // its share of Host.activeBytes
+	// live is its state until the store has it; see liveRows.
+	live liveRow
+	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
+	// entries. They are fields because each object per actor makes garbage collections slower.
+	buckets    rows.Buckets
+	overlay    *rows.Overlay
+	ownOverlay rows.Overlay
+}
+
+// activationOverhead is about what an active actor costs beside its state, in bytes, including
+// the garbage collector's headroom.
+const activationOverhead = 3 << 10
+
+// get returns the record of an actor that is about to run.
+func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Behavior) *activation {
+	a := as.pool.Get(id)
+	if a == nil {
+		as.makeRoom()
+		id.Kind = b.Kind() // one string for all actors
+		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
+		a.overlay = cmp.Or(as.buckets[id], &a.ownOverlay)
+		a.buckets = *rows.NewBuckets(as.env.Cfg.Store, pt.Space, id, a.overlay)
+		as.counts[pt.Offset]++
+		as.pool.Add(a)
+	}
+	as.pool.Use(a)
+	return a
+}
+
+// makeRoom passivates the least recently used idle actors when there are too many.
+func (as *activations) makeRoom() {
+	for as.pool.Len() >= as.state.ForAll(as.env.Cfg.Limits.Activations) || as.env.Fails("replica.letGo") {
+		a, ok := as.pool.LeastRecent()
+		if !ok {
+			return
+		}
+		as.env.Reached("an actor was let go to make room")
+		as.passivate(a)
+	}
+}
+
+// idle marks an actor without requests as idle, and passivates the least recently used
+// ones while the node's active actors take too much memory.
+func (as *activations) idle(a *activation) {
+	if !as.pool.Idle(a, as.env.Cfg.Steady()) {
+		return
+	}
+	as.weigh(a, activationOverhead+3*len(a.state)) // the state is kept decoded, at about twice its size, and encoded
+	for as.host.activeBytes > as.env.Cfg.Limits.ActivationBytes {
+		oldest, ok := as.pool.LeastRecent()
+		if !ok {
+			return
+		}
+		as.passivate(oldest)
+	}
+}
+
+// weigh updates an actor's share of the node's memory.
+func (as *activations) weigh(a *activation, bytes int) {
+	as.host.activeBytes += bytes - a.weight
+	a.weight = bytes
+}
+
+// A group passivates at most expiredMax idle actors per partition at a time, but at least
+// expiredMin. Actors that were activated together expire together, and would block the loop.
+const expiredMin, expiredMax = 256, 32
+
+func (as *activations) passivateExpired() {
+	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, max(expiredMin, as.state.ForAll(expiredMax))) {
+		as.passivate(a)
+	}
+}
+
+// passivate removes an idle actor from memory; its next request activates it again.
+func (as *activations) passivate(a *activation) {
+	as.release(a)
+	as.weigh(a, 0)
+	as.pool.Remove(a)
+	as.counts[a.pt.Offset]--
+}
+
+// release stops the actor behind an activation. A batch that it still runs is lost.
+func (as *activations) release(a *activation) {
+	as.host.Turns.Passivate(&a.Activation)
+	a.warm = false
+	as.live.publish(a)
+	if run := a.running; run != nil {
+		a.running = nil
+		run.Yield()
+		for _, t := range run.requests[run.taken:] {
+			as.ledger.abandon(t, as.ledger.notMaster())
+		}
+	}
+}
+
+// actorRow is the state of an actor that is not warm, after the newest recorded turn.
+func (as *activations) actorRow(pt *apply.Partition, id actors.ActorID) (*messages.ActorRow, error) {
+	if live := as.live.get(id); live != nil {
+		as.env.Reached("an actor came back with effects that were not in the rows")
+		if live.version == 0 {
+			return &messages.ActorRow{}, nil // deleted, so no behavior version applies
+		}
+		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
+	}
+	return pt.StoredActor(id)
+}
+
+// unwrittenBuckets has the writes to an actor's buckets until the store has them.
+func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
+	if a := as.pool.Get(id); a != nil {
+		as.buckets[id] = a.overlay
+	} else if as.buckets[id] == nil {
+		as.buckets[id] = &rows.Overlay{}
+	}
+	return as.buckets[id]
+}
+
+// standIn returns a behavior with which an actor of a kind that this node lacks can be deleted,
+// or missing if there is no such actor. A deletion runs no handler, and an empty message accepts
+// any state.
+func (as *activations) standIn(pt *apply.Partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
+	if a := as.pool.Get(id); a != nil {
+		return a.Behavior, nil
+	}
+	row, err := as.actorRow(pt, id)
+	switch {
+	case err != nil:
+		return nil, actors.ToReply(rows.ReadError(err))
+	case row.GetVersion() == 0:
+		return nil, missing
+	}
+	unused := actors.NewQuery[*emptypb.Empty, *emptypb.Empty](id.Kind, "Unused")
+	return actors.Define(id.Kind, actors.Version(max(row.GetBehaviorVersion(), 1)),
+		actors.Read(unused, func(actors.View[*emptypb.Empty], *emptypb.Empty) (*emptypb.Empty, error) {
+			return &emptypb.Empty{}, nil
+		}),
+	), nil
+}
+
+// backoffOf is how many ticks an actor still backs off.
+func (as *activations) backoffOf(id actors.ActorID) uint64 {
+	if a := as.pool.Get(id); a != nil {
+		return a.backoff.Left(as.env.Tick)
+	}
+	return 0
+}
+
+// dropAll stops all actors, and redirects their queued turns.
+func (as *activations) dropAll() {
+	for _, a := range as.pool.Sorted() {
+		for _, t := range a.queue {
+			as.ledger.abandon(t, as.ledger.notMaster())
+		}
+		a.queue = nil
+		as.release(a)
+		as.weigh(a, 0)
+	}
+}
+
+// recall takes the state and the buckets of a turn that is committed and not in the rows.
+func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
+	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+	if change := t.GetState(); change != nil {
+		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index, offset: pt.Offset}
+		if d := change.GetDelta(); d != nil {
+			before, err := as.actorRow(pt, id)
+			if err != nil {
+				return err
+			}
+			live.state = apply.Patch(id, before, d, t.GetVersion())
+		}
+		as.live.put(id, live)
+		if change.GetDeleted() {
+			as.unwrittenBuckets(id).Clear(&index)
+		}
+	}
+	if len(t.GetBuckets()) > 0 {
+		as.unwrittenBuckets(id).Add(t.GetBuckets(), &index)
+	}
+	return nil
+}
+
+// written forgets the states and buckets that the store has now.
+func (as *activations) written(index uint64) {
+	as.live.written(index)
+	maps.DeleteFunc(as.buckets, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
+}

@@ -1,0 +1,178 @@
+package master
+
+import (
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Request handles a call or a question.
+func (m *Master) Request(req *call.Request) {
+	switch {
+	case m.reader.Reject(req):
+	case !m.mode.Allows(mode.Serve):
+		m.noteBlocked()
+		m.reader.WithoutMaster(req)
+	case req.Call.GetQuestion() != nil:
+		m.admitQuestion(req)
+	default:
+		m.admitCall(req)
+	}
+}
+
+// noteBlocked records why the master rejects a request.
+func (m *Master) noteBlocked() {
+	switch {
+	case m.mode.Is(mode.Loading):
+		m.env.Reached("a request came to a master that was not ready")
+	case m.mode.Is(mode.Transferring):
+		m.env.Reached("a request came to a master that handed over")
+	case m.mode.Is(mode.Resetting):
+		m.env.Reached("a request came while a refused proposal was got over")
+	default:
+		m.env.Reached("a request came to a master without a majority")
+	}
+}
+
+// Pending is the number of unanswered requests.
+func (m *Master) Pending() int { return m.ledger.pending }
+
+// ReturnTurns sends the unfinished turns of all busy actors to the next master.
+func (m *Master) ReturnTurns() { m.runner.returnTurns() }
+
+// admitCall answers a call that must not run, or queues it at its actor.
+func (m *Master) admitCall(req *call.Request) {
+	m.ledger.started(req)
+	c := req.Call
+	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
+	if m.env.Observed() {
+		m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, id.String(), c.GetMethod())
+	}
+	t := m.ledger.newTurn(req)
+	if d := t.Delivery; d.GetGiveUp() != "" {
+		m.endSend(id, t, d)
+		return
+	}
+	b, method, problem := m.env.Method(c)
+	t.Method = method
+	isQuery := t.Query()
+	// A repeated request gets its first answer, whatever this node's program knows.
+	if !isQuery && !c.GetQuery() && c.GetRequest() != nil && !m.dedup.check(t) {
+		return
+	}
+	if b == nil && m.env.Cfg.Behaviors[id.Kind] == nil && m.kinds.serveElsewhere(t) {
+		return
+	}
+	if c.GetDelete() && m.env.Cfg.Behaviors[id.Kind] == nil {
+		b, problem = m.active.standIn(t.pt, id, problem)
+	}
+	if problem == nil {
+		problem = misuse(c, method)
+	}
+	if problem != nil {
+		if version := m.kinds.newer.versionOf(t.pt, id); version > 0 {
+			m.kinds.refuseNewer(t, id, version) // that version may have the method
+		} else {
+			m.reads.conclude(t, problem)
+		}
+		return
+	}
+	// After dedup: a repetition of a running request must not be told that the request did
+	// not run.
+	if problem := m.overLimit(id, t); problem != nil {
+		t.leaveSession()
+		m.ledger.answer(req, problem)
+		return
+	}
+	if problem := m.runner.quarantined(id, t); problem != nil {
+		m.reads.conclude(t, problem)
+		return
+	}
+	if isQuery && m.runner.slow(m.active.pool.Get(id)) {
+		m.runner.queryCommitted(req, method)
+		return
+	}
+	if isQuery {
+		t.read = m.reads.arrive()
+	}
+	m.runner.enqueue(t, id, b)
+}
+
+// admitQuestion answers a question once a majority has confirmed the master, and everything
+// committed by then is applied. So the answer shows every command that was answered before.
+func (m *Master) admitQuestion(req *call.Request) {
+	m.ledger.started(req)
+	q := req.Call.GetQuestion()
+	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
+	if err := query.Check(q); err != nil {
+		m.ledger.answer(req, actors.ToReply(err))
+		return
+	}
+	if problem := m.overLimit(actors.ActorID{}, m.ledger.newTurn(req)); problem != nil {
+		m.ledger.answer(req, problem)
+		return
+	}
+	if q.GetOutcome() != nil {
+		m.dedup.askOutcome(req)
+		return
+	}
+	m.reads.arriveQuestion(req, func() {
+		if q.GetFailing() != nil {
+			m.failing.Operate(req)
+			return
+		}
+		if reply := m.reader.Answer(req); reply != nil {
+			m.ledger.answer(req, reply)
+			return
+		}
+		m.ledger.finished(req) // an open watch does not delay a transfer
+	})
+}
+
+// overLimit refuses a request over a limit.
+func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
+	if problem := m.runner.refuseForSpace(id, t); problem != nil {
+		return problem
+	}
+	alike, limit := *m.ledger.pendingLike(t.req), m.env.Cfg.Limits.QueuedRequests
+	switch {
+	case alike > limit && alike > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):
+		m.env.Reached("a partition had too many requests")
+		return &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
+			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.Number, alike-1),
+		}
+	case !t.Query() && t.Delivery == nil && m.outbox.Waiting(id) >= m.env.Cfg.Limits.SendsWaiting:
+		m.env.Reached("an actor had too many pending sends")
+		// Sends from other actors are still accepted: otherwise two actors that wait for
+		// each other would block forever.
+		return &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 200,
+			Message: fmt.Sprintf("%s has too many undelivered sends (%d); receivers are slow or unreachable, retry later", id, m.outbox.Waiting(id)),
+		}
+	}
+	return nil
+}
+
+// endSend ends a send that was discarded, or that failed its receiver's handler too often.
+func (m *Master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
+	if m.dedup.check(t) {
+		m.recorder.recordEnd(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
+	}
+}
+
+// misuse returns why a method cannot be called in this way; nil: it can.
+func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
+	switch {
+	case c.GetQuery() && (method == nil || !method.Query):
+		return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("%s.%s is a command, but the call marks it as a query; the caller and this node have different contracts", c.GetKind(), c.GetMethod())}
+	case method != nil && method.Internal && c.GetCause() == nil:
+		return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("%s is internal: only sends, timers and the results of tasks can call it", method)}
+	}
+	return nil
+}

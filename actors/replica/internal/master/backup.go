@@ -1,0 +1,297 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// backups pauses a master for backups.
+//
+// A backup is a consistent snapshot of all partitions. Its driver pauses the masters of all
+// partitions at the same time.
+//
+// A paused master queues requests, and the results of turns and tasks. It commits what it
+// had computed, writes the rows and takes a view of the store. Until it is released,
+// nothing changes in the partition. Once every master reported that, there is a moment at
+// which all of them are paused, and the views together are the cluster at that moment: a
+// send is in the outbox of one view, or its effect is in another, or both, and then the
+// receiver's session has its number.
+//
+// A master reports the pause once a majority confirmed, after the view was taken, that it
+// is the master. That is not enough: it may lose its mastership unnoticed, and its
+// successor may serve while the last partitions still prepare. So the release asks a
+// majority again. Only when every release succeeded are the views of one moment.
+//
+// Requests wait meanwhile, so a pause ends by itself after Limits.HoldTicks; its release
+// then reports that.
+type backups struct {
+	env    *shared.Env
+	state  *apply.State
+	log    Log
+	mode   *mode.Mode
+	ledger *ledger
+	reads  *reads
+	// handle takes a message that has waited for the end of a pause.
+	handle func(message any)
+	// pause has the details of mode.Paused; nil without it.
+	pause *backupPause
+}
+
+// backupPause is the state of a master that is paused for a backup.
+type backupPause struct {
+	id    string
+	until uint64 // tick
+	// holds are the partitions that are not released yet. The whole group pauses for them.
+	holds []*hold
+	// waiting are the messages that arrived during the pause, in order; requests counts the
+	// requests among them.
+	waiting  []any
+	requests int
+}
+
+// hold is one partition's share of a pause.
+type hold struct {
+	pt    *apply.Partition
+	reply func(*messages.HeldPartition, *rows.View)
+	view  *rows.View
+	// answered: reply was called.
+	answered bool
+}
+
+// find returns the position of a partition among the holds of an attempt; -1: it has none.
+func (p *backupPause) find(id string, partition uint64) int {
+	if p == nil || p.id != id {
+		return -1
+	}
+	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.Number == partition })
+}
+
+// confirm asks a majority whether this is the master, and calls then once.
+func (bs *backups) confirm(then func(problem string)) {
+	if bs.env.Planted("backup-unconfirmed") {
+		then("")
+		return
+	}
+	asked := false
+	req := &call.Request{Call: &messages.Call{}, Done: func(*messages.Reply) {
+		if !asked {
+			asked = true
+			then("its master changed")
+		}
+	}}
+	bs.ledger.started(req)
+	bs.reads.arriveQuestion(req, func() {
+		bs.ledger.finished(req)
+		if !asked {
+			asked = true
+			then("")
+		}
+	})
+}
+
+// paused reports to the driver that the partition is paused.
+func (bs *backups) paused(h *hold, problem string) {
+	if h.answered {
+		return
+	}
+	if problem != "" {
+		bs.endPause(problem)
+		return
+	}
+	h.answered = true
+	h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: bs.ledger.term, Index: h.view.Index(), Time: bs.env.Cfg.Clock()}, h.view)
+}
+
+// Problems of a Hold and a Release that any replica may report.
+const (
+	NotMaster  = "this node is not its master"
+	PauseEnded = "the pause ended early: the masters took too long to pause, or the master changed"
+)
+
+// Hold starts a pause, or adds a partition to it, and calls reply once it is paused. It returns why
+// it can't. most limits the pause besides Limits.HoldTicks, unless it is 0.
+func (m *Master) Hold(partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View)) (problem string) {
+	bs, pt, limits := &m.backups, m.state.PartitionAt(partition), &m.env.Cfg.Limits
+	switch {
+	case m.mode.Is(mode.Loading) || pt == nil:
+		return NotMaster
+	case bs.pause != nil && (bs.pause.id != id || bs.pause.find(id, partition) >= 0):
+		return fmt.Sprintf("it is already paused, for the attempt %s", bs.pause.id)
+	case !m.mode.Allows(mode.Backup):
+		return "its master cannot pause now"
+	}
+	ticks := uint64(limits.HoldTicks)
+	if most > 0 {
+		ticks = min(ticks, max(1, uint64(most/limits.Tick)))
+	}
+	if bs.pause == nil {
+		bs.pause = &backupPause{id: id, until: m.env.Tick + ticks}
+		m.mode.Set(mode.Paused, true)
+	}
+	bs.pause.holds = append(bs.pause.holds, &hold{pt: pt, reply: reply})
+	m.env.At("replica.hold")
+	m.env.Wake()
+	return ""
+}
+
+// Release releases a partition, and calls reply once. The pause ends with its last partition.
+func (m *Master) Release(partition uint64, id string, reply func(problem string)) {
+	bs := &m.backups
+	at := bs.pause.find(id, partition)
+	switch {
+	case at < 0:
+		reply(PauseEnded)
+	case !bs.pause.holds[at].answered:
+		const early = "it was released before it was paused"
+		bs.endPause(early)
+		reply(early)
+	default:
+		if bs.pause.holds = slices.Delete(bs.pause.holds, at, at+1); len(bs.pause.holds) == 0 {
+			bs.endPause("")
+		}
+		bs.confirm(reply)
+	}
+}
+
+// Postpone queues a message that would change the group until the pause ends. False: the message
+// can be handled now.
+func (m *Master) Postpone(message any) bool {
+	p := m.backups.pause
+	if p == nil || m.env.Planted("backup-without-hold") {
+		return false
+	}
+	switch v := message.(type) {
+	case *call.Request:
+		if q := v.Call.GetQuestion(); q != nil && q.GetOutcome() == nil {
+			return false
+		}
+		if p.requests >= m.state.ForAll(m.env.Cfg.Limits.QueuedRequests) {
+			number := m.env.PartitionOf(v)
+			v.Answer(&messages.Reply{
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: number, Term: m.ledger.term,
+				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", number, p.requests),
+			})
+			return true
+		}
+		p.requests++
+	case *turnRun, *taskEnded:
+	default:
+		return false
+	}
+	p.waiting = append(p.waiting, message)
+	return true
+}
+
+func (m *Master) handlePostponed(message any) {
+	switch v := message.(type) {
+	case *call.Request:
+		m.Request(v)
+	case *turnRun:
+		v.runner.finished(v)
+	case *taskEnded:
+		v.Deliver()
+	}
+}
+
+// AdvancePause takes the next step of a pause: commit everything computed, write the rows,
+// take a view, ask a majority.
+func (m *Master) AdvancePause() {
+	// Otherwise the next commit continues it.
+	if m.backups.pause != nil && (m.pipeline.empty() || m.env.Planted("backup-without-hold")) {
+		m.backups.takeViews()
+	}
+}
+
+func (bs *backups) takeViews() {
+	holds := bs.pause.holds
+	if holds[len(holds)-1].view != nil {
+		return
+	}
+	if bs.state.Base.GetIndex() != bs.state.Applied || bs.state.Writing() {
+		bs.log.Flush()
+		return // continued after the write, or at the next tick
+	}
+	for _, h := range holds {
+		if h.view != nil {
+			continue
+		}
+		if h.view = bs.takeView(h.pt); h.view == nil {
+			return
+		}
+		bs.env.At("replica.holdView")
+		bs.confirm(func(problem string) { bs.paused(h, problem) })
+	}
+}
+
+// takeView takes a view of the rows; nil if the store does not have them yet.
+func (bs *backups) takeView(pt *apply.Partition) *rows.View {
+	snapshot := bs.env.Cfg.Store.Snapshot()
+	applied, err := bs.state.AppliedIn(snapshot)
+	if err != nil || applied.GetIndex() != bs.state.Applied && !bs.env.Planted("backup-without-hold") {
+		bs.env.CloseView(snapshot)
+		return nil
+	}
+	return rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), bs.env.Cfg.Limits.SnapshotChunkBytes)
+}
+
+// endPause resumes the master and handles the queued messages in order. problem is the
+// reason if the pause was not reported yet.
+func (bs *backups) endPause(problem string) {
+	p := bs.pause
+	if p == nil {
+		return
+	}
+	bs.pause = nil
+	bs.mode.Set(mode.Paused, false)
+	for _, h := range p.holds {
+		if h.answered {
+			continue
+		}
+		h.answered = true
+		if h.view != nil {
+			_ = h.view.Close() // a failing store is reported by itself
+		}
+		h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: bs.ledger.term, Problem: problem}, nil)
+	}
+	for _, message := range p.waiting {
+		bs.handle(message)
+	}
+	bs.env.Wake()
+}
+
+// ticked ends a pause that takes too long.
+func (bs *backups) ticked() {
+	switch {
+	case bs.pause == nil:
+	case bs.env.Tick >= bs.pause.until:
+		bs.endPause("it took too long to pause: a handler, the disk or the network is slow")
+	default:
+		bs.env.Wake()
+	}
+}
+
+// drop ends the pause of a master whose speculation is dropped: the queued requests did not run.
+func (bs *backups) drop() {
+	if bs.pause == nil {
+		return
+	}
+	waiting := bs.pause.waiting
+	bs.pause.waiting = nil
+	bs.endPause("its master changed")
+	for _, message := range waiting {
+		// Turns and tasks among them belong to the dropped speculation.
+		if req, ok := message.(*call.Request); ok {
+			reply := bs.ledger.notMaster()
+			reply.Partition, reply.Term = bs.env.PartitionOf(req), bs.ledger.term
+			req.Answer(reply)
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package master
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Propose proposes the waiting effects, as far as Limits.RoundsInFlight allows.
+func (m *Master) Propose() {
+	if !m.mode.Allows(mode.Propose) {
+		return
+	}
+	if m.mode.Allows(mode.Record) {
+		m.dedup.tryOutcomes()
+	}
+	p := m.pipeline
+	if m.openIsDue() {
+		p.closeOpen()
+	}
+	for len(p.queue) > 0 && !p.full() {
+		b := p.queue[0]
+		p.queue = p.queue[1:]
+		if !m.proposeBatch(b) {
+			return
+		}
+	}
+	m.reads.ask()
+	if m.advance() {
+		m.outbox.Pump()
+	}
+}
+
+// openIsDue reports whether the open batch is to be proposed now.
+func (m *Master) openIsDue() bool {
+	b := m.pipeline.open
+	n := len(b.entry.GetTurns())
+	switch {
+	case m.pipeline.full():
+		return false
+	case m.mode.Is(mode.Paused):
+		return n > 0 // no other requests arrive
+	case n == 0:
+		return m.outbox.Overdue()
+	}
+	return m.host.Rounds.Join(m.env, &b.round, n, b.urgent)
+}
+
+// Gathering reports whether turns wait for the node's next round.
+func (m *Master) Gathering() bool { return m.pipeline.open.round.Collected > 0 }
+
+// advance lets the log catch up, and reports whether this is still the master.
+func (m *Master) advance() bool {
+	m.log.Advance()
+	return !m.mode.Is(mode.Ended)
+}
+
+// proposeBatch proposes one entry. After a refusal nothing that was computed later may be
+// proposed: all speculation is dropped, and turns wait until everything proposed before is
+// applied.
+func (m *Master) proposeBatch(b *batch) bool {
+	if !m.advance() {
+		return false
+	}
+	m.outbox.ReportDelivered(b.entry)
+	m.clock.Stamp(b.entry)
+	b.began = m.env.Cfg.Steady()
+	data, err := proto.Marshal(b.entry)
+	shared.Invariant(err == nil, "marshal an entry: %v", err)
+	m.env.At("replica.propose")
+	if b.index, err = m.log.Propose(data); err != nil {
+		m.env.Reached("raft refused a proposal")
+		m.env.Logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
+		m.pipeline.queue = append([]*batch{b}, m.pipeline.queue...)
+		m.resetUntil(m.log.LastIndex())
+		m.resume()
+		return false
+	}
+	for _, a := range b.answers {
+		a.Index = b.index
+	}
+	m.pipeline.inFlight = append(m.pipeline.inFlight, b)
+	m.host.Rounds.Proposed(len(b.entry.GetTurns()))
+	m.env.Observe(shared.EventPropose, b.index, "", "")
+	if !m.advance() {
+		return false
+	}
+	if last := m.log.LastIndex(); last < b.index {
+		shared.Invariant(false, "entry %d was proposed, but the log ends at %d", b.index, last)
+	}
+	return true
+}
+
+// ProposeSplit proposes the entry that starts new groups at some partitions, and returns its index.
+// No turn runs until it is applied, so later entries have no effects on the moved partitions.
+func (m *Master) ProposeSplit(starts []uint64) (index uint64, ok bool) {
+	if !m.env.Planted("split-undrained") {
+		m.resetUntil(m.log.LastIndex() + 1)
+	}
+	b := &batch{entry: &messages.Entry{Term: m.ledger.term, Split: starts}}
+	ok = m.proposeBatch(b)
+	return b.index, ok
+}
+
+// Proposed returns the effects of an entry that this master proposed, which saves decoding them;
+// nil for any other entry.
+func (m *Master) Proposed(index, term uint64) *messages.Entry {
+	for _, b := range m.pipeline.inFlight {
+		if b.index == index && term == m.ledger.term {
+			return b.entry
+		}
+	}
+	return nil
+}
+
+// Committed releases what waited for the entries up to an index. term is that of the last one.
+func (m *Master) Committed(index, term uint64) {
+	if m.mode.Is(mode.Loading) {
+		if term == m.ledger.term && m.mode.Allows(mode.Load) {
+			m.load()
+		}
+		return
+	}
+	for p := m.pipeline; len(p.inFlight) > 0 && p.inFlight[0].index <= index; {
+		b := p.inFlight[0]
+		p.inFlight = p.inFlight[1:]
+		m.sendReplies(b)
+		if b.more {
+			m.startEffects(b)
+		}
+		m.host.Rounds.Committed(len(b.entry.GetTurns()), m.env.Cfg.Steady()-b.began)
+		b.entry = nil // rows, timers and buckets refer to the batch until they are written
+	}
+	m.reads.advance()
+	m.resume()
+}
+
+// sendReplies answers the requests of a committed entry.
+func (m *Master) sendReplies(b *batch) {
+	m.env.Observe(shared.EventCommit, b.index, "", "")
+	m.env.At("replica.committed")
+	for _, t := range b.entry.GetTurns() {
+		m.ledger.parts[t.GetOffset()].turns++
+		if newest := &m.pipeline.newest[t.GetOffset()]; *newest == b {
+			*newest = nil
+		}
+		m.kinds.newer.committed(t)
+	}
+	for _, a := range b.answers {
+		a.Batch = 0
+	}
+	for _, g := range b.replies {
+		g.reply.Index = b.index
+		m.ledger.answer(g.req, g.reply)
+	}
+	b.replies, b.answers = nil, nil
+	m.env.At("replica.answered")
+}
+
+// startEffects starts the sends, timers and tasks of a committed entry.
+func (m *Master) startEffects(b *batch) {
+	for _, t := range b.entry.GetTurns() {
+		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
+			for _, s := range t.GetSends() {
+				m.outbox.Add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+			}
+		}
+		m.firing.queue.Committed(t)
+		if len(t.GetWorks()) > 0 || t.GetCause().GetWork() != nil {
+			m.tasks.committed(t)
+		}
+	}
+}
+
+// Confirmed takes the answer to a ReadIndex: what was committed when it was asked.
+func (m *Master) Confirmed(context []byte, index uint64) { m.reads.confirm(context, index) }
+
+// RowsWritten forgets what the store has now, which is everything up to an entry.
+func (m *Master) RowsWritten(index uint64) {
+	if m.mode.Is(mode.Flushing) {
+		m.load()
+		m.env.Wake()
+	}
+	m.active.written(index)
+	m.sets.Written(index)
+	m.sessions.forget(index)
+}

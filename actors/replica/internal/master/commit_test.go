@@ -1,0 +1,111 @@
+package master
+
+import (
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestRepliesAndSendsWaitForTheCommit(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.log.holdEntries = true
+	first, second := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Add", 3, 2))
+	retry, sent := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Pass", 1, 3))
+	if f.ticks(5); first.Reply != nil || second.Reply != nil || retry.Reply != nil || sent.Reply != nil || len(f.delivered) > 0 {
+		t.Fatalf("before the commit: replies %v, %v, %v and %v; %d sends", first, second, retry, sent, len(f.delivered))
+	}
+	f.log.holdEntries = false
+	if f.passes(); first.value() != 2 || second.value() != 5 || retry.value() != 2 || !retry.GetReplayed() || len(f.delivered) != 1 {
+		t.Errorf("after the commit: replies %v, %v and %v; %d sends", first, second, retry, len(f.delivered))
+	}
+	if f.Pending() != 0 {
+		t.Errorf("%d requests count as pending", f.Pending())
+	}
+}
+
+func TestQueryWaitsForTheMajorityAndForWhatItSaw(t *testing.T) {
+	for _, last := range []string{"check", "entry"} {
+		f := newFixture(t, shared.Limits{})
+		f.log.holdChecks, f.log.holdEntries = last == "check", last == "entry"
+		f.call(command("x", "Add", 2, 1))
+		got := f.call(getOf("x"))
+		if got.Reply != nil {
+			t.Errorf("answered %v without the %s", got, last)
+		}
+		f.log.holdChecks, f.log.holdEntries = false, false
+		if f.passes(); got.value() != 2 {
+			t.Errorf("with the %s: %v, want 2", last, got)
+		}
+	}
+}
+
+// Only the log shows the outcome of a proposed request. One that was not proposed did not run.
+func TestEndOfTermDropsSpeculation(t *testing.T) {
+	f := newFixture(t, shared.Limits{RoundsInFlight: 1})
+	f.call(command("x", "Add", 1, 1))
+	f.log.holdEntries = true
+	proposed, unproposed := f.call(command("x", "Add", 10, 2)), f.call(command("x", "Add", 100, 3))
+	f.End()
+	if proposed.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN || unproposed.GetCode() != messages.Code_CODE_NOT_MASTER {
+		t.Errorf("got %v and %v", proposed, unproposed)
+	}
+	f.elect()
+	if got := f.call(getOf("x")); got.GetCode() != messages.Code_CODE_NOT_MASTER {
+		t.Errorf("before the first commit of its term, a master answers %v", got)
+	}
+	f.log.holdEntries = false
+	f.passes()
+	// The first entry is committed, but not in the rows.
+	if retry, next := f.call(command("x", "Add", 1, 1)), f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() || next.value() != 11 {
+		t.Errorf("the next master answers %v and %v", retry, next)
+	}
+}
+
+func TestRefusedProposalWaitsForEarlierOnes(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.log.holdEntries = true
+	earlier := f.call(command("x", "Add", 1, 1))
+	f.log.refuse = true
+	refused := f.call(command("x", "Add", 10, 2))
+	f.log.refuse = false
+	early := f.call(command("x", "Add", 100, 3))
+	if earlier.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN || refused.GetCode() != messages.Code_CODE_NOT_MASTER || early.GetCode() != refused.GetCode() {
+		t.Errorf("got %v, %v and %v", earlier, refused, early)
+	}
+	f.log.holdEntries = false
+	if f.passes(); f.call(getOf("x")).value() != 1 {
+		t.Errorf("got %v, want only the earlier command", f.call(getOf("x")))
+	}
+}
+
+func TestBlockedMasterCommitsWhatItHasTaken(t *testing.T) {
+	for _, reason := range []mode.Reason{mode.Draining, mode.Transferring} {
+		f := newFixture(t, shared.Limits{})
+		taken := f.send(command("x", "Add", 1, 1))
+		f.mode.Set(reason, true)
+		if late := f.call(command("x", "Add", 1, 2)); taken.value() != 1 || late.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
+			t.Errorf("reason %d: got %v and %v, with %d pending requests", reason, taken, late, f.Pending())
+		}
+	}
+}
+
+// An entry is closed by the estimated size of its turns. What the estimate left out could
+// make it larger than a link carries.
+func TestEntriesCountAllEffects(t *testing.T) {
+	text := strings.Repeat("x", 1<<10)
+	for name, turn := range map[string]*messages.Turn{
+		"compensation": {Sends: []*messages.Send{{IfRejected: &messages.Compensation{Payload: []byte(text)}}}},
+		"timer":        {Timers: []*messages.TimerChange{{Name: text, WasDue: 1 << 60}}},
+		"event":        {Events: []*messages.Emitted{{Type: text}}},
+		"work":         {Works: []*messages.Work{{Payload: []byte(text)}}},
+	} {
+		if got, want := turnOverhead+moreBytes(turn), proto.Size(turn); got < want {
+			t.Errorf("%s: counted for %d bytes, and has %d", name, got, want)
+		}
+	}
+}

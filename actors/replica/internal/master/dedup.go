@@ -1,0 +1,135 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/digest"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// dedup makes numbered requests take effect once. It answers a repetition from the request's
+// session, and tells clients the outcomes of requests that they stopped waiting for.
+type dedup struct {
+	env      *shared.Env
+	state    *apply.State
+	ledger   *ledger
+	clock    *clock.Clock
+	reads    *reads
+	pipeline *pipeline
+	sessions *sessions
+	// outcomes are the questions for outcomes that are not known yet.
+	outcomes []*call.Request
+}
+
+// check looks up a numbered command in its session. False means that it was answered here,
+// or waits for the first attempt's answer.
+func (d *dedup) check(t *turn) bool {
+	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
+	t.digest = digest.Of(t.req.Call)
+	if d.env.Planted("no-dedup") || t.Delivery != nil && d.env.Planted("outbox-replayed") {
+		return true
+	}
+	s := d.sessions.get(t.pt, id.GetClient())
+	delivery := t.Delivery
+	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
+		d.env.Reached("a session was not remembered")
+		d.reads.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
+		return false
+	}
+	s.seen = true
+	s.Raise(id.GetLowWater())
+	if a := s.Answers.Get(id.GetSequence()); a != nil {
+		d.replay(t, a, id != t.req.Call.GetRequest())
+		return false
+	}
+	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
+		d.env.Reached("a request came late whose answer its client had")
+		d.reads.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
+		return false
+	}
+	if first := s.running.Get(id.GetSequence()); first != nil {
+		if !t.repeats(first.digest, first.content()) {
+			d.reads.conclude(t, conflict())
+			return false
+		}
+		d.env.Reached("a retry came while the first attempt ran")
+		first.again = append(first.again, t.req)
+		return false
+	}
+	if delivery != nil && !d.admitDelivery(t, delivery) {
+		return false
+	}
+	if delivery == nil && s.full() {
+		d.reads.conclude(t, s.fullReply())
+		return false
+	}
+	s.running.Add(id.GetSequence(), t)
+	t.session = s
+	return true
+}
+
+// admitDelivery checks an incoming send. False means that it was answered.
+func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
+	after := delivery.GetAfter()
+	if after == 0 || d.env.Planted("sends-overtake") {
+		return true
+	}
+	s := d.sessions.get(t.pt, t.req.Call.GetRequest().GetClient())
+	if after < s.LowWater || s.Answers.Get(after) != nil || s.running.Get(after) != nil {
+		return true
+	}
+	d.ledger.answer(t.req, turns.TooEarly(after))
+	return false
+}
+
+// replay repeats the stored answer, but not before the original is committed.
+func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
+	if !a.Fenced && !t.repeats(a.Digest, a.Content) {
+		d.reads.conclude(t, conflict())
+		return
+	}
+	reply := d.replyOf(a)
+	reply.Replayed, reply.ByAlias = true, byAlias
+	if a.Batch != 0 && !d.env.Planted("dup-ungated") {
+		d.env.Reached("a retry came while the first attempt was not committed")
+		b := d.pipeline.batch(a.Batch)
+		b.replies = append(b.replies, gated{t.req, reply})
+		return
+	}
+	d.ledger.answer(t.req, reply)
+}
+
+func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {
+	if a.Fenced {
+		d.env.Reached("a request came after its fence")
+		return fencedReply(a)
+	}
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: a.Reply, Index: a.Index}
+	if a.Rejection != nil {
+		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, a.Rejection
+	}
+	if a.Dropped {
+		d.env.Reached("the answer to a retry was too large to be kept")
+		reply.ReplyDropped = a.Rejection == nil
+		reply.Message = "the request had already run; its reply was too large to be stored for retries"
+	}
+	return reply
+}
+
+func conflict() *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_CONFLICT, Message: "the request number or idempotency key was already used for another request; use a new one"}
+}
+
+// repeats reports whether a turn's request matches these digests: of its bytes, and of its
+// message, which is 0 if it is the same.
+func (t *turn) repeats(ofBytes, content uint64) bool {
+	if content == 0 {
+		content = ofBytes
+	}
+	return ofBytes == t.digest || content == t.content()
+}
+
+func (t *turn) content() uint64 { return digest.Canonical(t.req.Call, t.Method, t.digest) }

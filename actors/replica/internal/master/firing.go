@@ -1,0 +1,135 @@
+package master
+
+import (
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// firing turns the timers that are due into turns.
+type firing struct {
+	env      *shared.Env
+	mode     *mode.Mode
+	ledger   *ledger
+	pipeline *pipeline
+	active   *activations
+	sets     *timers.Sets
+	failing  *failing.List
+	recorder *recorder
+	runner   *runner
+	queue    *timers.Queue
+}
+
+// ticked queues the timers that are due.
+func (f *firing) ticked(now int64) {
+	if err := f.queue.Tick(now); err != nil {
+		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
+	}
+}
+
+// fireReady fires the timers that have their slots.
+func (f *firing) fireReady() {
+	for _, d := range f.queue.TakeReady() {
+		f.fire(d)
+	}
+}
+
+// fire puts a timer's turn into its actor's queue.
+func (f *firing) fire(d *timers.Due) {
+	f.env.At("replica.fire")
+	fired := &messages.Fired{Name: d.Name, Due: d.At, GiveUp: d.Failure.Discarding()}
+	pt := f.ledger.parts[d.Offset].Partition
+	req := &call.Request{
+		Partition: pt.Number,
+		Call:      &messages.Call{Kind: d.Actor.Kind, Key: d.Actor.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
+		Done: func(reply *messages.Reply) {
+			f.env.Post(&timerEnded{firing: f, timer: d, discard: fired.GetGiveUp(), reply: reply})
+		},
+	}
+	f.ledger.started(req)
+	t := f.ledger.newTurn(req)
+	t.Fired = fired
+	if refusal := f.runner.refuseForSpace(d.Actor, t); refusal != nil {
+		f.ledger.abandon(t, refusal)
+		return
+	}
+	b := f.env.Cfg.Behaviors[d.Actor.Kind]
+	if b == nil {
+		f.fireWithoutKind(d, t)
+		return
+	}
+	f.runner.enqueue(t, d.Actor, b)
+}
+
+// fireWithoutKind handles a timer of a kind that this node lacks. It can only wait, or be removed.
+func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
+	list := f.timersOf(d)
+	switch {
+	case timers.Find(list, t.Fired) == nil:
+		f.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
+	case t.Fired.GetGiveUp():
+		e := &messages.Turn{Kind: d.Actor.Kind, Key: d.Actor.Key, Timers: []*messages.TimerChange{{Name: d.Name, WasDue: d.At}}}
+		f.sets.Change(d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
+		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
+		f.env.Wake()
+	default:
+		f.ledger.abandon(t, waitForProgram(shared.NoBehavior(d.Actor.Kind)))
+	}
+}
+
+// timersOf returns all timers of a due timer's actor.
+func (f *firing) timersOf(d *timers.Due) []*messages.TimerChange {
+	if a := f.active.pool.Get(d.Actor); a != nil && a.warm {
+		return a.timers
+	}
+	list, err := f.sets.Of(f.ledger.parts[d.Offset].Partition, d.Actor, true)
+	if err != nil {
+		panic(fmt.Errorf("group %d: read the timers of %s: %w", f.env.Group, d.Actor, err))
+	}
+	return list
+}
+
+// retry fires a timer again after a pause: its turn changed nothing.
+func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
+	if d.Failure == nil && failing.Fails(reply) {
+		timer := timers.Find(f.timersOf(d), &messages.Fired{Name: d.Name, Due: d.At}).GetTimer()
+		d.Failure = failing.NewRecord(f.env.Group.Partition(d.Offset), d.Offset, &messages.FailingWork{
+			Type: messages.WorkType_WORK_TYPE_TIMER, Kind: d.Actor.Kind, Key: d.Actor.Key,
+			Name: d.Name, Method: timer.GetMethod(), Payload: timer.GetPayload(),
+		}, uint64(d.At))
+	}
+	f.failing.RetryLater(d.Failure, reply, func() { f.queue.Enqueue(d) })
+}
+
+// timerEnded is the answer to a timer's turn.
+type timerEnded struct {
+	firing  *firing
+	timer   *timers.Due
+	discard bool
+	reply   *messages.Reply
+}
+
+// Deliver implements Result.
+func (e *timerEnded) Deliver() {
+	f, d := e.firing, e.timer
+	defer f.env.Wake()
+	if f.env.At("replica.timerEnded"); f.runner.closed {
+		f.env.Reached("a timer's turn ended after its mastership")
+		return
+	}
+	f.queue.Dequeue(d)
+	if failing.Ends(e.reply) {
+		f.failing.Ended(d.Failure, e.discard)
+		f.queue.Done(d)
+	} else {
+		f.retry(d, e.reply)
+	}
+	if f.mode.Allows(mode.StartWork) {
+		f.fireReady()
+	}
+}

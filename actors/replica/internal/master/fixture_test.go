@@ -1,0 +1,201 @@
+package master
+
+import (
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// fixture is a master on a log that the test controls. It does for the master what a replica does.
+type fixture struct {
+	*Master
+	t     rapid.TB
+	log   *fakeLog
+	now   int64
+	loop  *loop.Loop
+	store *memstore.Store
+	// delivered are the sends that the master has submitted.
+	delivered []*messages.Call
+}
+
+// fakeLog commits entries and confirms the master at each pass, unless the test holds that back.
+type fakeLog struct {
+	Log
+	entries                         [][]byte
+	checks                          [][]byte
+	holdEntries, holdChecks, refuse bool
+}
+
+func (l *fakeLog) Advance()                 {}
+func (l *fakeLog) Announce()                {}
+func (l *fakeLog) HasMaster() bool          { return true }
+func (l *fakeLog) MasterNode() string       { return "A" }
+func (l *fakeLog) NoSpace() string          { return "" }
+func (l *fakeLog) RowsLoaded() bool         { return true }
+func (l *fakeLog) LastIndex() uint64        { return uint64(len(l.entries)) }
+func (l *fakeLog) ReadIndex(context []byte) { l.checks = append(l.checks, context) }
+
+func (l *fakeLog) Propose(data []byte) (uint64, error) {
+	if l.refuse {
+		return 0, errors.New("refused")
+	}
+	l.entries = append(l.entries, data)
+	return l.LastIndex(), nil
+}
+
+var (
+	add  = actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Add")
+	pass = actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Pass")
+	get  = actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("counter", "Get")
+)
+
+func counter() *actors.Behavior {
+	return actors.Define("counter",
+		actors.On(add, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
+			tx.State.Value += m.GetDelta()
+			return &counterpb.Count{Value: tx.State.GetValue()}, nil
+		}),
+		actors.On(pass, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
+			add.Send(tx, "receiver", m)
+			return &counterpb.Count{}, nil
+		}),
+		actors.Read(get, func(v actors.View[*counterpb.Counter], _ *counterpb.GetRequest) (*counterpb.Count, error) {
+			return &counterpb.Count{Value: v.State.GetValue()}, nil
+		}))
+}
+
+func newFixture(t rapid.TB, limits shared.Limits) *fixture {
+	f := &fixture{t: t, log: &fakeLog{}, now: 1e18, loop: loop.New(), store: memstore.New()}
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	node := shared.NewNode(shared.Config{
+		System: system, Loop: f.loop, NodeID: "A", Store: f.store, Clock: func() int64 { return f.now }, Limits: limits,
+		Rand: rand.New(rand.NewPCG(1, 2)), Behaviors: map[string]*actors.Behavior{"counter": counter()},
+		PartitionOf: func(string, string) uint64 { return 1 },
+		Submit:      func(c *messages.Call, _ func(*messages.Reply)) { f.delivered = append(f.delivered, c) },
+	})
+	env := shared.NewEnv(node, 1, 1)
+	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
+	host, state := NewHost(node, func() int { return 1 }), apply.New(env, &apply.Buffers{})
+	state.Reset(&messages.AppliedRow{})
+	f.Master = &Master{env: env, state: state, host: host, reader: query.New(env, state, f.log, &host.Turns)}
+	f.elect()
+	f.passes()
+	return f
+}
+
+// elect starts the next term. Its first entry replaces the uncommitted ones.
+func (f *fixture) elect() {
+	f.env.Term++
+	f.log.entries = append(f.log.entries[:f.state.Applied], nil)
+	f.Master = New(f.env, f.state, f.log, mode.New(func() bool { return true }), f.reader, f.host)
+}
+
+func (f *fixture) receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *shared.Wakeup:
+		f.env.Woken = false
+		f.Work()
+	case Result:
+		m.Deliver()
+	}
+}
+
+// passes runs everything that needs no tick.
+func (f *fixture) passes() {
+	for busy := true; busy; {
+		f.loop.Drain(nil)
+		checks, entries := f.log.checks, f.log.entries[f.state.Applied:]
+		if f.log.holdChecks {
+			checks = nil
+		}
+		if f.log.holdEntries {
+			entries = nil
+		}
+		f.log.checks = f.log.checks[len(checks):]
+		for _, context := range checks {
+			f.Confirmed(context, f.state.Applied)
+		}
+		for _, data := range entries {
+			if f.state.Applied++; data != nil {
+				f.state.Add(f.env.Term, data, nil)
+			}
+			f.Committed(f.state.Applied, f.env.Term)
+		}
+		if busy = len(checks)+len(entries) > 0; busy {
+			f.env.Wake()
+		}
+	}
+}
+
+func (f *fixture) ticks(count int) {
+	for range count {
+		f.now += int64(f.env.Cfg.Limits.Tick)
+		f.env.Tick++
+		f.Tick()
+		f.StartWork()
+		f.env.Wake()
+		f.passes()
+	}
+}
+
+// flush writes the rows of the applied entries.
+func (f *fixture) flush() {
+	f.store.Edit(f.state.Build(f.env.Term)...)
+	f.state.Written(f.state.Applied)
+	f.RowsWritten(f.state.Applied)
+}
+
+// pending is a request, with its reply once there is one.
+type pending struct{ *messages.Reply }
+
+// value decodes the reply of a counter; -1 unless it succeeded.
+func (p *pending) value() int64 {
+	count := &counterpb.Count{}
+	if p.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(p.GetPayload(), count) != nil {
+		return -1
+	}
+	return count.GetValue()
+}
+
+// send gives the master a call, without running anything.
+func (f *fixture) send(c *messages.Call) *pending {
+	p := &pending{}
+	f.Request(&call.Request{Call: proto.CloneOf(c), Done: func(reply *messages.Reply) { p.Reply = reply }})
+	return p
+}
+
+// call is send followed by passes.
+func (f *fixture) call(c *messages.Call) *pending {
+	p := f.send(c)
+	f.passes()
+	return p
+}
+
+// command is a call with a delta. Unless sequence is 0, it is numbered.
+func command(key, method string, delta int64, sequence uint64) *messages.Call {
+	c := &messages.Call{Kind: "counter", Key: key, Method: method, Payload: rows.PutMessage(nil, &counterpb.AddRequest{Delta: delta}).Value}
+	if sequence > 0 {
+		c.Request = &messages.RequestID{Client: []byte("0123456789abcdef"), Sequence: sequence, LowWater: 1}
+	}
+	return c
+}
+
+func getOf(key string) *messages.Call {
+	return &messages.Call{Kind: "counter", Key: key, Method: "Get", Query: true}
+}

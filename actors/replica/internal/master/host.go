@@ -1,0 +1,45 @@
+package master
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Host is what the masters of one node share.
+type Host struct {
+	// Turns is what all activations of the node run by, including those of stale reads.
+	Turns  turns.Config
+	Rounds *rounds.Scheduler
+	// groups returns the number of replicas on the node, which share the time for index builds.
+	groups func() int
+
+	programs programs
+	// activeBytes is about the memory that the active actors take.
+	activeBytes int
+	spareRuns   spareRuns
+}
+
+// NewHost returns the host of a node's masters.
+func NewHost(node *shared.Node, groups func() int) *Host {
+	cfg, p := &node.Cfg, programs{node}
+	return &Host{Rounds: rounds.New(node), groups: groups, programs: p, Turns: turns.Config{
+		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
+		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies,
+		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,
+	}}
+}
+
+// Downgrades reports whether a node lacks a kind or a version that this node serves, and that a
+// group has actors of. Such a node gets no mastership for balance.
+func (h *Host) Downgrades(node string, written []*messages.KindVersion) bool {
+	p := h.programs
+	kinds := p.kindsOf(node)
+	return len(kinds) > 0 && slices.ContainsFunc(written, func(k *messages.KindVersion) bool {
+		kind := k.GetKind()
+		return p.node.Cfg.Behaviors[kind] != nil && p.lacks(node, kinds, kind) && p.versionOf(node, kind) < max(k.GetVersion(), 1)
+	})
+}

@@ -1,0 +1,154 @@
+package master
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// indexes maintains the indexes of a partition on its master. After each log entry, an index
+// has exactly the entries of the actors that it covers.
+//
+// The definition of an index is a replicated row, and entries are computed from encoded states.
+// A master therefore maintains all indexes of its partition, including those that its program
+// does not declare. Slaves only store the changes.
+type indexes struct {
+	env   *shared.Env
+	state *apply.State
+	log   Log
+	// groups returns the number of replicas on the node.
+	groups   func() int
+	pipeline *pipeline
+	live     *liveRows
+	pt       *apply.Partition
+	// all are the indexes as of the newest recorded change.
+	all []*liveIndex
+	// missing are the declared indexes that the partition lacks, by kind. They are created once
+	// the kind has an actor, so an empty partition stays empty and accepts a restore.
+	missing map[string][]*index.Index
+	// checked is a behavior that is not in missing. It saves most turns the lookup.
+	checked *actors.Behavior
+	// searched: the kinds of the missing indexes were searched for actors.
+	searched bool
+	loadedAt uint64 // tick
+}
+
+type liveIndex struct {
+	id  uint64
+	row *messages.IndexRow
+	// unused: this program serves the kind but does not declare the index.
+	unused bool
+	cache  query.IndexCache
+}
+
+// load reads the committed indexes and compares them with the declared ones.
+func (ix *indexes) load() error {
+	stored, err := ix.pt.IndexRows(rows.IndexPrefix())
+	if err != nil {
+		return err
+	}
+	ix.missing, ix.loadedAt = map[string][]*index.Index{}, ix.env.Tick
+	for kind, b := range ix.env.Cfg.Behaviors {
+		ix.missing[kind] = b.Indexes()
+	}
+	for _, row := range stored {
+		x := &liveIndex{id: index.ID(row.GetFields()), row: row}
+		if declared, served := ix.missing[row.GetKind()]; served {
+			others := slices.DeleteFunc(declared, func(d *index.Index) bool { return d.ID == x.id })
+			ix.missing[row.GetKind()], x.unused = others, len(others) == len(declared)
+		}
+		if x.unused && ix.env.Planted("index-unmaintained") {
+			continue
+		}
+		ix.all = append(ix.all, x)
+	}
+	maps.DeleteFunc(ix.missing, func(_ string, list []*index.Index) bool { return len(list) == 0 })
+	return nil
+}
+
+// record adds the index changes of a turn to the open entry, before its state is recorded.
+func (ix *indexes) record(a *activation, done *actors.Effects) {
+	if len(ix.all)+len(ix.missing) == 0 || !done.Deleted && !writesState(a, done) {
+		return
+	}
+	if !done.Deleted && ix.checked != a.Behavior && ix.env.WritesLevel2() {
+		ix.create(a.ID.Kind)
+		ix.checked = a.Behavior
+	}
+	existed, exists := a.version > 0, !done.Deleted
+	for _, x := range ix.all {
+		if x.row.GetKind() != a.ID.Kind || !rows.IndexCovers(x.row, a.ID.Key) ||
+			existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State) {
+			continue
+		}
+		if existed && !ix.env.Planted("index-entry-left") {
+			ix.changeEntry(x, ix.pipeline.open, apply.IndexDelete, a.ID.Key, a.state)
+		}
+		if exists {
+			ix.changeEntry(x, ix.pipeline.open, apply.IndexPut, a.ID.Key, done.State)
+		}
+	}
+}
+
+// changeEntry puts or deletes the entry of a state, if it has one.
+func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexOperation, key string, state []byte) {
+	if entry := index.Entry(x.id, x.row.GetFields(), key, state); entry != nil {
+		ix.change(b, operation, rows.IndexEntryKey(x.row.GetKind(), entry), nil)
+	}
+}
+
+func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, value []byte) {
+	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.Offset})
+	b.bytes += len(key) + len(value) + 16
+}
+
+// ticked creates, builds or drops indexes, one step at a time.
+func (ix *indexes) ticked() {
+	if len(ix.all)+len(ix.missing) == 0 || (ix.env.Tick+ix.pt.Number)%buildTicks != 0 {
+		return
+	}
+	if !ix.searched && ix.env.WritesLevel2() {
+		ix.searched = true
+		for _, kind := range slices.Sorted(maps.Keys(ix.missing)) {
+			if states, complete := ix.statesAfter(kind, "", &shared.Budget{Rows: 1, Bytes: 1}); len(states) > 0 || !complete {
+				ix.create(kind)
+			}
+		}
+		return
+	}
+	for i, x := range ix.all {
+		switch {
+		case x.unused && ix.env.Tick-ix.loadedAt >= ix.env.Cfg.Limits.UnusedIndexTicks:
+			ix.all = slices.Delete(ix.all, i, i+1)
+			ix.drop(x)
+			return
+		case !x.unused && !x.row.GetReady() && ix.log.NoSpace() == "":
+			ix.build(x)
+			return
+		}
+	}
+}
+
+// create adds the missing indexes of a kind. With few actors, the first step completes them.
+func (ix *indexes) create(kind string) {
+	for _, declared := range ix.missing[kind] {
+		x := &liveIndex{id: declared.ID, row: &messages.IndexRow{Kind: kind, Name: declared.Name, Fields: declared.Fields}}
+		ix.all = append(ix.all, x)
+		ix.build(x)
+	}
+	delete(ix.missing, kind)
+}
+
+func (ix *indexes) drop(x *liveIndex) {
+	b, kind := ix.pipeline.queueBatch(), x.row.GetKind()
+	ix.change(b, apply.IndexDelete, rows.IndexKey(kind, x.id), nil)
+	ix.change(b, apply.IndexDeletePrefix, rows.IndexEntryKey(kind, index.Prefix(x.id)), nil)
+	ix.env.Logger.Info("dropping an index that this program does not declare", "kind", kind, "index", x.row.GetName())
+}

@@ -1,0 +1,126 @@
+package master
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// kinds handles the actors that this node's program can't serve.
+//
+// During a rolling upgrade, some nodes have a kind or a behavior version that others lack. A
+// master without one that its group needs transfers its mastership to a replica whose node has it,
+// and has all kinds and versions of this node. Masterships therefore move in one direction only.
+type kinds struct {
+	env      *shared.Env
+	state    *apply.State
+	log      Log
+	mode     *mode.Mode
+	programs programs
+	ledger   *ledger
+	reads    *reads
+	// wanted are the kinds that were called and that this node does not serve.
+	wanted map[string]bool
+	newer  newerActors
+}
+
+// hasSuccessor reports whether another voter could master the actors of a kind.
+func (ks *kinds) hasSuccessor(kind string) bool {
+	return ks.log.HasSuccessor(func(node string) bool { return ks.programs.servesMore(node, kind) })
+}
+
+// transferForKind transfers the mastership if this node lacks a kind or a behavior version that
+// the group has actors of, or a kind that was called.
+func (ks *kinds) transferForKind() {
+	if !ks.mode.Allows(mode.HandOn) {
+		return
+	}
+	needed := slices.Sorted(maps.Keys(ks.wanted))
+	for _, k := range ks.state.Base.GetKinds() {
+		needed = append(needed, k.GetKind())
+	}
+	needed = slices.DeleteFunc(needed, func(kind string) bool { return ks.env.Cfg.Behaviors[kind] != nil })
+	for _, k := range ks.newer.kinds {
+		needed = append(needed, k.name)
+	}
+	if len(needed) == 0 {
+		return
+	}
+	if node, kind := ks.log.HandOn(needed, ks.programs.servesMore); node != "" {
+		ks.env.Logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", node)
+	}
+}
+
+// serveElsewhere answers a call to a kind that only other nodes serve. False: no linked
+// node serves it.
+func (ks *kinds) serveElsewhere(t *turn) bool {
+	kind := t.req.Call.GetKind()
+	successor, nodes := ks.hasSuccessor(kind), ks.programs.nodesWith(kind)
+	if !successor && len(nodes) == 0 {
+		return false
+	}
+	if ks.wanted == nil {
+		ks.wanted = map[string]bool{}
+	}
+	first := !ks.wanted[kind]
+	ks.wanted[kind] = true
+	if successor {
+		ks.transferForKind()
+		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
+		return true
+	}
+	if first {
+		ks.env.Logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
+	}
+	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
+		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.Number, haveIt(nodes))}
+	if t.req.Call.GetCause() != nil {
+		// A send waits for the upgrade, however long that takes.
+		waitForProgram(reply)
+	}
+	ks.reads.conclude(t, reply)
+	return true
+}
+
+// waitForProgram turns a refusal into one that makes a send, timer or task wait.
+func waitForProgram(reply *messages.Reply) *messages.Reply {
+	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, 1000, true
+	return reply
+}
+
+// haveIt names the nodes that serve a kind.
+func haveIt(nodes []string) string {
+	if len(nodes) == 1 {
+		return nodes[0] + " has it"
+	}
+	return strings.Join(nodes, ", ") + " have it"
+}
+
+// refuseNewer answers a turn of an actor that a newer version wrote.
+func (ks *kinds) refuseNewer(t *turn, id actors.ActorID, version uint64) {
+	ks.env.Reached("an actor of a newer behavior version was refused")
+	switch reply := ks.newerReply(id, version); {
+	case ks.hasSuccessor(id.Kind):
+		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
+	case t.req.Call.GetCause() != nil:
+		ks.reads.conclude(t, waitForProgram(reply))
+	default:
+		ks.reads.conclude(t, reply)
+	}
+}
+
+func (ks *kinds) newerReply(id actors.ActorID, version uint64) *messages.Reply {
+	if k := ks.newer.find(id.Kind); k != nil {
+		k.count, k.version = max(k.count, 1), max(k.version, version)
+	}
+	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+		"version %d of its behavior wrote %s, but its master runs version %d; nothing was changed. Deploy a program with version %[1]d or later",
+		version, id, ks.env.Cfg.Behaviors[id.Kind].Version())}
+}

@@ -1,0 +1,141 @@
+package master
+
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// ledger counts the requests that a master has taken, and answers them. Each call of started is
+// followed by one of finished or answer; transfers and splits wait until the count is zero.
+type ledger struct {
+	env  *shared.Env
+	log  Log
+	term uint64
+	// pending counts the unanswered requests.
+	pending int
+	// parts are by offset, including partitions that were split off in this term.
+	parts []part
+}
+
+// part has the counts of one partition.
+type part struct {
+	*apply.Partition
+	// called counts the unanswered requests of clients, caused those of actors, timers and tasks.
+	called, caused int
+	// turns and queries are counted since the mastership began.
+	turns, queries uint64
+}
+
+// turn is a request to an actor, with what the master needs to answer it.
+type turn struct {
+	turns.Request
+	req     *call.Request
+	pt      *apply.Partition
+	digest  uint64
+	session *session
+	again   []*call.Request // the same request, repeated while it runs
+	read    *read           // for queries
+	took    time.Duration
+	slow    bool // it ran on a worker
+}
+
+func newLedger(env *shared.Env, log Log, partitions []*apply.Partition) ledger {
+	l := ledger{env: env, log: log, term: env.Term}
+	for _, pt := range partitions {
+		l.parts = append(l.parts, part{Partition: pt})
+	}
+	return l
+}
+
+func (l *ledger) partOf(req *call.Request) *part {
+	return &l.parts[l.env.Group.Offset(l.env.PartitionOf(req))]
+}
+
+// started and finished count a request, from when it is taken until it is answered.
+func (l *ledger) started(req *call.Request) {
+	l.pending++
+	*l.pendingLike(req)++
+	l.env.Trace(req)
+}
+
+func (l *ledger) finished(req *call.Request) {
+	l.pending--
+	*l.pendingLike(req)--
+}
+
+// pendingLike returns the counter of a request. Each partition has one for clients, and one for
+// what actors, timers and tasks cause: neither must block the other.
+func (l *ledger) pendingLike(req *call.Request) *int {
+	part := l.partOf(req)
+	if req.Call.GetCause() != nil {
+		return &part.caused
+	}
+	return &part.called
+}
+
+func (l *ledger) newTurn(req *call.Request) *turn {
+	return &turn{req: req, pt: l.partOf(req).Partition, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
+}
+
+// answer ends a request.
+func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
+	l.finished(req)
+	reply.Partition, reply.Term = l.env.PartitionOf(req), l.term
+	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER && reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
+		reply.MasterNode = l.env.Cfg.NodeID
+	}
+	if l.env.Observed() {
+		l.env.ObserveAt(reply.GetPartition(), shared.EventReply, reply.GetIndex(), "", reply.GetCode().String())
+	}
+	shared.EndTrace(req, reply)
+	req.Answer(reply)
+}
+
+// abandon answers a turn whose effects are dropped.
+func (l *ledger) abandon(t *turn, reply *messages.Reply) {
+	t.leaveSession()
+	if t.read != nil {
+		t.read.answered = true
+	}
+	for _, again := range t.again {
+		l.answer(again, cloneReply(reply))
+	}
+	t.again = nil
+	l.answer(t.req, reply)
+}
+
+func cloneReply(r *messages.Reply) *messages.Reply {
+	return &messages.Reply{
+		Code: r.GetCode(), Payload: r.GetPayload(), Rejection: r.GetRejection(), Message: r.GetMessage(),
+		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), NeedsProgram: r.GetNeedsProgram(), Replayed: true,
+	}
+}
+
+// leaveSession records that a turn no longer runs in its session.
+func (t *turn) leaveSession() {
+	if t.session != nil {
+		t.session.running.Remove(t.req.Call.GetRequest().GetSequence())
+		t.session = nil
+	}
+}
+
+// masterElsewhere is the node of a newer master; empty if none is known.
+func (l *ledger) masterElsewhere() string {
+	if node := l.log.MasterNode(); node != l.env.Cfg.NodeID {
+		return node
+	}
+	return ""
+}
+
+// notMaster is the reply to a request that did not run, and should go to the next master.
+func (l *ledger) notMaster() *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, MasterNode: l.masterElsewhere()}
+}
+
+// redirect gives that reply.
+func (l *ledger) redirect(req *call.Request) { l.answer(req, l.notMaster()) }

@@ -1,0 +1,74 @@
+package master
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// load makes the master ready: it reads the pending work of the group from the rows, and from the
+// committed entries that are not in the rows yet.
+func (m *Master) load() {
+	m.mode.Set(mode.Loading, true)
+	if m.mode.Set(mode.Flushing, m.state.Writing()); m.state.Writing() {
+		m.env.Reached("a new master waited for a write of rows")
+		return // RowsWritten tries again
+	}
+	if m.kinds.newer = findNewer(m.env, m.state); len(m.kinds.newer.kinds) > 0 && m.env.Planted("rollback-stops-group") {
+		return
+	}
+	m.env.At("replica.becomeMaster")
+	m.mode.Set(mode.Loading, false)
+	m.clock.Load()
+	if m.mode.Set(mode.Restoring, m.state.WaitsForRestore() != ""); m.mode.Is(mode.Restoring) {
+		// It proposes only chunks, which need nothing but the time. openIfRestored loads again.
+		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Pass(e) })
+		m.clock.Start()
+		m.log.Announce()
+		return
+	}
+	if err := m.recall(); err != nil {
+		panic(fmt.Errorf("group %d: load pending work: %w", m.env.Group, err))
+	}
+	m.clock.Start()
+	m.env.ReachedIf(len(m.active.live.byActor) > 0, "a new master found committed effects that were not in the rows")
+	m.env.ReachedIf(m.outbox.Count() > 0, "a new master found sends to deliver")
+	m.env.ReachedIf(len(m.tasks.open) > 0, "a new master found works to do")
+	m.tasks.start()
+	announceSubscriptions(m.env, m.state, &m.active.live)
+	m.env.ObserveEach(0, m.state.Count(), shared.EventMaster, m.state.Applied, "")
+	m.log.Announce()
+}
+
+func (m *Master) recall() (err error) {
+	for _, pt := range m.state.Partitions() {
+		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.tasks.load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
+			return err
+		}
+	}
+	m.state.EachWaiting(func(e *messages.Entry, index uint64) {
+		m.clock.Pass(e)
+		for _, t := range e.GetTurns() {
+			if err == nil && m.state.Serves(t.GetOffset()) {
+				err = m.recallTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
+			}
+		}
+		m.outbox.Recall(e)
+	})
+	return err
+}
+
+func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64) error {
+	if err := m.active.recall(pt, t, index); err != nil {
+		return err
+	}
+	if t.GetRequest() != nil {
+		m.sessions.get(pt, t.GetRequest().GetClient()).Add(t, m.clock.SessionTime(), index, m.env.Cfg.Limits.StoredReplyBytes)
+	}
+	m.tasks.recall(t)
+	return m.sets.Recall(pt, t, index)
+}

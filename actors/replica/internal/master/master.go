@@ -1,0 +1,161 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Log is the replicated log, as its master sees it.
+type Log interface {
+	// Advance carries out what the log has pending. It may call the master back, or end its term.
+	Advance()
+	// LastIndex is the newest entry of the log. It is exact right after Advance.
+	LastIndex() uint64
+	// Propose appends an entry and returns its index. The caller must call Advance before and after.
+	Propose(data []byte) (index uint64, err error)
+	// ReadIndex asks a majority to confirm the master. The answer goes to Master.Confirmed, unless
+	// it is lost.
+	ReadIndex(context []byte)
+	// Flush starts to write the rows of the applied entries.
+	Flush()
+	// Announce tells the node whether the master is ready.
+	Announce()
+	// MasterNode is the node of the newest known master, or empty.
+	MasterNode() string
+	// NoSpace returns why the group takes no more data; empty: it does.
+	NoSpace() string
+	// HasSuccessor reports whether a replica on a suitable node could take over.
+	HasSuccessor(suits func(node string) bool) bool
+	// HandOn starts a transfer to a node that suits one of some kinds, and returns both. It returns
+	// empty strings if there is none, or if it tried a moment ago.
+	HandOn(kinds []string, suits func(node, kind string) bool) (node, kind string)
+}
+
+// Master is the master of a group for one term.
+type Master struct {
+	env    *shared.Env
+	state  *apply.State
+	log    Log
+	mode   *mode.Mode
+	reader *query.Reader
+	host   *Host
+
+	// These parts last for the whole term.
+	ledger   ledger
+	clock    *clock.Clock
+	reads    reads
+	kinds    kinds
+	backups  backups
+	failures turns.Failures
+	// The others are replaced by each reset.
+	speculation
+
+	// resumeAt is the entry that ends mode.Resetting.
+	resumeAt uint64
+	// servedAt is the steady clock's time of the newest tick at which it served.
+	servedAt int64
+}
+
+// New returns the master of the current term. It serves once an entry of that term is committed.
+func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reader *query.Reader, host *Host) *Master {
+	m := &Master{env: env, state: state, log: log, mode: blocked, reader: reader, host: host, servedAt: env.Cfg.Steady()}
+	m.failures = turns.Failures{Tick: env.Cfg.Limits.Tick, QuarantineAfter: env.Cfg.Limits.PoisonAfter}
+	m.ledger = newLedger(env, log, state.Partitions())
+	m.clock = clock.New(env, state)
+	m.reads = reads{env: env, state: state, log: log, reader: reader, ledger: &m.ledger}
+	m.kinds = kinds{env: env, state: state, log: log, mode: blocked, programs: host.programs, ledger: &m.ledger, reads: &m.reads}
+	m.backups = backups{env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed}
+	m.speculate()
+	if env.Planted("early-exec") {
+		m.load()
+	}
+	reader.SetMaster(m)
+	return m
+}
+
+// End ends the term, and redirects all waiting callers.
+func (m *Master) End() {
+	m.mode.Set(mode.Ended, true)
+	m.noteEnded()
+	m.env.At("replica.stepDown")
+	m.env.ObserveEach(0, m.state.Count(), shared.EventSlave, m.state.Applied, "")
+	m.reset()
+	m.reader.SetMaster(nil)
+}
+
+// Result is a message with which work that a master started elsewhere returns to the loop. A result
+// whose speculation was dropped does nothing.
+type Result interface{ Deliver() }
+
+// Work starts what the requests and results since the last wake-up have prepared.
+func (m *Master) Work() {
+	m.runner.readStates()
+	m.Propose()
+}
+
+// Tick ends what has waited too long. StartWork follows it.
+func (m *Master) Tick() {
+	m.runner.checkSlowActors()
+	m.reads.ticked()
+	m.resume()
+	m.kinds.transferForKind()
+	m.openIfRestored()
+	m.backups.ticked()
+}
+
+// passivationTicks is the interval at which idle actors are checked: a second is exact enough for
+// timeouts of minutes.
+const passivationTicks = 20
+
+// StartWork starts the timers, retries and steps of index builds that are due in this tick.
+func (m *Master) StartWork() {
+	m.failing.Tick(m.mode.Allows(mode.StartWork))
+	if m.obstacle() == "" {
+		m.servedAt = m.env.Cfg.Steady()
+	}
+	if !m.mode.Allows(mode.StartWork) {
+		return
+	}
+	m.kinds.newer.ticked()
+	m.outbox.Tick()
+	if len(m.pipeline.queue) == 0 {
+		for i := range m.state.Count() {
+			m.recorder.indexes[i].ticked()
+		}
+	}
+	m.firing.ticked(m.clock.Now())
+	m.failing.Retry()
+	m.firing.fireReady()
+	if m.env.Tick%passivationTicks == 0 {
+		m.active.passivateExpired()
+	}
+}
+
+// Now returns the time of the group's partitions; false while the master is loading.
+func (m *Master) Now() (int64, bool) {
+	if m.mode.Is(mode.Loading) {
+		return 0, false
+	}
+	return m.clock.Now(), true
+}
+
+// PendingSends returns the undelivered sends of an actor.
+func (m *Master) PendingSends(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
+	return m.outbox.PendingOf(pt, id)
+}
+
+// IndexCache returns the cache of an index that the master maintains, or nil.
+func (m *Master) IndexCache(pt *apply.Partition, kind string, id uint64) *query.IndexCache {
+	for _, x := range m.recorder.indexes[pt.Offset].all {
+		if x.id == id && x.row.GetKind() == kind {
+			return &x.cache
+		}
+	}
+	return nil
+}

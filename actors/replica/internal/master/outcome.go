@@ -1,0 +1,150 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A client that stopped waiting can ask for the outcome of its request. If the request is
+// known, its answer is returned once it is committed. If it is running, the answer waits.
+// If it is unknown, it is fenced: an entry without a turn takes its number, so that it can
+// never run. The client gets its answer when that entry is committed.
+//
+// Why a fence is safe: the request and its fence have the same number in the same session
+// of the same partition, so one of them is first in the log. The master of a term has seen
+// everything before it: it runs no turn until all entries of earlier terms are applied, it
+// looks up a number before it runs the turn, and what an older master computes and does not
+// commit is void. If the fence comes first, the request is answered CODE_FENCED; if the
+// request comes first, it is found here.
+//
+// That memory can end in two ways. The client's own low-water mark may pass the number:
+// then the request is refused as already answered, and does not run either. Or the session
+// ends, at the earliest Limits.SessionTTL after the fence, which counts as a use of the
+// session. A duplicate of the request that is still in flight by then would run. There is
+// none: coordinators send a request only until its deadline, which
+// coordinator.Limits.TimeoutMax keeps far below that time, and a link without progress for
+// minutes is closed. Deduplication of requests relies on the same assumption.
+//
+// Conversely, a session may have ended before the outcome is requested: the request may
+// have run and been forgotten. A number after the first of its session shows that there was
+// a session; for the first one only the client knows how old the request is
+// (AskOutcome.age_ms). An unknown request that is older than a session's lifetime is not
+// fenced but reported as forgotten.
+
+// askOutcome answers with the outcome of a request, now or when it is committed.
+func (d *dedup) askOutcome(req *call.Request) {
+	if !d.tryOutcome(req) {
+		d.outcomes = append(d.outcomes, req)
+	}
+}
+
+// tryOutcomes answers the questions whose requests have ended. It is called whenever turns
+// may have ended or were committed, before anything new is proposed.
+func (d *dedup) tryOutcomes() {
+	waiting := d.outcomes
+	d.outcomes = nil
+	for _, req := range waiting {
+		d.askOutcome(req)
+	}
+}
+
+// dropOutcomes sends the waiting questions to another master.
+func (d *dedup) dropOutcomes() {
+	for _, req := range d.outcomes {
+		d.ledger.redirect(req)
+	}
+	d.outcomes = nil
+}
+
+// tryOutcome answers unless the request runs, or its end is not committed yet.
+func (d *dedup) tryOutcome(req *call.Request) bool {
+	ask := req.Call.GetQuestion().GetOutcome()
+	pt := d.ledger.partOf(req).Partition
+	id := d.sessions.knownID(pt, ask.GetRequest(), ask.GetKeyAlias())
+	s := d.sessions.get(pt, id.GetClient())
+	if a := knownAnswer(pt, s, id); a != nil {
+		if a.Batch == 0 {
+			d.sendOutcome(req, a)
+		}
+		return a.Batch == 0
+	}
+	if s.running.Get(id.GetSequence()) != nil {
+		d.env.Reached("an outcome was asked for while the request ran")
+		return false
+	}
+	unknown := s.Touched == 0 && !s.seen
+	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())
+	tooOld := ask.GetAgeMs() > uint64(d.env.Cfg.Limits.SessionTTL)/1e6
+	if passed || unknown && id.GetLowWater() > 1 || tooOld {
+		if unknown && s.running.Count == 0 {
+			delete(d.sessions.byID, sessionID{pt.Offset, s.Client}) // nothing to remember
+		}
+		// A master that was cut off may not know what its successor does.
+		d.reads.arriveQuestion(req, func() {
+			d.ledger.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}, d.state.Applied))
+		})
+		return true
+	}
+	if d.env.Planted("fence-forgotten") {
+		d.ledger.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED}, d.state.Applied))
+		return true
+	}
+	if s.full() {
+		d.ledger.answer(req, s.fullReply())
+		return true
+	}
+	d.fence(pt, s, id)
+	return false
+}
+
+// knownAnswer finds the answer to a request. The row of an expired session is kept for a
+// while and is still valid.
+func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) *apply.Answer {
+	if a := s.Answers.Get(id.GetSequence()); a != nil {
+		return a
+	}
+	if old := pt.StoredSession(s.Client); old != nil {
+		return old.Answers.Get(id.GetSequence())
+	}
+	return nil
+}
+
+// sendOutcome returns a committed outcome.
+func (d *dedup) sendOutcome(req *call.Request, a *apply.Answer) {
+	out := &messages.OutcomeOf{
+		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.Reply, ReplyDropped: a.Dropped, Index: a.Index, Method: a.Method,
+	}
+	switch {
+	case a.Fenced:
+		out.State = messages.OutcomeState_OUTCOME_STATE_FENCED
+	case a.Rejection != nil:
+		out.State, out.Rejection = messages.OutcomeState_OUTCOME_STATE_REJECTED, a.Rejection
+	}
+	d.ledger.answer(req, query.Encode(out, d.state.Applied))
+}
+
+// fence takes a request's number, so that the request can never run.
+func (d *dedup) fence(pt *apply.Partition, s *session, id *messages.RequestID) {
+	d.env.At("replica.fence")
+	d.env.ObserveAt(pt.Number, shared.EventFence, 0, "", "")
+	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.Offset}
+	b := d.pipeline.open
+	s.seen = true
+	a := s.Add(e, d.clock.SessionTime(), 0, d.env.Cfg.Limits.StoredReplyBytes)
+	a.Batch = b.number
+	b.answers = append(b.answers, a)
+	d.pipeline.addTurn(e)
+	b.bytes += turnOverhead
+	d.env.Wake()
+}
+
+// fencedReply answers a request that arrives after its fence.
+func fencedReply(a *apply.Answer) *messages.Reply {
+	return &messages.Reply{
+		Code: messages.Code_CODE_FENCED, Index: a.Index,
+		Message: "the request is fenced and never runs: its outcome was requested before it arrived; retry with a new number or key",
+	}
+}

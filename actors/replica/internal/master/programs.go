@@ -1,0 +1,81 @@
+package master
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
+)
+
+// programs compares the program of this node with those of the others.
+type programs struct{ node *shared.Node }
+
+// kindsOf are the kinds that another node serves; empty: unknown.
+func (p programs) kindsOf(node string) []string {
+	if p.node.Cfg.KindsOf == nil || node == p.node.Cfg.NodeID {
+		return nil
+	}
+	return p.node.Cfg.KindsOf(node)
+}
+
+// replies returns why a turn cannot ask for replies to its sends; nil: it can. Programs of
+// the first level would lose them.
+func (p programs) replies() *actors.Error {
+	table := p.node.Table()
+	switch {
+	case ring.Allows(table, ring.Level2):
+		return nil
+	case ring.Finalized(table) >= ring.Level2:
+		return &actors.Error{
+			Code: actors.CodeOverloaded, RetryAfter: 100 * time.Millisecond,
+			Message: "the nodes are preparing their stores for schedules and replies to sends (actors.ReplyTo); retry in a moment",
+		}
+	}
+	return &actors.Error{
+		Code:    actors.CodeFailed,
+		Message: "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo) need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
+	}
+}
+
+// versionOf is the version of a behavior on another node; 0: unknown.
+func (p programs) versionOf(node, kind string) uint64 {
+	if p.node.Cfg.VersionOf == nil {
+		return 0
+	}
+	return p.node.Cfg.VersionOf(node, kind)
+}
+
+// lacks reports whether another node lacks a kind of this one, or has an older version of it.
+func (p programs) lacks(node string, kinds []string, kind string) bool {
+	version := p.versionOf(node, kind)
+	return !actors.ReservedKind(kind) && (!slices.Contains(kinds, kind) || version > 0 && version < p.node.Cfg.Behaviors[kind].Version())
+}
+
+// servesMore reports whether a node has a kind or a version of it that this one lacks, and all
+// of its own.
+func (p programs) servesMore(node, kind string) bool {
+	kinds := p.kindsOf(node)
+	for own := range p.node.Cfg.Behaviors {
+		if p.lacks(node, kinds, own) {
+			return false
+		}
+	}
+	if b := p.node.Cfg.Behaviors[kind]; b != nil {
+		return p.versionOf(node, kind) > b.Version()
+	}
+	return slices.Contains(kinds, kind)
+}
+
+// nodesWith names the members that serve a kind.
+func (p programs) nodesWith(kind string) []string {
+	var names []string
+	for _, m := range p.node.Table().GetMembers() {
+		if slices.Contains(p.kindsOf(m.GetNodeId()), kind) {
+			names = append(names, m.GetName())
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,271 @@
+package master
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/cron"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// recorder adds the effects of turns to the open entry.
+type recorder struct {
+	env      *shared.Env
+	ledger   *ledger
+	clock    *clock.Clock
+	pipeline *pipeline
+	active   *activations
+	sets     *timers.Sets
+	outbox   *outbox.Outbox
+	// indexes and lastTask are by offset. lastTask is the newest ID of a task, speculation included.
+	indexes  []indexes
+	lastTask []uint64
+}
+
+// turnOverhead is more than a turn adds to its entry besides its key, state and payloads, in bytes.
+// The other constants in the estimates are such bounds too: an entry is closed by its estimated size,
+// and must never be larger than a link carries.
+const turnOverhead = 96
+
+// record adds the effects of a turn to the open entry. The reply waits for its commit.
+func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
+	e := &messages.Turn{
+		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
+		Reply: done.Reply, Rejection: done.Rejection,
+	}
+	rc.indexes[a.pt.Offset].record(a, done)
+	size := rc.recordState(a, done, e)
+	if !done.Deleted {
+		size += rc.recordBuckets(a, done, e)
+	}
+	if len(done.Timers) > 0 {
+		e.Timers = done.Timers
+		if t.Fired != nil && rc.env.Planted("timer-twice") {
+			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool { return c.GetName() == t.Fired.GetName() })
+		}
+		rc.plantScheduleDefects(t.Fired, e.GetTimers())
+		a.timers = rc.sets.Change(a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
+	}
+	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
+	reply.Version = a.version
+	if a.ID.Kind == actors.SubscriptionKind {
+		subscriptionChanged(rc.env, e)
+	}
+	if rc.env.WritesLevel2() {
+		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
+	}
+	rc.appendTurn(t, e, reply, size)
+}
+
+func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages.Turn) int {
+	b := rc.pipeline.open
+	switch {
+	case done.Deleted:
+		e.State = &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}
+		a.version, a.state = 0, nil
+		rc.active.unwrittenBuckets(a.ID).Clear(&b.index)
+	case writesState(a, done):
+		a.version++
+		e.Version = a.version
+		e.State = rows.StateChange(a.state, done.State)
+		a.state = done.State
+		rc.warnLargeState(a)
+	default:
+		return 0
+	}
+	rc.active.live.record(a, b)
+	if d := e.GetState().GetDelta(); d != nil {
+		return len(d.GetMiddle())
+	}
+	return len(done.State)
+}
+
+// writesState reports whether a turn writes its actor's row. An actor with buckets or timers
+// has a row too, so that lists show it. So has one with tasks, if an older version must not run them.
+func writesState(a *activation, done *actors.Effects) bool {
+	return done.Changed || a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
+}
+
+// warnLargeState warns once of a large state.
+func (rc *recorder) warnLargeState(a *activation) {
+	if len(a.state) < actors.StateBytesWarn || a.warned {
+		return
+	}
+	a.warned = true
+	rc.env.Logger.Warn("large actor state; move growing data to buckets",
+		"actor", a.ID.String(), "bytes", len(a.state))
+}
+
+func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messages.Turn) int {
+	if len(done.Buckets) == 0 {
+		return 0
+	}
+	e.Buckets = done.Buckets
+	rc.active.unwrittenBuckets(a.ID).Add(e.GetBuckets(), &rc.pipeline.open.index)
+	size := 0
+	for _, w := range e.GetBuckets() {
+		size += len(w.GetKey()) + len(w.GetValue()) + 32
+	}
+	return size
+}
+
+// recordEnd ends a send, timer or task without a turn.
+func (rc *recorder) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) {
+	e := &messages.Turn{Kind: id.Kind, Key: id.Key, Rejection: why}
+	rc.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}, 0)
+	rc.env.Wake()
+}
+
+// appendTurn numbers the sends and tasks of a turn, adds its cause and its answer, and puts all
+// of it into the open entry.
+func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply, size int) {
+	b := rc.pipeline.open
+	e.Offset = t.pt.Offset
+	if cause := t.req.Call.GetCause(); cause != nil {
+		size += rc.recordCause(e, cause)
+	}
+	if len(e.GetSends()) > 0 {
+		rc.outbox.Number(t.pt.Offset, e.GetSends())
+		if rc.env.Planted("send-ungated") {
+			rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}})
+		}
+	}
+	for _, task := range e.GetWorks() {
+		rc.lastTask[e.GetOffset()]++
+		task.Id = rc.lastTask[e.GetOffset()]
+	}
+	if t.req.Span != nil {
+		size += rc.traceEffects(t, e)
+	}
+	if t.session != nil {
+		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest
+		if t.Delivery == nil { // a repeated send has the same bytes
+			if content := t.content(); content != t.digest {
+				e.Content = content
+			}
+		}
+		s := t.session
+		t.leaveSession()
+		stored := s.Add(e, rc.clock.SessionTime(), 0, rc.env.Cfg.Limits.StoredReplyBytes)
+		stored.Batch = b.number
+		b.answers = append(b.answers, stored)
+	}
+	rc.pipeline.addTurn(e)
+	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + moreBytes(e)
+	b.more, b.urgent = b.more || apply.HasMore(e), b.urgent || !t.slow
+	if rc.env.Planted("ungated-reply") {
+		rc.ledger.answer(t.req, reply)
+	} else {
+		b.replies = append(b.replies, gated{t.req, reply})
+	}
+	for _, again := range t.again {
+		b.replies = append(b.replies, gated{again, cloneReply(reply)})
+	}
+	if b.bytes > rc.env.Cfg.Limits.EntryBytes {
+		rc.env.Reached("an entry was full")
+		rc.pipeline.closeOpen()
+	}
+}
+
+// recordCause records the cause of the turn. The receiver of a send sends its reply, or after
+// a rejection the compensation, in the same entry.
+func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
+	e.Cause = cause
+	d := cause.GetDelivery()
+	if d == nil {
+		return 32
+	}
+	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
+		e.Sends = append(e.Sends, answerTo(d, c.GetMethod(), c.GetPayload()))
+	}
+	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !rc.env.Planted("reply-lost") {
+		// The reply moves into the send: it would be in the entry twice, and only the sender reads it.
+		e.Sends, e.Reply = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply())), nil
+	}
+	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(), GiveUp: d.GetGiveUp(),
+	}}}
+	return len(d.GetFromKey()) + len(d.GetGiveUp()) + 48
+}
+
+// answerTo is a send back to the sender of a delivery.
+func answerTo(d *messages.Delivery, method string, payload []byte) *messages.Send {
+	return &messages.Send{Kind: d.GetFromKind(), Key: d.GetFromKey(), Method: method, Payload: payload, CorrelationId: d.GetCorrelationId()}
+}
+
+// moreBytes estimates what the rarer effects of a turn add to its entry.
+func moreBytes(e *messages.Turn) int {
+	n := 0
+	for _, s := range e.GetSends() {
+		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + 64
+	}
+	for _, t := range e.GetTimers() {
+		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + len(t.GetTimer().GetCron()) + len(t.GetTimer().GetZone()) + 64
+	}
+	for _, v := range e.GetEvents() {
+		n += len(v.GetType()) + len(v.GetPayload()) + 48
+	}
+	for _, w := range e.GetWorks() {
+		n += proto.Size(w)
+	}
+	return n
+}
+
+// traceEffects makes a turn the caller of its sends, timers and tasks. It returns how many
+// bytes that adds.
+func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
+	if len(e.GetSends())+len(e.GetTimers())+len(e.GetWorks()) == 0 || !rc.env.WritesLevel2() {
+		return 0
+	}
+	trace := t.req.Span.Context()
+	if trace.Hops++; trace.GetHops() > hopsMax {
+		return 0
+	}
+	n := len(e.GetSends()) + len(e.GetWorks())
+	for _, s := range e.GetSends() {
+		s.Trace = trace
+	}
+	for _, w := range e.GetWorks() {
+		w.Trace = trace
+	}
+	for _, c := range e.GetTimers() {
+		// Of a periodic timer, only the first firing belongs to the trace.
+		if c.GetTimer() != nil && c.GetName() != t.Fired.GetName() {
+			c.Trace = trace
+			n++
+		}
+	}
+	return n * proto.Size(trace)
+}
+
+// hopsMax ends a trace after so many sends, timers and tasks, one caused by the other. Actors
+// that keep sending would otherwise be traced forever.
+const hopsMax = 64
+
+// plantScheduleDefects spoils the renewal of a schedule, if a simulation asks for that.
+func (rc *recorder) plantScheduleDefects(fired *messages.Fired, changes []*messages.TimerChange) {
+	for _, c := range changes {
+		timer := c.GetTimer()
+		if timer.GetCron() == "" || c.GetName() != fired.GetName() {
+			continue
+		}
+		if rc.env.Planted("schedule-zone-lost") {
+			timer.Zone = "UTC"
+		}
+		if rc.env.Planted("missed-runs-dropped") {
+			if schedule, err := cron.Parse(timer.GetCron(), timer.GetZone()); err == nil {
+				timer.Due = schedule.Next(time.Unix(0, rc.clock.Now())).UnixNano()
+			}
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package master
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// blockedAfter is how long a master may refuse or delay all calls before it reports that.
+	// Transfers, splits and the pauses of backups are shorter.
+	blockedAfter = 3 * time.Second
+	// overdueAfter is how long a due timer or a send may wait before it is reported.
+	overdueAfter = 30 * time.Second
+)
+
+// obstacle is why the master does not serve calls at this moment; empty: it does.
+func (m *Master) obstacle() string {
+	switch {
+	case m.mode.Is(mode.Isolated):
+		return "its master does not reach a majority"
+	case m.mode.Is(mode.Loading) || m.mode.Is(mode.Resetting):
+		return "its master has not applied the log"
+	case !m.mode.Allows(mode.StartWork):
+		return "its master is paused for a transfer, a split or a backup"
+	case len(m.pipeline.inFlight) > 0 && m.env.Cfg.Steady()-m.pipeline.inFlight[0].began > int64(time.Second):
+		return "its master can't commit: a majority of its disks or links is slow"
+	}
+	return ""
+}
+
+// blocked is why the master has not served calls for a while; empty: it has.
+func (m *Master) blocked() string {
+	switch {
+	case m.mode.Is(mode.Restoring) || m.state.WaitsForRestore() != "":
+		return "a restore is not complete"
+	case m.env.Cfg.Steady()-m.servedAt > int64(blockedAfter):
+		return m.obstacle()
+	}
+	return ""
+}
+
+// backlog counts what needs an operator; nil if nothing does.
+func (m *Master) backlog() *messages.Backlog {
+	b := &messages.Backlog{Newer: m.kinds.newer.report()}
+	failed, overdue, stalled := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	counts := map[messages.WorkType]*uint64{
+		messages.WorkType_WORK_TYPE_TIMER: &b.FailingTimers,
+		messages.WorkType_WORK_TYPE_SEND:  &b.FailingSends,
+		messages.WorkType_WORK_TYPE_TASK:  &b.FailingTasks,
+	}
+	for w := range m.failing.Reported {
+		*counts[w.GetType()]++
+		failed[w.GetKind()] = true
+	}
+	old := m.env.Tick - min(m.env.Tick, uint64(overdueAfter/m.env.Cfg.Limits.Tick))
+	for d := range m.firing.queue.AllDue() {
+		if d.Since < old {
+			b.OverdueTimers++
+			overdue[d.Actor.Kind] = true
+		}
+	}
+	for s := range m.outbox.QueuedBefore(old) {
+		b.StalledSends++
+		stalled[s.GetKind()] = true
+	}
+	if len(failed)+len(overdue)+len(stalled)+len(b.GetNewer()) == 0 {
+		return nil
+	}
+	b.FailingKinds, b.OverdueKinds = slices.Sorted(maps.Keys(failed)), slices.Sorted(maps.Keys(overdue))
+	b.StalledKinds = slices.Sorted(maps.Keys(stalled))
+	return b
+}
+
+// Report adds what only the master knows to a replica's report, and to the figures in it.
+func (m *Master) Report(rep *messages.ReplicaReport) {
+	rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(m.env.Tick, m.active.backoffOf), m.blocked(), m.backlog()
+	rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.pool.Len()), uint64(m.outbox.Count()), uint64(len(m.tasks.open))
+	for _, part := range m.ledger.parts[:m.state.Count()] {
+		rep.Turns += part.turns
+		rep.Reads += part.queries
+	}
+	if len(rep.GetFigures()) == 0 {
+		return
+	}
+	for i, f := range rep.GetFigures() {
+		f.LiveActors, f.Turns, f.Reads = m.active.counts[i], m.ledger.parts[i].turns, m.ledger.parts[i].queries
+	}
+	m.outbox.CountByPartition(rep.GetFigures())
+	for id := range m.tasks.open {
+		if m.state.Serves(id.offset) {
+			rep.Figures[id.offset].WorksOpen++
+		}
+	}
+}
+
+// idleWindow is how far away the next timer must be for a master to be idle. An idle node gets its
+// ticks late, by up to a third of that.
+const idleWindow = int64(time.Second)
+
+// Idle reports whether the master has nothing to do soon.
+func (m *Master) Idle() bool {
+	switch p, rs := m.pipeline, &m.reads; {
+	case m.kinds.newer.counting(), !m.failing.Idle():
+		return false
+	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue)+len(m.tasks.open) > 0:
+		return false
+	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed) > 0:
+		return false
+	}
+	return m.firing.queue.IdleFor(idleWindow, m.clock.Now) && m.outbox.Idle()
+}

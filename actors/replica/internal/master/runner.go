@@ -1,0 +1,354 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// runner runs the queued turns of activations, a batch at a time, and takes their results.
+type runner struct {
+	env      *shared.Env
+	log      Log
+	mode     *mode.Mode
+	reader   *query.Reader
+	host     *Host
+	ledger   *ledger
+	clock    *clock.Clock
+	reads    *reads
+	kinds    *kinds
+	failures *turns.Failures
+	pipeline *pipeline
+	active   *activations
+	sets     *timers.Sets
+	recorder *recorder
+
+	stateReads stateReads
+	// closed: its speculation was dropped, and its requests were answered.
+	closed bool
+}
+
+// turnRun is a batch of turns on its way to an activation and back.
+type turnRun struct {
+	turns.Batch
+	act      *activation
+	runner   *runner
+	requests []*turn // in the order of Batch.Turns
+	// taken counts the turns whose results the master took while the batch still ran.
+	taken int
+}
+
+// Deliver implements Result.
+func (run *turnRun) Deliver() {
+	env := run.runner.env // finished reuses the batch
+	run.runner.finished(run)
+	env.Wake()
+}
+
+// enqueue queues a turn at its actor, which it activates if necessary.
+func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
+	a := rn.active.get(t.pt, id, b)
+	a.queue = append(a.queue, t)
+	rn.start(a)
+}
+
+// batchTurnsMax limits the turns of a batch, because a slow actor returns most of them unrun.
+const batchTurnsMax = 256
+
+// start sends the queued turns to the activation, if it is free.
+func (rn *runner) start(a *activation) {
+	if a.running != nil || len(a.queue) == 0 {
+		return
+	}
+	if left := a.backoff.Left(rn.env.Tick); left > 0 {
+		if rn.refuseBackingOff(a, left); len(a.queue) == 0 {
+			rn.active.idle(a)
+			return
+		}
+	}
+	if !a.warm && rn.awaitsState(a) {
+		return
+	}
+	run := rn.host.spareRuns.get()
+	run.act, run.runner = a, rn
+	run.Now, run.Seed = time.Unix(0, rn.clock.Now()), rn.env.Cfg.Rand.Uint64()
+	if !a.warm {
+		rn.warm(a, run)
+	}
+	run.requests, a.queue = a.queue, nil
+	if len(run.requests) > batchTurnsMax {
+		run.requests, a.queue = slices.Clip(run.requests[:batchTurnsMax]), run.requests[batchTurnsMax:]
+	}
+	rn.resolveTimers(a, run)
+	if len(run.requests) == 0 {
+		a.warm = a.warm && run.Start == nil // its start was not sent
+		rn.next(a)
+		return
+	}
+	run.Make(len(run.requests))
+	for i, t := range run.requests {
+		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
+	}
+	a.running = run
+	rn.active.pool.Start(a, rn.env.Tick)
+	rn.host.Turns.Run(&a.Activation, run, rn.env.PID)
+}
+
+// resolveTimers looks up the methods of the timers in a batch. Timers that are no longer
+// set are answered here.
+func (rn *runner) resolveTimers(a *activation, run *turnRun) {
+	run.requests = slices.DeleteFunc(run.requests, func(t *turn) bool {
+		if t.Fired == nil || t.Method != nil {
+			return false
+		}
+		change := timers.Find(a.timers, t.Fired)
+		timer := change.GetTimer()
+		if timer == nil {
+			rn.env.Reached("a timer was changed just before it fired")
+			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
+			return true
+		}
+		method, ok := a.Behavior.Method(timer.GetMethod())
+		if !ok && !t.Fired.GetGiveUp() {
+			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
+				"%s has no method %q, which its timer %q calls", a.ID.Kind, timer.GetMethod(), t.Fired.GetName())})
+			return true
+		}
+		t.Method, t.Payload = method, timer.GetPayload()
+		if trace := change.GetTrace(); trace != nil && t.req.Span == nil {
+			t.req.Call.Method, t.req.Call.Trace = timer.GetMethod(), trace
+			rn.env.Trace(t.req)
+		}
+		return false
+	})
+}
+
+// finished takes the results of a batch that has returned.
+func (rn *runner) finished(run *turnRun) {
+	a := run.act
+	rn.env.At("replica.turnsDone")
+	if rn.closed || a.running != run {
+		rn.env.Reached("turns ended after their mastership")
+		return
+	}
+	a.running = nil
+	rn.active.pool.End(a)
+	if run.Detached {
+		rn.slowTurn(a, run)
+	}
+	if run.Detached || run.NotActivated {
+		rn.active.release(a)
+	}
+	if rn.env.Planted("turns-reordered") {
+		slices.Reverse(run.requests[run.taken:])
+		slices.Reverse(run.Turns[run.taken:])
+	}
+	var unrun, failed []*turn
+	for i := run.taken; i < len(run.requests); i++ {
+		t, done := run.requests[i], &run.Turns[i]
+		switch {
+		case !done.Ran:
+			unrun = append(unrun, t)
+		case done.Panic != nil:
+			rn.panicked(a, t, done.Panic)
+			failed = append(failed, t)
+		default:
+			rn.takeResult(run, i)
+			if done.Err != nil {
+				failed = append(failed, t)
+			}
+		}
+	}
+	if len(unrun) > 0 {
+		a.requeue(unrun)
+	}
+	for _, t := range failed {
+		if t.Delivery != nil {
+			rn.delayFrom(a, t.From())
+		}
+	}
+	if a.Started < rn.env.Tick && len(a.queue) > 0 {
+		rn.freeQueries(a)
+	}
+	if !run.Detached { // the watchdog may still read that one
+		rn.host.spareRuns.put(run)
+	}
+	rn.next(a)
+}
+
+// takeResult takes the result of a turn whose handler returned.
+func (rn *runner) takeResult(run *turnRun, i int) {
+	t, done := run.requests[i], &run.Turns[i]
+	t.slow = run.OnWorker
+	rn.recordResult(run.act, t, done)
+	if !t.Query() && done.Err == nil && rn.env.Planted("turns-repeated") {
+		rn.recorder.record(run.act, t, &done.Effects, &messages.Reply{})
+	}
+}
+
+// requeue puts turns that did not run back at the head of the queue.
+func (a *activation) requeue(unrun []*turn) {
+	for _, t := range unrun {
+		if t.Fired != nil {
+			t.Method, t.Payload = nil, nil // the timer is looked up again
+		}
+	}
+	a.queue = append(unrun, a.queue...)
+}
+
+// next runs what is queued at a free activation.
+func (rn *runner) next(a *activation) {
+	if len(a.queue) > 0 {
+		rn.start(a)
+	} else {
+		rn.active.idle(a)
+	}
+}
+
+// recordResult records the effects of a command. Queries and errors change nothing; reads holds
+// their replies.
+func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
+	if rn.env.Observed() {
+		rn.env.ObserveAt(a.pt.Number, shared.EventTurn, 0, a.ID.String(), t.Name())
+	}
+	if t.req.Span != nil {
+		t.req.Span.Phase(waitAfter(t, done))
+	}
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Effects.Reply}
+	if done.Effects.Rejection != nil {
+		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, done.Effects.Rejection
+	}
+	if done.Err != nil {
+		reply = actors.ToReply(done.Err)
+	}
+	if t.read != nil {
+		rn.reads.executed(t.read, gated{t.req, reply})
+		return
+	}
+	switch {
+	case done.Err != nil:
+		rn.refused(t, reply)
+	case done.Effects.Stale:
+		rn.ledger.abandon(t, reply) // the timer was no longer set: nothing happened
+	default:
+		t.took = done.Took
+		rn.recorder.record(a, t, &done.Effects, reply)
+	}
+}
+
+// refused answers a failed send, timer or task. An uncommitted state may have caused the
+// failure, so the answer waits for its commit.
+func (rn *runner) refused(t *turn, reply *messages.Reply) {
+	if t.req.Call.GetCause() == nil {
+		rn.reads.conclude(t, reply)
+		return
+	}
+	t.leaveSession()
+	b := rn.pipeline.newest[t.pt.Offset]
+	for _, req := range append([]*call.Request{t.req}, t.again...) {
+		g := gated{req, cloneReply(reply)}
+		if b == nil {
+			rn.ledger.answer(g.req, g.reply)
+		} else {
+			b.replies = append(b.replies, g)
+		}
+	}
+}
+
+// warm makes a batch activate its actor from the newest recorded state. It answers the queued
+// turns that can't run.
+func (rn *runner) warm(a *activation, run *turnRun) {
+	row, err := rn.takeState(a)
+	if err == nil {
+		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+	}
+	if err != nil {
+		for _, t := range a.queue {
+			rn.reads.conclude(t, actors.ToReply(rows.ReadError(err)))
+		}
+		a.queue = nil
+		return
+	}
+	a.state, a.version = row.GetState(), row.GetVersion()
+	run.Start = &turns.Start{
+		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
+		Buckets:    &a.buckets,
+		Unreadable: row.GetBehaviorVersion() > a.Behavior.Version(),
+	}
+	a.warm = true
+	if run.Start.Unreadable {
+		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+			refused := t.NeedsState()
+			if refused {
+				rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
+			}
+			return refused
+		})
+	}
+}
+
+// turnTicks is how long a turn of an actor may take.
+func (rn *runner) turnTicks(a *activation) uint64 {
+	limits := &rn.env.Cfg.Limits
+	return turns.LimitTicks(a.Behavior, limits.Tick, limits.TurnTicks)
+}
+
+// turnTime is turnTicks as a duration, for messages.
+func (rn *runner) turnTime(a *activation) time.Duration {
+	return time.Duration(rn.turnTicks(a)) * rn.env.Cfg.Limits.Tick
+}
+
+// delayFrom returns the queued sends of one actor behind one that failed: they are
+// delivered again, in order.
+func (rn *runner) delayFrom(a *activation, from actors.ActorID) {
+	kept := a.queue[:0]
+	for _, t := range a.queue {
+		if d := t.Delivery; d != nil && d.GetFromKind() == from.Kind && d.GetFromKey() == from.Key {
+			rn.ledger.abandon(t, turns.TooEarly(d.GetAfter()))
+			continue
+		}
+		kept = append(kept, t)
+	}
+	clear(a.queue[len(kept):])
+	a.queue = kept
+}
+
+// refuseForSpace refuses a turn that may add data to a full disk. Sends, timers and task
+// results are retried, unless an operator discards them. The engine's own actors keep running,
+// so that nodes can be added.
+func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
+	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil || actors.ReservedKind(id.Kind) {
+		return nil
+	}
+	why := rn.log.NoSpace()
+	if why == "" {
+		return nil
+	}
+	rn.env.Reached("a write was refused for a full disk")
+	return &messages.Reply{
+		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: fullRetryMs,
+		Message: "the command did not run: " + why + "; free space there or delete actors, then retry",
+	}
+}
+
+// fullRetryMs is how long callers and timers wait before they try a full disk again.
+const fullRetryMs = 1000
+
+// waitAfter names what a reply waits for after its handler.
+func waitAfter(t *turn, done *turns.Turn) string {
+	if t.Query() || done.Err != nil {
+		return "confirm master"
+	}
+	return "commit"
+}

@@ -1,0 +1,110 @@
+package master
+
+import (
+	"fmt"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// sessions has the sessions that the master has used, with their uncommitted answers.
+type sessions struct {
+	env   *shared.Env
+	state *apply.State
+	clock *clock.Clock
+	byID  map[sessionID]*session
+}
+
+// session is a client's session on the master: its answers, committed or not, and its pending
+// requests.
+type session struct {
+	apply.Session
+	// seen is set once this master has admitted a request of the session.
+	seen    bool
+	running apply.Numbered[turn]
+}
+
+// full reports whether a session has as many answers and pending requests as it may.
+func (s *session) full() bool { return s.Answers.Count+s.running.Count >= apply.SessionAnswers }
+
+// fullReply refuses a request of a full session.
+func (s *session) fullReply() *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
+		"the session has too many unconfirmed answers (%d); the request did not run; raise low_water with each request, or start a new session",
+		s.Answers.Count+s.running.Count)}
+}
+
+// sessionID identifies a session in a group. Clients number their requests per partition.
+type sessionID struct {
+	offset uint32
+	client string
+}
+
+// get returns the session of a client, which may be new.
+func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
+	offset := pt.Offset
+	if ss.env.Planted("session-shared") {
+		offset = 0
+	}
+	s := ss.byID[sessionID{offset, string(client)}]
+	if s == nil {
+		stored := pt.StoredSession(string(client))
+		if stored == nil || !rows.IsSendSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
+			stored = apply.NewSession(string(client))
+		}
+		s = &session{Session: *stored}
+		ss.byID[sessionID{offset, s.Client}] = s
+	}
+	return s
+}
+
+// sessionsMax limits the sessions of a partition in memory, besides those that must stay.
+const sessionsMax = 4096
+
+// groupSessionsMax limits them for a whole group, which may have hundreds of partitions.
+const groupSessionsMax = 16 * sessionsMax
+
+// forget drops sessions that can be read from the store again.
+func (ss *sessions) forget(index uint64) {
+	if len(ss.byID) <= min(ss.state.ForAll(sessionsMax), groupSessionsMax) {
+		return
+	}
+	for client, s := range ss.byID {
+		newest := uint64(0)
+		for _, a := range s.Answers.All {
+			if a.Batch != 0 {
+				newest = index + 1
+			}
+			newest = max(newest, a.Index)
+		}
+		if s.running.Count == 0 && newest <= index && newest > 0 {
+			delete(ss.byID, client)
+		}
+	}
+}
+
+// knownID returns the ID under which a partition knows a request: id, or that of the other
+// spelling of its idempotency key. A new request keeps id, so a master that ignores aliases still
+// recognizes its retries.
+func (ss *sessions) knownID(pt *apply.Partition, id *messages.RequestID, alias []byte) *messages.RequestID {
+	if len(alias) == 0 || id.GetSequence() != 0 || !ss.keyUsed(pt, alias) || ss.keyUsed(pt, id.GetClient()) {
+		return id
+	}
+	return &messages.RequestID{Client: alias}
+}
+
+// keyUsed reports whether a key has an answer or a running request. Unlike get, it keeps
+// nothing in memory for an unused key.
+func (ss *sessions) keyUsed(pt *apply.Partition, key []byte) bool {
+	if rows.IsSendSession(string(key)) {
+		return false
+	}
+	if ss.byID[sessionID{pt.Offset, string(key)}] == nil && pt.StoredSession(string(key)) == nil {
+		return false
+	}
+	s := ss.get(pt, key)
+	return s.Answers.Get(0) != nil || s.running.Get(0) != nil
+}

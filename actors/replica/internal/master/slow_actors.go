@@ -1,0 +1,97 @@
+package master
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A slow or busy actor delays only its own commands. A batch that still runs at a tick ends
+// after its current turn, so replies, workers and the time limit are shared out turn by turn.
+
+// checkSlowActors handles the batches that still run at a tick.
+func (rn *runner) checkSlowActors() {
+	asOne := rn.env.Planted("queue-timed-as-one")
+	for _, a := range slices.Clone(rn.active.pool.Running()) {
+		run := a.running
+		ran := a.Ran(&run.Batch, rn.env.Tick)
+		switch {
+		case asOne && run.Begun():
+			ran = rn.env.Tick - a.Started
+		case run.Begun():
+			run.Yield()
+			rn.takeFinished(run)
+		}
+		if ran > rn.turnTicks(a) {
+			rn.abortTurn(a)
+		} else if rn.slow(a) {
+			rn.freeQueries(a)
+		}
+	}
+}
+
+// takeFinished takes the results that a running batch has so far. A failed send stays for
+// finished, which holds back the sends behind it.
+func (rn *runner) takeFinished(run *turnRun) {
+	for end := run.Current(); run.taken < end && rn.mode.Allows(mode.Record); run.taken++ {
+		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
+			return
+		}
+		rn.env.Reached("a turn was answered while its batch ran")
+		rn.takeResult(run, run.taken)
+	}
+}
+
+// returnTurns sends the unfinished turns of all busy actors to the next master. Handlers change
+// nothing outside their batch, so those that still run have no effect.
+func (rn *runner) returnTurns() {
+	for _, a := range slices.Clone(rn.active.pool.Running()) {
+		rn.env.Reached("a busy actor returned its turns")
+		rn.takeFinished(a.running)
+		rn.active.pool.End(a)
+		rn.active.release(a)
+		for _, t := range a.queue {
+			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER})
+		}
+		a.queue = nil
+		rn.active.idle(a)
+	}
+}
+
+// queuedAtOthers counts the requests that wait for the other busy actors of a partition.
+func (rn *runner) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
+	n := 0
+	for _, a := range rn.active.pool.Running() {
+		if a.pt == pt && a.ID != id && len(a.queue) > batchTurnsMax {
+			n += len(a.queue)
+		}
+	}
+	return n
+}
+
+// slow reports whether an activation runs a batch that began in an earlier tick.
+func (rn *runner) slow(a *activation) bool {
+	return a != nil && a.running != nil && a.Started < rn.env.Tick
+}
+
+// queryCommitted answers a query without waiting for the slow turn of its actor.
+func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
+	rn.ledger.finished(req)
+	rn.reader.Query(req, method)
+}
+
+// freeQueries takes the queries out of the queue of a slow actor.
+func (rn *runner) freeQueries(a *activation) {
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		if !t.Query() {
+			return false
+		}
+		t.read.answered = true
+		rn.queryCommitted(t.req, t.Method)
+		return true
+	})
+}

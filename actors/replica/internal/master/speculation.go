@@ -1,0 +1,115 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// speculation has the parts of a master that may depend on uncommitted turns. Each part uses only
+// those above it.
+type speculation struct {
+	pipeline *pipeline
+	sessions *sessions
+	dedup    *dedup
+	active   *activations
+	sets     *timers.Sets
+	failing  *failing.List
+	outbox   *outbox.Outbox
+	recorder *recorder
+	runner   *runner
+	firing   *firing
+	tasks    *tasks
+}
+
+// speculate creates those parts, empty.
+func (m *Master) speculate() {
+	env, state, ledger, s := m.env, m.state, &m.ledger, &m.speculation
+	lastTask := make([]uint64, len(ledger.parts))
+	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
+	m.reads.pipeline = s.pipeline
+	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}
+	s.dedup = &dedup{env: env, state: state, ledger: ledger, clock: m.clock, reads: &m.reads, pipeline: s.pipeline, sessions: s.sessions}
+	s.active = newActivations(env, state, m.host, ledger)
+	s.sets = timers.NewSets(env)
+	s.failing = failing.NewList(env, state, ledger.answer)
+	s.outbox = outbox.New(env, state, s.failing)
+	s.recorder = &recorder{
+		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets, outbox: s.outbox, lastTask: lastTask,
+	}
+	for _, part := range ledger.parts {
+		s.recorder.indexes = append(s.recorder.indexes, indexes{
+			env: env, state: state, log: m.log, groups: m.host.groups, pipeline: s.pipeline, live: &s.active.live, pt: part.Partition,
+		})
+	}
+	s.runner = &runner{
+		env: env, log: m.log, mode: m.mode, reader: m.reader, host: m.host, ledger: ledger, clock: m.clock, reads: &m.reads, kinds: &m.kinds,
+		failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets, recorder: s.recorder,
+	}
+	s.firing = &firing{
+		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
+		recorder: s.recorder, runner: s.runner, queue: timers.NewQueue(env, state),
+	}
+	s.tasks = &tasks{
+		env: env, ledger: ledger, kinds: &m.kinds, failing: s.failing, recorder: s.recorder, runner: s.runner,
+		lastID: lastTask, open: map[taskID]*task{},
+	}
+}
+
+// reset drops all speculation. Requests whose effects were never proposed did not run; only
+// the log shows the outcome of the others.
+func (m *Master) reset() {
+	m.runner.closed = true
+	m.outbox.Close()
+	m.backups.drop()
+	m.active.dropAll()
+	for _, b := range m.pipeline.all() {
+		code := messages.Code_CODE_NOT_MASTER
+		if b.index != 0 {
+			code = messages.Code_CODE_OUTCOME_UNKNOWN
+			m.host.Rounds.Dropped(len(b.entry.GetTurns()))
+		}
+		for _, g := range b.replies {
+			m.ledger.answer(g.req, &messages.Reply{Code: code, MasterNode: m.ledger.masterElsewhere()})
+		}
+	}
+	m.reads.reset()
+	m.dedup.dropOutcomes()
+	m.failing.DropOperations(m.ledger.redirect)
+	m.tasks.running.Stop()
+	live := m.active.live
+	if m.speculate(); m.env.Planted("keep-speculation") {
+		m.active.live = live
+	}
+}
+
+// resetUntil drops all speculation, and lets no turn run until an entry is applied.
+func (m *Master) resetUntil(index uint64) {
+	m.reset()
+	m.resumeAt = index
+	m.mode.Set(mode.Resetting, true)
+}
+
+// resume ends that wait once the entry is applied.
+func (m *Master) resume() {
+	if m.mode.Is(mode.Resetting) && m.state.Applied >= m.resumeAt {
+		m.mode.Set(mode.Resetting, false)
+		m.env.Reached("a refused proposal was got over")
+		m.load()
+	}
+}
+
+// noteEnded records what was pending when a mastership ended.
+func (m *Master) noteEnded() {
+	p, waiting := m.pipeline, 0
+	for _, b := range p.inFlight {
+		waiting += len(b.replies)
+	}
+	m.env.ReachedIf(len(p.queue)+len(p.open.entry.GetTurns()) > 0, "a mastership ended with effects that were not proposed")
+	m.env.ReachedIf(len(p.inFlight) > 0, "a mastership ended with pending proposals")
+	m.env.ReachedIf(waiting > 0, "a mastership ended with replies behind the gate")
+	m.env.ReachedIf(len(m.reads.asked)+len(m.reads.arrived) > 0, "a mastership ended with queries to confirm")
+	m.env.ReachedIf(len(m.active.pool.Running()) > 0, "a mastership ended with turns that ran")
+}

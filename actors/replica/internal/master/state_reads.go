@@ -1,0 +1,100 @@
+package master
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// stateReads reads the stored states of inactive actors in the background. On the loop, hundreds
+// of reads from a cold disk would delay heartbeats until the master is replaced.
+//
+// A result can't be outdated: a read starts only if the store has the actor's newest state, and
+// the actor runs no turn until it ends.
+type stateReads struct {
+	waiting []*stateRead
+	// running counts the batches in the background.
+	running int
+}
+
+// stateRead is the read of one actor's row.
+type stateRead struct {
+	act *activation
+	id  actors.ActorID
+	key []byte
+	// row and err belong to the background until the loop sets done.
+	row  *messages.ActorRow
+	err  error
+	done bool
+}
+
+// statesRead returns a batch of reads to its replica.
+type statesRead struct {
+	runner *runner
+	reads  []*stateRead
+}
+
+const (
+	// statesPerBatch states share the cost of a goroutine and of a pass of the loop.
+	statesPerBatch = 64
+	// stateBatchesMax limits the threads that wait for the disk, per group.
+	stateBatchesMax = 8
+)
+
+// awaitsState reports whether an inactive actor has to wait for its state, and requests it.
+// A lone request reads on the loop, which is faster.
+func (rn *runner) awaitsState(a *activation) bool {
+	if a.stored != nil {
+		return !a.stored.done
+	}
+	if rn.env.Cfg.Background == nil || rn.ledger.pending <= 1 || rn.active.live.get(a.ID) != nil {
+		return false
+	}
+	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.Space, a.ID)}
+	rn.stateReads.waiting = append(rn.stateReads.waiting, a.stored)
+	rn.env.Wake()
+	return true
+}
+
+// takeState returns the state to activate an actor from.
+func (rn *runner) takeState(a *activation) (*messages.ActorRow, error) {
+	if read := a.stored; read != nil {
+		a.stored = nil
+		return read.row, read.err
+	}
+	return rn.active.actorRow(a.pt, a.ID)
+}
+
+// readStates starts the waiting reads.
+func (rn *runner) readStates() {
+	s, cfg, replica := &rn.stateReads, &rn.env.Cfg, rn.env.PID
+	for ; len(s.waiting) > 0 && s.running < stateBatchesMax; s.running++ {
+		n := min(len(s.waiting), statesPerBatch)
+		batch := &statesRead{runner: rn, reads: slices.Clone(s.waiting[:n])}
+		s.waiting = slices.Delete(s.waiting, 0, n)
+		cfg.Background(func() {
+			for _, read := range batch.reads {
+				read.row, read.err = apply.ReadActorRow(cfg.Store, read.key, read.id)
+			}
+			cfg.System.Root.Send(replica, batch)
+		})
+	}
+}
+
+// Deliver runs the turns that waited for the batch.
+func (batch *statesRead) Deliver() {
+	rn := batch.runner
+	if rn.closed {
+		rn.env.Reached("states were read after their mastership")
+		return
+	}
+	rn.stateReads.running--
+	for _, read := range batch.reads {
+		read.done = true
+		rn.next(read.act)
+	}
+	rn.readStates()
+}

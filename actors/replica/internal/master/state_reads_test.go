@@ -1,0 +1,81 @@
+package master
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// slowReads is a master with stored, inactive actors, and a disk that reads on demand.
+type slowReads struct {
+	*fixture
+	waiting []func()
+	// replies are those to two commands for each actor.
+	replies map[string][]*pending
+}
+
+func newSlowReads(t *testing.T, count int) *slowReads {
+	s := &slowReads{fixture: newFixture(t, shared.Limits{}), replies: map[string][]*pending{}}
+	for i := range count {
+		s.call(command(fmt.Sprint(i), "Add", 1, 0))
+	}
+	s.flush()
+	for _, a := range s.active.pool.Sorted() {
+		s.active.passivate(a)
+	}
+	s.call(command("active", "Add", 1, 0))
+	s.env.Cfg.Background = func(f func()) { s.waiting = append(s.waiting, f) }
+	s.send(command("active", "Add", 1, 0)) // a lone request would read on the loop
+	for i := range 2 * count {
+		key := fmt.Sprint(i % count)
+		s.replies[key] = append(s.replies[key], s.send(command(key, "Add", 1, 0)))
+	}
+	s.passes()
+	return s
+}
+
+func (s *slowReads) read() {
+	for len(s.waiting) > 0 {
+		s.waiting[0]()
+		s.waiting = s.waiting[1:]
+		s.passes()
+	}
+}
+
+func TestSlowReadsDelayOnlyTheirActors(t *testing.T) {
+	s := newSlowReads(t, stateBatchesMax*statesPerBatch+1)
+	s.ticks(50)
+	if got := s.call(command("active", "Add", 1, 0)); got.value() != 3 {
+		t.Errorf("an active actor answers %v, want 3", got)
+	}
+	if len(s.waiting) != stateBatchesMax || s.replies["0"][0].Reply != nil {
+		t.Fatalf("%d batches are being read, want %d; first reply: %v", len(s.waiting), stateBatchesMax, s.replies["0"][0])
+	}
+	s.read()
+	for key, replies := range s.replies {
+		for i, got := range replies {
+			if got.value() != int64(2+i) || got.GetVersion() != uint64(2+i) {
+				t.Fatalf("command %d of actor %s: %v, want value and version %d", i, key, got, 2+i)
+			}
+		}
+	}
+}
+
+func TestReadsAfterAResetRunNoTurn(t *testing.T) {
+	s := newSlowReads(t, 2)
+	s.reset()
+	s.load()
+	if got := s.replies["0"][0]; got.GetCode() != messages.Code_CODE_NOT_MASTER {
+		t.Errorf("a waiting command got %v", got)
+	}
+	s.call(command("0", "Add", 1, 0))
+	s.read()
+	if a, b := s.call(getOf("0")), s.call(getOf("1")); a.value() != 2 || b.value() != 1 {
+		t.Errorf("got %v and %v, want 2 and 1", a, b)
+	}
+	if running := s.runner.stateReads.running; running != 0 {
+		t.Errorf("%d batches count as running", running)
+	}
+}

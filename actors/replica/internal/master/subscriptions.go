@@ -1,0 +1,54 @@
+package master
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Package subscription delivers events from the node of their partition's master. The master
+// only notifies it, so a cluster without subscriptions polls nothing.
+
+// commitRound is the method with which the deliverer stores its own progress.
+const commitRound = "CommitRound"
+
+// subscriptionChanged reports a turn before its commit. The deliverer then queries the actor,
+// which waits for the commit.
+func subscriptionChanged(env *shared.Env, t *messages.Turn) {
+	if notify := env.Cfg.Subscription; notify != nil && t.GetMethod() != commitRound {
+		notify(t.GetKey())
+	}
+}
+
+// announceSubscriptions reports the subscriptions of a new master.
+func announceSubscriptions(env *shared.Env, state *apply.State, live *liveRows) {
+	notify := env.Cfg.Subscription
+	if notify == nil {
+		return
+	}
+	exists := map[string]bool{}
+	for _, pt := range state.Partitions() {
+		err := pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
+			exists[key] = true
+			return nil
+		})
+		if err != nil {
+			panic(fmt.Errorf("load subscriptions: %w", err))
+		}
+	}
+	for id, row := range live.all() {
+		if id.Kind == actors.SubscriptionKind {
+			exists[id.Key] = row.version > 0
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(exists)) {
+		if exists[key] {
+			notify(key)
+		}
+	}
+}

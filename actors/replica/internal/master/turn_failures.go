@@ -1,0 +1,103 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/digest"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// failed counts a handler that panicked or timed out.
+func (rn *runner) failed(a *activation, t *turn, timeout bool, reason string) {
+	limits := &rn.env.Cfg.Limits
+	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
+	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
+	if !t.Query() && t.req.Call.GetCause() == nil { // a cause is counted where it comes from
+		rn.failures.AddRequest(rn.env.Tick, a.ID, digest.Of(t.req.Call))
+	}
+}
+
+// panicked answers the request that made the handler panic. The actor is activated again
+// from its newest recorded state.
+func (rn *runner) panicked(a *activation, t *turn, p *turns.Panic) {
+	text := fmt.Sprint(p.Value)
+	rn.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
+	rn.env.ObserveAt(a.pt.Number, shared.EventPanic, 0, a.ID.String(), text)
+	if f := rn.env.Cfg.Panicked; f != nil {
+		f(a.ID, p.Stack)
+	}
+	rn.failed(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
+	rn.active.release(a)
+	rn.reads.conclude(t, &messages.Reply{
+		Code:    messages.Code_CODE_FAILED,
+		Message: fmt.Sprintf("%s of %s panicked: %s; nothing was changed", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
+	})
+}
+
+// slowTurn logs a handler that returned after the loop had continued without it, unless it
+// took less than a tick.
+func (rn *runner) slowTurn(a *activation, run *turnRun) {
+	if ticks := rn.env.Tick - a.Started; ticks > 1 {
+		slow := run.requests[run.Current()]
+		rn.env.LoggerOf(slow.req.Call).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
+			"actor", a.ID.String(), "method", slow.Name(), "took_about", time.Duration(ticks)*rn.env.Cfg.Limits.Tick)
+	}
+}
+
+// abortTurn answers the turn that does not return. The turns of its batch whose results were not
+// taken run again. The handler that still runs has only the batch.
+func (rn *runner) abortTurn(a *activation) {
+	run := a.running
+	run.Yield()
+	culprit := run.requests[run.Current()]
+	rn.env.LoggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
+	rn.env.ObserveAt(a.pt.Number, shared.EventOverstay, 0, a.ID.String(), "")
+	rn.failed(a, culprit, true, culprit.Name()+" did not return")
+	a.running = nil
+	rn.active.pool.End(a)
+	rn.active.release(a)
+	a.requeue(slices.DeleteFunc(slices.Clone(run.requests[run.taken:]), func(t *turn) bool { return t == culprit }))
+	rn.reads.conclude(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+		"%s of %s timed out after %v; its effects were discarded", culprit.Name(), a.ID, rn.turnTime(a))})
+	if culprit.Delivery != nil {
+		rn.delayFrom(a, culprit.From())
+	}
+	rn.next(a)
+}
+
+// refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
+// except those that run no handler.
+func (rn *runner) refuseBackingOff(a *activation, left uint64) {
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+		if !t.NeedsState() {
+			return false
+		}
+		code := messages.Code_CODE_FAILED
+		if t.req.Call.GetCause() != nil {
+			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
+		}
+		rn.reads.conclude(t, &messages.Reply{
+			Code: code, RetryAfterMs: uint32(left * uint64(rn.env.Cfg.Limits.Tick/time.Millisecond)),
+			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
+		})
+		return true
+	})
+}
+
+// quarantined refuses a request that repeatedly failed its handler; nil: it may run.
+func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
+	if !rn.failures.Any() || t.Query() || t.req.Call.GetCause() != nil {
+		return nil
+	}
+	n := rn.failures.Quarantined(rn.env.Tick, digest.Of(t.req.Call))
+	if n == 0 {
+		return nil
+	}
+	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+		"request quarantined for %v: %s of %s panicked or timed out on it %d times; nothing was changed, fix the handler", turns.QuarantineTime, t.Name(), id, n)}
+}

@@ -1,0 +1,182 @@
+package outbox
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Pump delivers the sends that are ready.
+func (o *Outbox) Pump() {
+	limits := &o.env.Cfg.Limits
+	if o.env.Cfg.Submit == nil {
+		return
+	}
+	if len(o.ready) == 0 {
+		return
+	}
+	ready := sortedStreams(o.ready)
+	clear(o.ready)
+	for _, p := range ready {
+		st := o.streams[p]
+		if st == nil || st.paused > o.env.Tick {
+			continue
+		}
+		inWindow := st.sends
+		if n := st.done + st.window(limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
+			o.env.Reached("the window of a stream was full")
+			inWindow = inWindow[:n-st.done]
+		}
+		first, _ := slices.BinarySearchFunc(inWindow, st.turn+1, func(s *outgoingSend, n uint64) int { return cmp.Compare(s.send.GetSequence(), n) })
+		for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
+			for _, s := range part {
+				if o.mayDeliver(st, s) {
+					o.deliver(st, s)
+				}
+			}
+		}
+	}
+}
+
+const (
+	// failingWindow widens the window of a stream while its oldest send fails, so that other
+	// actors' sends continue until an operator acts.
+	failingWindow = 16
+	// rejectedMax limits the rejections that a wide window makes the receiver keep, in bytes.
+	rejectedMax = 1 << 20
+)
+
+// window is how far deliveries may run ahead of the oldest undelivered send.
+func (st *stream) window(l *shared.Limits) uint64 {
+	if len(st.sends) > 0 && st.sends[0].failure.Reason() != "" && st.rejected < rejectedMax {
+		return failingWindow * uint64(l.SendWindow)
+	}
+	return uint64(l.SendWindow)
+}
+
+// mayDeliver reports whether a send may be tried now.
+func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
+	if s.inFlight || s.delivered || s.retryAt > o.env.Tick || o.env.Fails("replica.holdSend") {
+		return false
+	}
+	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
+		return false // the receiver would refuse it
+	}
+	to, limits := s.pair().to, &o.env.Cfg.Limits
+	return st.pausedReceivers[to] <= o.env.Tick && st.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
+}
+
+// Tick checks all streams again: a pause may have ended.
+func (o *Outbox) Tick() {
+	for p, st := range o.streams {
+		if len(st.sends) > 0 {
+			o.ready[p] = true
+		}
+	}
+}
+
+// deliver makes one attempt.
+func (o *Outbox) deliver(st *stream, s *outgoingSend) {
+	source := o.env.Group.Partition(st.id.from)
+	s.inFlight, st.turn = true, s.send.GetSequence()
+	s.attempts++
+	st.inFlight++
+	st.inFlightTo[s.pair().to]++
+	o.env.At("replica.deliver")
+	d := &messages.Delivery{
+		Source: source, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
+		FromKind: s.send.GetFromKind(), FromKey: s.send.GetFromKey(), IfRejected: s.send.GetIfRejected(),
+		ReplyTo: s.send.GetReplyTo(), CorrelationId: s.send.GetCorrelationId(),
+	}
+	if s.after != nil && !s.after.delivered {
+		d.After = s.after.send.GetSequence()
+	}
+	if s.discard = s.failure.Discarding(); s.discard {
+		d.GiveUp = failing.Discarded
+	} else if s.givesUp(&o.env.Cfg.Limits) {
+		d.GiveUp = s.failure.Reason()
+	}
+	c := &messages.Call{
+		Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
+		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: s.send.GetSequence(), LowWater: st.done + 1},
+		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
+		Trace:   s.send.GetTrace(),
+	}
+	if o.env.Planted("outbox-dropped") {
+		o.markDelivered(st, s)
+		o.noteDelivered(st.id)
+	}
+	o.env.Cfg.Submit(c, func(reply *messages.Reply) {
+		o.env.Post(&Attempt{outbox: o, stream: st, send: s, reply: reply})
+	})
+}
+
+// ended handles the answer to one attempt.
+func (o *Outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
+	to := s.pair().to
+	s.inFlight = false
+	st.inFlight--
+	o.ready[st.id] = true
+	if st.inFlightTo[to]--; st.inFlightTo[to] <= 0 {
+		delete(st.inFlightTo, to)
+	}
+	if failing.Fails(reply) {
+		o.failed(st, s, reply)
+		return
+	}
+	switch reply.GetCode() {
+	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
+		// This partition itself reported an expired number as delivered.
+		if o.env.Observed() {
+			o.env.Observe(shared.EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
+		}
+		s.rejected = len(reply.GetRejection().GetMessage())
+		st.rejected += s.rejected
+		o.failing.Ended(s.failure, s.discard)
+		o.markDelivered(st, s)
+		st.trim()
+		o.noteDelivered(st.id)
+	case messages.Code_CODE_TOO_EARLY:
+		o.env.Reached("a send came before one that has to be first")
+		s.waits = true
+	case messages.Code_CODE_OVERLOADED:
+		if reply.GetTerm() == 0 {
+			st.paused = o.env.Tick + busyTicks // it did not reach the receiver's master
+			break
+		}
+		o.env.Reached("the receiver of a send was busy")
+		st.pausedReceivers[to] = o.env.Tick + failing.PauseOf(o.env, reply, busyTicks)
+	default:
+		s.retryAt = o.env.Tick + lostTicks
+	}
+	o.env.Wake()
+}
+
+// Attempt is the message that brings the reply to a delivery back to the loop.
+type Attempt struct {
+	outbox *Outbox
+	stream *stream
+	send   *outgoingSend
+	reply  *messages.Reply
+}
+
+// Deliver handles the reply.
+func (a *Attempt) Deliver() {
+	o := a.outbox
+	if o.env.At("replica.sendEnded"); o.closed {
+		o.env.Reached("a delivery ended after its mastership")
+		return
+	}
+	o.ended(a.stream, a.send, a.reply)
+}
+
+const (
+	// busyTicks is the shortest pause after a receiver, or the way to it, was overloaded.
+	busyTicks = 2
+	// lostTicks is the pause after an attempt that found no master. An election takes a few ticks.
+	lostTicks = 4
+)

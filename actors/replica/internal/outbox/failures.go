@@ -1,0 +1,80 @@
+package outbox
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// sendPauseMax limits the pause of a send that ends by itself or waits for another program, in
+// ticks: about 25 s.
+const sendPauseMax = 512
+
+// failed handles an attempt that failed. Of the sends between two actors, only the oldest one
+// counts as failing; the others wait behind it.
+func (o *Outbox) failed(st *stream, s *outgoingSend, reply *messages.Reply) {
+	o.env.Wake()
+	if s.after != nil && !s.after.delivered {
+		s.waits = true
+		return
+	}
+	if s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND; s.unknown {
+		o.logUnknown(s, reply)
+	}
+	f := o.failureOf(st, s)
+	o.failing.Failed(f, reply)
+	pause := f.Pause()
+	if s.send.GetIfRejected() != nil || s.unknown || reply.GetNeedsProgram() {
+		pause = min(pause, sendPauseMax)
+	}
+	s.retryAt = o.env.Tick + pause
+}
+
+// failureOf returns the record of a send's failures, which it creates if necessary.
+func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
+	if s.failure != nil {
+		return s.failure
+	}
+	s.failure = failing.NewRecord(o.env.Group.Partition(st.id.from), st.id.from, &messages.FailingWork{
+		Type: messages.WorkType_WORK_TYPE_SEND, Kind: s.send.GetKind(), Key: s.send.GetKey(),
+		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
+	}, s.send.GetSequence())
+	s.failure.RetryNow = func() { s.retryAt = 0 }
+	s.failure.Behind = func() []*failing.Record {
+		var later []*failing.Record
+		for next := st.last[s.pair()]; next != nil && next != s; next = next.after {
+			later = append(later, o.failureOf(st, next))
+		}
+		slices.Reverse(later)
+		return later
+	}
+	return s.failure
+}
+
+// givesUp reports whether a send has failed so often that it ends as rejected. Only one with
+// IfRejected does: its sender handles that. Any other would be lost.
+func (s *outgoingSend) givesUp(l *shared.Limits) bool {
+	switch {
+	case s.failure == nil || s.send.GetIfRejected() == nil:
+		return false
+	case s.unknown:
+		return s.failure.Failures >= l.SendUnknown
+	}
+	return s.failure.Failures >= l.SendFailures && !s.failure.Work.GetNeedsProgram()
+}
+
+// logUnknown logs once per command that its sends wait for an upgrade.
+func (o *Outbox) logUnknown(s *outgoingSend, reply *messages.Reply) {
+	command := s.send.GetKind() + "." + s.send.GetMethod()
+	if o.unknown[command] {
+		return
+	}
+	if o.unknown == nil {
+		o.unknown = map[string]bool{}
+	}
+	o.unknown[command] = true
+	o.env.Logger.Warn("sends blocked: the receiver's master does not support the command; upgrade it",
+		"command", command, "from", s.pair().from.String(), "to", s.pair().to.String(), "node", reply.GetMasterNode(), "reason", reply.GetMessage())
+}

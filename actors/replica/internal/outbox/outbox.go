@@ -1,0 +1,211 @@
+// Package outbox delivers what the actors of a group send, from the commit of the sending turn
+// until the receiving partition has it.
+//
+// # Guarantees
+//
+// A committed send takes effect once, and sends between the same two actors take effect in order.
+// A slow or full receiver delays only its own sends.
+//
+// The sends from one partition to another are a stream, numbered without gaps in the order of the
+// log. The receiver treats the stream as a session, so it recognizes a repeated delivery. Several
+// sends are in flight at a time; each names the one before it between the same two actors.
+//
+// # Order
+//
+//  1. [Outbox.Number] numbers the sends of a turn, which become part of its entry.
+//  2. [Outbox.Add] queues them once that entry is committed.
+//  3. [Outbox.Pump] submits them as calls, and an [Attempt] brings each reply back.
+//  4. [Outbox.ReportDelivered] adds the progress to a later entry, which deletes their rows.
+//
+// An Outbox lasts as long as its master's speculation. The next one loads the rows and delivers again
+// whatever step 4 has not logged.
+package outbox
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Outbox has the undelivered sends of one master.
+type Outbox struct {
+	env     *shared.Env
+	state   *apply.State
+	failing *failing.List
+	closed  bool
+	// next is the number of the newest send of each stream, speculation included. streams
+	// has only those with sends whose delivery is not logged yet.
+	next    map[streamID]uint64
+	streams map[streamID]*stream
+	// waiting counts the undelivered sends of each actor.
+	waiting map[actors.ActorID]int
+	// delivered are the streams whose newest delivery is not in an entry yet.
+	delivered map[streamID]bool
+	since     uint64 // tick at which the first of delivered was added
+	// unknown are the commands that were logged as unsupported by their receivers' nodes.
+	unknown map[string]bool
+	// ready are the streams that may have something to send since the last pump.
+	ready map[streamID]bool
+}
+
+// New returns an empty outbox.
+func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
+	return &Outbox{
+		env: env, state: state, failing: failures,
+		next: map[streamID]uint64{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
+		delivered: map[streamID]bool{}, ready: map[streamID]bool{},
+	}
+}
+
+// Close makes the outbox ignore the replies to its attempts.
+func (o *Outbox) Close() { o.closed = true }
+
+// Number assigns the sends of a turn to streams.
+func (o *Outbox) Number(from uint32, sends []*messages.Send) {
+	for _, s := range sends {
+		s.Partition = o.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
+		id := streamID{from, s.GetPartition()}
+		o.next[id]++
+		s.Sequence = o.next[id]
+	}
+}
+
+// Load reads the undelivered sends from the store.
+func (o *Outbox) Load(pt *apply.Partition) error {
+	for _, d := range pt.Base.GetLastSends() {
+		o.next[streamID{pt.Offset, d.GetPartition()}] = d.GetSequence()
+	}
+	from, to := rows.SendSpan(pt.Space)
+	return o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		s := &messages.Send{}
+		if err := proto.Unmarshal(value, s); err != nil {
+			return rows.Corrupt("send", key, err)
+		}
+		o.Add(pt.Offset, s)
+		return nil
+	})
+}
+
+// Recall adds the effects of an entry that is committed and not in the rows.
+func (o *Outbox) Recall(e *messages.Entry) {
+	for _, t := range e.GetTurns() {
+		if !o.state.Serves(t.GetOffset()) {
+			continue
+		}
+		for _, s := range t.GetSends() {
+			id := streamID{t.GetOffset(), s.GetPartition()}
+			o.next[id] = max(o.next[id], s.GetSequence())
+			o.Add(id.from, apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
+		}
+	}
+	for _, d := range e.GetDelivered() {
+		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
+		if st == nil {
+			continue
+		}
+		for _, s := range st.sends {
+			if s.send.GetSequence() <= d.GetSequence() {
+				o.markDelivered(st, s)
+			}
+		}
+		st.trim()
+		o.logged(st, d.GetSequence())
+	}
+}
+
+// logged records that the log has the deliveries of a stream up to a number.
+func (o *Outbox) logged(st *stream, sequence uint64) {
+	st.reported = max(st.reported, sequence)
+	if len(st.sends) == 0 {
+		delete(o.streams, st.id)
+	}
+}
+
+// Add queues a committed send.
+func (o *Outbox) Add(from uint32, s *messages.Send) {
+	id := streamID{from, s.GetPartition()}
+	st := o.streams[id]
+	if st == nil {
+		st = &stream{
+			id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1,
+			last: map[pair]*outgoingSend{}, inFlightTo: map[actors.ActorID]int{}, pausedReceivers: map[actors.ActorID]uint64{},
+		}
+		o.streams[id] = st
+	}
+	g := &outgoingSend{send: s, queued: o.env.Tick}
+	p := g.pair()
+	g.after = st.last[p]
+	st.last[p] = g
+	st.sends = append(st.sends, g)
+	o.ready[st.id] = true
+	o.waiting[p.from]++
+	st.undelivered++
+}
+
+// Waiting is the number of an actor's undelivered sends.
+func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
+
+// Idle reports whether every send is delivered, and the log knows that.
+func (o *Outbox) Idle() bool {
+	for _, st := range o.streams {
+		if len(st.sends) > 0 {
+			return false
+		}
+	}
+	return len(o.delivered) == 0
+}
+
+// Count is the number of undelivered sends.
+func (o *Outbox) Count() int {
+	n := 0
+	for _, waiting := range o.waiting {
+		n += waiting
+	}
+	return n
+}
+
+// markDelivered records that a send took effect.
+func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
+	if s.delivered {
+		return
+	}
+	s.delivered, s.after = true, nil
+	st.undelivered--
+	p := s.pair()
+	if st.last[p] == s {
+		delete(st.last, p)
+	}
+	if o.waiting[p.from]--; o.waiting[p.from] <= 0 {
+		delete(o.waiting, p.from)
+	}
+}
+
+// noteDelivered records that the next entry must report the progress of a stream.
+func (o *Outbox) noteDelivered(id streamID) {
+	if len(o.delivered) == 0 {
+		o.since = o.env.Tick
+	}
+	o.delivered[id] = true
+}
+
+// ReportDelivered adds the progress of the streams to an entry.
+func (o *Outbox) ReportDelivered(e *messages.Entry) {
+	for _, p := range sortedStreams(o.delivered) {
+		if st := o.streams[p]; st != nil && st.done > st.reported {
+			e.Delivered = append(e.Delivered, &messages.Delivered{Offset: p.from, Partition: p.to, Sequence: st.done, From: st.reported + 1})
+			o.logged(st, st.done)
+		}
+	}
+	clear(o.delivered)
+}
+
+// Overdue reports whether deliveries have waited so long to be logged that they need an
+// entry of their own.
+func (o *Outbox) Overdue() bool {
+	return len(o.delivered) > 0 && o.env.Tick-o.since >= o.env.Cfg.Limits.TellTicks
+}

@@ -1,0 +1,84 @@
+package outbox
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// streamID has the offset of the sending partition and the number of the receiving one.
+type streamID struct {
+	from uint32
+	to   uint64
+}
+
+func sortedStreams[V any](m map[streamID]V) []streamID {
+	if len(m) == 0 {
+		return nil
+	}
+	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+}
+
+// stream has sends in the order of their numbers.
+type stream struct {
+	id    streamID
+	sends []*outgoingSend
+	// done is the number up to which all are delivered, reported the one that the log has.
+	done, reported uint64
+	undelivered    uint64
+	// inFlight counts the attempts without an answer, rejected the bytes of the rejections that
+	// the receiver keeps until done passes them.
+	inFlight, rejected int
+	// last is the newest undelivered send of each pair of actors.
+	last map[pair]*outgoingSend
+	// inFlightTo counts the sends in flight to each receiver.
+	inFlightTo map[actors.ActorID]int
+	// pausedReceivers is the tick until which a busy receiver gets nothing.
+	pausedReceivers map[actors.ActorID]uint64
+	// paused is the tick until which nothing is sent: the way to the partition is full.
+	paused uint64
+	// turn is the number of the send that was tried last. The next one goes first, so that
+	// no send starves.
+	turn uint64
+}
+
+type pair struct{ from, to actors.ActorID }
+
+// outgoingSend is one send on its way.
+type outgoingSend struct {
+	send  *messages.Send
+	after *outgoingSend // the previous send between the same actors
+	// queued is the tick at which this master got it, attempts its attempts.
+	queued    uint64
+	attempts  uint32
+	inFlight  bool
+	delivered bool
+	// waits: the receiver needs the one before it first.
+	waits bool
+	// failure is nil until an attempt fails. discard: the attempt in flight discards the send.
+	failure *failing.Record
+	discard bool
+	// unknown: the receiver's node lacks the kind or the method.
+	unknown bool
+	// rejected is its share of stream.rejected.
+	rejected int
+	retryAt  uint64
+}
+
+func (s *outgoingSend) pair() pair {
+	return pair{actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()}, actors.ActorID{Kind: s.send.GetKind(), Key: s.send.GetKey()}}
+}
+
+// trim forgets the delivered sends at the head.
+func (st *stream) trim() {
+	for len(st.sends) > 0 && st.sends[0].delivered {
+		st.done = st.sends[0].send.GetSequence()
+		st.rejected -= st.sends[0].rejected
+		st.sends[0] = nil
+		st.sends = st.sends[1:]
+	}
+}

@@ -1,0 +1,131 @@
+package timers
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Sets has the timers of each actor as of the master's newest turn, committed or not.
+type Sets struct {
+	env *shared.Env
+	// newer are the sets that are newer than the store's rows.
+	newer map[actors.ActorID]*set
+	// kinds are the kinds that have or recently had timers in this group.
+	kinds map[string]bool
+}
+
+// set is all timers of one actor.
+type set struct {
+	list []*messages.TimerChange // by name
+	// index is the newest entry with a change; 0 until it is proposed.
+	index *uint64
+}
+
+// NewSets returns the sets of a new master.
+func NewSets(env *shared.Env) *Sets {
+	return &Sets{env: env, newer: map[actors.ActorID]*set{}, kinds: map[string]bool{}}
+}
+
+// Load finds out which kinds have timers.
+func (s *Sets) Load(pt *apply.Partition) error {
+	start, end := rows.TimerSpan(pt.Space)
+	for from := start; ; {
+		kind := ""
+		err := s.env.Cfg.Store.Scan(from, end, func(key, _ []byte) error {
+			kind, _, _ = strings.Cut(string(key[len(start):]), "\x00")
+			return rows.ErrStop
+		})
+		if !errors.Is(err, rows.ErrStop) {
+			return err
+		}
+		s.kinds[kind] = true
+		from = rows.PrefixEnd(rows.KindTimerPrefix(pt.Space, kind))
+	}
+}
+
+// Of returns the timers of an actor. Unless the caller is sure that it has some, a kind without
+// timers saves the read.
+func (s *Sets) Of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
+	if newer := s.newer[id]; newer != nil {
+		return newer.list, nil
+	}
+	if !sure && !s.kinds[id.Kind] {
+		return nil, nil
+	}
+	var list []*messages.TimerChange
+	from := rows.TimerPrefix(pt.Space, id)
+	err := s.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
+		c := &messages.TimerChange{}
+		if err := proto.Unmarshal(value, c); err != nil {
+			return rows.Corrupt("timer", key, err)
+		}
+		list = append(list, c)
+		return nil
+	})
+	return list, err
+}
+
+// Recall adds the changes of a turn that is committed and not in the rows.
+func (s *Sets) Recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
+	if len(t.GetTimers()) == 0 {
+		return nil
+	}
+	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+	list, err := s.Of(pt, id, true)
+	if err == nil {
+		s.Change(id, list, t.GetTimers(), new(index))
+	}
+	return err
+}
+
+// Change applies changes to the timers of an actor, and returns the result. index points to the
+// index of their entry.
+func (s *Sets) Change(id actors.ActorID, list, changes []*messages.TimerChange, index *uint64) []*messages.TimerChange {
+	list = applyTimers(list, changes)
+	s.kinds[id.Kind], s.newer[id] = true, &set{list: list, index: index}
+	return list
+}
+
+// Written forgets the sets that the store has now.
+func (s *Sets) Written(index uint64) {
+	maps.DeleteFunc(s.newer, func(_ actors.ActorID, set *set) bool { return *set.index != 0 && *set.index <= index })
+}
+
+// applyTimers returns the timers after changes; list is not changed.
+func applyTimers(list, changes []*messages.TimerChange) []*messages.TimerChange {
+	list = slices.Clone(list)
+	for _, c := range changes {
+		i, found := slices.BinarySearchFunc(list, c.GetName(), compareName)
+		switch {
+		case c.GetTimer() == nil && found:
+			list = slices.Delete(list, i, i+1)
+		case c.GetTimer() == nil:
+		case found:
+			list[i] = c
+		default:
+			list = slices.Insert(list, i, c)
+		}
+	}
+	return list
+}
+
+// Find returns the timer that is due; nil if it is no longer set.
+func Find(list []*messages.TimerChange, f *messages.Fired) *messages.TimerChange {
+	i, found := slices.BinarySearchFunc(list, f.GetName(), compareName)
+	if !found || list[i].GetTimer().GetDue() != f.GetDue() {
+		return nil
+	}
+	return list[i]
+}
+
+func compareName(t *messages.TimerChange, name string) int { return strings.Compare(t.GetName(), name) }
