@@ -163,9 +163,9 @@ func TestClockThatJumpsRemovesNoEvent(t *testing.T) {
 		timeOf(g)
 		g.until("the rows are written "+when, func() bool {
 			r := g.master()
-			return r != nil && !r.rows.Writing() && r.rows.Base.GetIndex() == r.rows.Applied
+			return r != nil && !r.state.Writing() && r.state.Base.GetIndex() == r.state.Applied
 		})
-		if kept := g.master().rows.Base.GetEvents(); kept != want {
+		if kept := g.master().state.Base.GetEvents(); kept != want {
 			t.Errorf("%s: %d events are kept, want %d", when, kept, want)
 		}
 	}
@@ -284,7 +284,7 @@ func TestClockJumpsDuringStaleRead(t *testing.T) {
 	n := g.nodes[g.slaveNode()]
 	var got *messages.Reply
 	n.system.Root.Send(n.pid, &call.Request{
-		Call: &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: g.master().rows.Applied + 1},
+		Call: &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: g.master().state.Applied + 1},
 		Done: func(m *messages.Reply) { got = m },
 	})
 	g.ticks(5)

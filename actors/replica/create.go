@@ -1,7 +1,10 @@
 package replica
 
 import (
-	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -16,23 +19,11 @@ func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 		voters = append(voters, peer.GetReplicaId())
 	}
 	applied := &messages.AppliedRow{Index: originIndex, Term: originTerm, Voters: voters, Others: make([][]byte, row.GetOthers())}
-	w := &rows.Write{Sync: true, Ops: creation(row, originTerm, applied)}
+	w := &rows.Write{Sync: true, Ops: raftlog.Creation(row, originTerm, applied)}
 	for _, r := range state {
 		w.Ops = append(w.Ops, rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(0, p), r.GetKey()), Value: r.GetValue()})
 	}
 	return w
-}
-
-// creation returns the rows of a new replica whose log starts after the applied entry.
-func creation(row *messages.ReplicaRow, term uint64, applied *messages.AppliedRow) []rows.Op {
-	p := row.GetPartition()
-	shared.Invariant(p < 1<<rows.PartitionBits, "partition %d: partition numbers must be below 2^%d", p, rows.PartitionBits)
-	return []rows.Op{
-		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), row),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaHardState), hardState(term, 0, applied.GetIndex())),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaApplied), applied),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaTruncated), &messages.TruncatedRow{Index: applied.GetIndex(), Term: applied.GetTerm()}),
-	}
 }
 
 // The first replicas of a partition start after this entry.
@@ -40,3 +31,31 @@ const (
 	originIndex = 10
 	originTerm  = 1
 )
+
+// CreateLearner returns the write that creates an empty replica. It has no configuration,
+// so it has no vote and does not stand for election, and waits until the group's master
+// adds it. row.Peers are the addresses of the partition's replicas in the table. A replica
+// with an id up to the store's Tombstone must not be created.
+func CreateLearner(row *messages.ReplicaRow) *rows.Write {
+	return &rows.Write{Sync: true, Ops: raftlog.Creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
+}
+
+// CreateEmpty returns the write that creates the only voter of a group that lost all its
+// replicas. Like a recovered replica, it follows no table before the given epoch.
+func CreateEmpty(row *messages.ReplicaRow, m *messages.EmptyGroup, epoch uint64) *rows.Write {
+	receivers := map[uint32][]uint64{}
+	for _, s := range m.GetStreams() {
+		receivers[s.GetOffset()] = append(receivers[s.GetOffset()], s.GetPartition())
+	}
+	part := func(offset uint32) *messages.AppliedRow {
+		return rows.Emptied(time.Unix(0, m.GetTime()), slices.Sorted(slices.Values(receivers[offset])))
+	}
+	applied := part(0)
+	applied.Voters, applied.Peers, applied.TableEpoch = []uint64{row.GetReplicaId()}, row.GetPeers(), epoch
+	for i := range row.GetOthers() {
+		other := part(i + 1)
+		other.Index, other.Term = 0, 0 // those of the group apply
+		applied.Others = append(applied.Others, rows.PutMessage(nil, other).Value)
+	}
+	return &rows.Write{Sync: true, Ops: raftlog.Creation(row, applied.GetTerm(), applied)}
+}

@@ -107,7 +107,7 @@ func jobCall(key, method string, by int64) *messages.Call {
 }
 
 func (j *jobs) value(key string) int64 {
-	row, err := j.master().rows.Partitions()[0].Actor(actors.ActorID{Kind: "job", Key: key})
+	row, err := j.master().state.Partitions()[0].Actor(actors.ActorID{Kind: "job", Key: key})
 	state := &counterpb.Counter{}
 	if err != nil || proto.Unmarshal(row.GetState(), state) != nil {
 		j.t.Fatalf("read job/%s: %v", key, err)
@@ -272,7 +272,7 @@ func TestMasterTransfersForANewerVersion(t *testing.T) {
 	j.deploy("C", 2)
 	j.until("the newer node is the master", func() bool { return j.master() != nil && j.masterNode() == "C" })
 	j.do(jobCall("x", "Run", 1))
-	if r := j.master(); !r.host.masters.Downgrades("A", r.rows.Base.GetKinds()) {
+	if r := j.master(); !r.host.masters.Downgrades("A", r.state.Base.GetKinds()) {
 		t.Error("an older node may get the mastership for balance")
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -168,7 +167,7 @@ func TestReadAfterRestartOfASingleCopy(t *testing.T) {
 	n := g.nodes["A"]
 	leads := func() *Replica {
 		r := n.host.replicas[groupPartition]
-		if r != nil && r.leading != nil && r.leading.mode.Is(mode.Loading) {
+		if r != nil && r.master() != nil && !serves(r) {
 			return r
 		}
 		return nil

@@ -61,7 +61,7 @@ func TestIndexBuildWaitsForSpace(t *testing.T) {
 	for i := range count {
 		j.do(jobCall(strconv.Itoa(i), "Run", 1))
 	}
-	j.until("the rows are written", func() bool { return j.master().rows.Waiting() == 0 })
+	j.until("the rows are written", func() bool { return j.master().state.Waiting() == 0 })
 	j.table.Level, j.limits.ScanRows = ring.Level2, count
 	j.change(func(*messages.Assignment) {})
 	j.kill("A")

@@ -90,3 +90,17 @@ func countRows(t rapid.TB, s rows.Store, from, to []byte) (n int) {
 	}
 	return n
 }
+
+// serves reports whether a replica is a master that has loaded its pending work.
+func serves(r *Replica) bool {
+	if m := r.master(); m != nil {
+		_, ready := m.Now()
+		return ready
+	}
+	return false
+}
+
+// votersOf returns the voters in a replica's configuration, without outgoing ones.
+func votersOf(r *Replica) []uint64 { return idsOf(r.member.RecoveryReport().GetVoters()) }
+
+func isJoint(r *Replica) bool { return len(r.member.RecoveryReport().GetOutgoing()) > 0 }

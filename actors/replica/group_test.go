@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
@@ -444,11 +443,12 @@ func (g *testGroup) observe(n *groupNode, e Event) {
 	}
 }
 
-// checkJoin looks at who is about to get a vote.
+// checkJoin checks the learners that are about to get a vote.
 func (g *testGroup) checkJoin(r *Replica) {
-	for id, p := range r.rn.Status().Progress {
-		if p.IsLearner && p.Match+r.env.Cfg.Limits.PromoteLag < r.leading.moves.commitBefore {
-			g.violate("replica %d gets a vote with %d of %d entries", id, p.Match, r.leading.moves.commitBefore)
+	rep := r.member.Report(false)
+	for _, learner := range rep.GetCopies() {
+		if learner.GetMatch()+r.env.Cfg.Limits.PromoteLag < rep.GetCommit() {
+			g.violate("replica %d gets a vote with %d of %d entries", learner.GetReplicaId(), learner.GetMatch(), rep.GetCommit())
 		}
 	}
 }
@@ -539,10 +539,7 @@ func (g *testGroup) describe() string {
 		n := g.nodes[id]
 		s += fmt.Sprintf("\n  %s up=%v row=%d", id, n.up, n.row.GetReplicaId())
 		if r := n.host.replicas[groupPartition]; r != nil && n.up {
-			s += fmt.Sprintf(" %s term %d lead %d applied %d mute %v epoch %d/%d: %s", r.roleName(), r.env.Term, r.lead, r.rows.Applied, r.removal.muted, r.placement.epoch, r.conf.epoch, describe(r.conf.state))
-			if r.leading != nil {
-				s += fmt.Sprintf(" step %v %v", r.leading.moves.progress.step.kind, r.leading.moves.progress.step.why)
-			}
+			s += fmt.Sprintf(" muted=%v %v", r.member.Muted(), r.member.Report(false))
 		}
 	}
 	return s
@@ -553,7 +550,7 @@ func (g *testGroup) master() *Replica {
 	var newest *Replica
 	for _, id := range g.order {
 		n := g.nodes[id]
-		if r := n.host.replicas[groupPartition]; n.up && r != nil && r.leading != nil && !r.leading.mode.Is(mode.Loading) && (newest == nil || r.env.Term > newest.env.Term) {
+		if r := n.host.replicas[groupPartition]; n.up && r != nil && serves(r) && (newest == nil || r.env.Term > newest.env.Term) {
 			newest = r
 		}
 	}
@@ -574,8 +571,8 @@ func (g *testGroup) arrived() {
 	g.until("a group at rest where the table wants it", func() bool {
 		a := g.assignment()
 		r := g.master()
-		if r == nil || len(a.GetTarget()) > 0 || !slices.Equal(idsOf(a.GetReplicas()), slices.Sorted(slices.Values(r.conf.state.GetVoters()))) ||
-			r.conf.isJoint() || len(r.conf.state.GetLearners()) > 0 {
+		if r == nil || len(a.GetTarget()) > 0 || !slices.Equal(idsOf(a.GetReplicas()), votersOf(r)) ||
+			isJoint(r) || len(r.member.RecoveryReport().GetLearners()) > 0 {
 			return false
 		}
 		for _, id := range g.order {

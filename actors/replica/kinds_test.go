@@ -72,12 +72,12 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 		t.Fatalf("%s is the master, and only %s serves coupons", got, newer)
 	}
 	g.until("the rows are written", func() bool {
-		return slices.ContainsFunc(g.master().rows.Base.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == "coupon" })
+		return slices.ContainsFunc(g.master().state.Base.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == "coupon" })
 	})
 
 	// Balance does not take the mastership from the only node that can serve.
 	r := g.master()
-	for _, id := range r.conf.voters() {
+	for _, id := range votersOf(r) {
 		r.env.Cfg.System.Root.Send(r.env.PID, &messages.TransferMastership{Partition: groupPartition, ToReplica: id})
 	}
 	g.ticks(10)
@@ -93,7 +93,7 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 	g.upgrade(newer, func(run func()) { run() })
 	g.until("the mastership comes back", func() bool { return g.master() != nil && g.masterNode() == newer })
 	g.until("the timer fires and the work is done", func() bool {
-		row, err := g.master().rows.Partitions()[0].StoredActor(actors.ActorID{Kind: "coupon", Key: "x"})
+		row, err := g.master().state.Partitions()[0].StoredActor(actors.ActorID{Kind: "coupon", Key: "x"})
 		state := &counterpb.Counter{}
 		return err == nil && proto.Unmarshal(row.GetState(), state) == nil && state.GetValue() == 111
 	})

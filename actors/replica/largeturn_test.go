@@ -62,7 +62,7 @@ func TestTurnsAreNotLargerThanALinkCarries(t *testing.T) {
 	}
 	g.move("A", "B", "D")
 	g.arrived()
-	row, err := g.nodes["D"].host.replicas[groupPartition].rows.Partitions()[0].Actor(actors.ActorID{Kind: "blob", Key: "largest"})
+	row, err := g.nodes["D"].host.replicas[groupPartition].state.Partitions()[0].Actor(actors.ActorID{Kind: "blob", Key: "largest"})
 	if err != nil || len(row.GetState()) < actors.TurnBytesMax-16 {
 		t.Errorf("the new copy has %d bytes of the largest state (%v)", len(row.GetState()), err)
 	}

@@ -7,18 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
-
-// CreateLearner returns the write that creates an empty replica. It has no configuration,
-// so it has no vote and does not stand for election, and waits until the group's master
-// adds it. row.Peers are the addresses of the partition's replicas in the table. A replica
-// with an id up to the store's Tombstone must not be created.
-func CreateLearner(row *messages.ReplicaRow) *rows.Write {
-	return &rows.Write{Sync: true, Ops: creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
-}
 
 // Tombstone returns the newest replica of a partition that was removed from a store; 0 if
 // none was. No replica with an id up to it may be created there again: others rely on its
@@ -28,7 +22,7 @@ func Tombstone(s rows.Store, partition uint64) (uint64, error) {
 	key := rows.MetaKey(partition, rows.MetaTombstone)
 	value, found, err := s.Get(key)
 	if err != nil {
-		return 0, fmt.Errorf("partition %d: read the tombstone: %w", partition, err)
+		return 0, fmt.Errorf("group %d: read the tombstone: %w", partition, err)
 	}
 	if !found {
 		return 0, nil
@@ -54,11 +48,11 @@ func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) 
 // Submit queues a write after those of this pass's replicas. Its Done is called on the
 // loop. On the loop only.
 func (h *Host) Submit(w *rows.Write) {
-	h.add(w.Ops, w.Sync, &appended{then: func() {
+	h.members.Disk.Add(w.Ops, w.Sync, pass.Then(func() {
 		if w.Done != nil {
-			w.Done(nil) // a failed write ends the node: see durable
+			w.Done(nil) // a failed write ends the node
 		}
-	}})
+	}))
 }
 
 // Remove deletes a replica whose actor has ended and whose removal a master confirmed: its
@@ -66,7 +60,7 @@ func (h *Host) Submit(w *rows.Write) {
 // when that is durable. On the loop only.
 func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	p := row.GetPartition()
-	shared.Invariant(h.present[group.ID(p)] == nil, "partition %d: cannot remove a running replica", p)
+	shared.Invariant(h.present[group.ID(p)] == nil, "group %d: cannot remove a running replica", p)
 	before, err := Tombstone(h.node.Cfg.Store, p)
 	if err != nil {
 		return err
@@ -96,3 +90,7 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	h.node.At("replica.afterRemove")
 	return nil
 }
+
+// Wanted reports whether an assignment names a replica, as a current or as a future one. A
+// replica that is to be replaced on its own node does not count: a node has one at a time.
+func Wanted(a *messages.Assignment, id uint64) bool { return consensus.Wanted(a, id) }

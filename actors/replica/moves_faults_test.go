@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -154,7 +154,7 @@ func TestTargetChanges(t *testing.T) {
 			g.ticks(1)
 			g.add("k")
 		}
-		if r := g.master(); r.conf.isJoint() {
+		if r := g.master(); isJoint(r) {
 			joint++
 		}
 		g.kill("E")
@@ -183,7 +183,7 @@ func TestNewerTermOutside(t *testing.T) {
 		g.kill("C")
 		g.move(to...)
 		g.arrived()
-		g.nodes["C"].disk.Edit(rows.PutMessage(rows.MetaKey(groupPartition, rows.MetaHardState), hardState(g.master().env.Term+1, 3, 0)))
+		g.nodes["C"].disk.Edit(raftlog.PutHardState(groupPartition, g.master().env.Term+1, 3, 0))
 		g.start("C")
 		g.arrived()
 		g.add("k")
@@ -218,13 +218,13 @@ func TestMoveToDeadNode(t *testing.T) {
 	g.add("k")
 	g.ticks(10)
 	g.move("A", "B", "D")
-	g.until("a learner", func() bool { return g.master() != nil && len(g.master().conf.state.GetLearners()) > 0 })
+	g.until("a learner", func() bool { return g.master() != nil && len(g.master().member.RecoveryReport().GetLearners()) > 0 })
 	g.kill("D")
 	for i := range 300 {
 		g.add(fmt.Sprintf("k%d", i%50))
 		g.ticks(1)
 	}
-	if got := g.master().log.bytes; got > 4000+2000 {
+	if got := g.master().member.Log().Bytes; got > 4000+2000 {
 		t.Errorf("the log of %d bytes waits for a node that is gone", got)
 	}
 	rep := g.master().report(false)

@@ -1,13 +1,16 @@
 package replica
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,31 +47,26 @@ func TestChangeIsNotForgotten(t *testing.T) {
 		g.lost = func(from, to string, _ any) bool { return from == slave || to == slave }
 		g.start(slave)
 		g.ticks(3)
-		if got := describe(g.nodes[slave].host.replicas[groupPartition].conf.state); strings.HasPrefix(got, "voters 1 2 3") != (defect != "") {
-			t.Errorf("with the defect %q the slave comes back with %s", defect, got)
+		if got := votersOf(g.nodes[slave].host.replicas[groupPartition]); slices.Equal(got, []uint64{1, 2, 3}) != (defect != "") {
+			t.Errorf("with the defect %q the slave comes back with the voters %v", defect, got)
 		}
 	}
 }
 
 func hasEntries(t *testing.T, frames []byte) (has bool) {
 	t.Helper()
-	if err := decodeMessages(frames, func(_ uint64, m *pb.Message) { has = has || len(m.GetEntries()) > 0 }); err != nil {
+	if err := pass.DecodeMessages(frames, func(_ group.ID, m *pb.Message) { has = has || len(m.GetEntries()) > 0 }); err != nil {
 		t.Fatal(err)
 	}
 	return has
 }
 
 // endsChange reports whether a node's disk holds the end of a change of the voters.
-func (g *testGroup) endsChange(node string) bool {
-	from, to := rows.LogSpan(groupPartition)
-	found := false
-	err := g.nodes[node].disk.Scan(from, to, func(key, value []byte) error {
-		e, err := decodeEntry(rows.LogIndex(key), value)
-		if err == nil && e.GetType() == pb.EntryConfChangeV2 {
-			cc, err := decodeConfChange(e)
-			found = found || err == nil && cc.AsV2().LeaveJoint()
-		}
-		return err
+func (g *testGroup) endsChange(node string) (found bool) {
+	err := raftlog.EachEntry(g.nodes[node].disk, groupPartition, 0, func(e *pb.Entry) error {
+		cc := &pb.ConfChangeV2{}
+		found = found || e.GetType() == pb.EntryConfChangeV2 && proto.Unmarshal(e.GetData(), cc) == nil && cc.LeaveJoint()
+		return nil
 	})
 	if err != nil {
 		g.t.Fatal(err)
@@ -105,7 +103,7 @@ func learnerAhead(t *failing, defect string) {
 	g.onMove = func(detail string) {
 		if r := g.master(); detail == "join" && change == 0 {
 			// Requests arrive during the change.
-			change = r.lastIndex + 1
+			change = r.member.LastIndex() + 1
 			g.try(&messages.Call{Kind: "counter", Key: "k", Method: "Add", Request: &messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1}})
 		}
 	}
@@ -125,7 +123,7 @@ func learnerAhead(t *failing, defect string) {
 	g.move(master, slaves[0], "D")
 	g.until("a committed change", func() bool {
 		for _, id := range slaves {
-			if r := g.nodes[id].host.replicas[groupPartition]; !r.conf.isJoint() {
+			if r := g.nodes[id].host.replicas[groupPartition]; !isJoint(r) {
 				return false
 			}
 		}
@@ -144,9 +142,9 @@ func (g *testGroup) editFrame(message any, keep func(*pb.Message) bool) {
 		return
 	}
 	var kept []byte
-	if err := decodeMessages(batch.GetFrames(), func(partition uint64, m *pb.Message) {
+	if err := pass.DecodeMessages(batch.GetFrames(), func(partition group.ID, m *pb.Message) {
 		if keep(m) {
-			kept = appendMessage(kept, partition, m)
+			kept = pass.AppendMessage(kept, partition, m)
 		}
 	}); err != nil {
 		g.t.Fatal(err)

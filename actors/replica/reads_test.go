@@ -22,17 +22,17 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 			}
 		}
 	}
-	if err := master.rn.Propose(nil); err != nil {
+	if _, err := master.member.Propose(nil); err != nil {
 		t.Fatal(err)
 	}
 	master.env.Wake()
 	withoutMastersDisk()
-	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.rows.Applied})
+	reply := g.try(&messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true, MaxLagMs: 1000, MinIndex: slave.state.Applied})
 	withoutMastersDisk()
-	if master.rows.Applied >= slave.rows.Applied {
-		t.Fatalf("the master has applied %d, the slave %d; want the slave ahead", master.rows.Applied, slave.rows.Applied)
+	if master.state.Applied >= slave.state.Applied {
+		t.Fatalf("the master has applied %d, the slave %d; want the slave ahead", master.state.Applied, slave.state.Applied)
 	}
-	if got := reply(); got.GetCode() != messages.Code_CODE_OK || got.GetIndex() < slave.rows.Applied {
-		t.Errorf("got %v, want an index of at least %d", got, slave.rows.Applied)
+	if got := reply(); got.GetCode() != messages.Code_CODE_OK || got.GetIndex() < slave.state.Applied {
+		t.Errorf("got %v, want an index of at least %d", got, slave.state.Applied)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
@@ -29,7 +30,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	entry := func(index, term uint64, kind pb.EntryType, data []byte) rows.Op {
-		return rows.Op{Kind: rows.Put, Key: rows.LogKey(3, index), Value: encodeEntry(&pb.Entry{Term: &term, Index: &index, Type: &kind, Data: data})}
+		return raftlog.PutEntry(3, &pb.Entry{Term: &term, Index: &index, Type: &kind, Data: data})
 	}
 	applied := &messages.AppliedRow{
 		Index: 12, Term: 2, Voters: []uint64{7, 10}, VotersOutgoing: []uint64{7, 8, 9}, TableEpoch: 5,
@@ -38,7 +39,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 	disk.Submit(&rows.Write{Ops: []rows.Op{
 		entry(11, 2, pb.EntryNormal, effects), entry(12, 2, pb.EntryConfChangeV2, []byte{}),
 		entry(13, 2, pb.EntryNormal, effects), entry(14, 3, pb.EntryConfChangeV2, []byte{}),
-		rows.PutMessage(rows.MetaKey(3, rows.MetaApplied), applied), rows.PutMessage(rows.MetaKey(3, rows.MetaHardState), hardState(6, 8, 12)),
+		rows.PutMessage(rows.MetaKey(3, rows.MetaApplied), applied), raftlog.PutHardState(3, 6, 8, 12),
 	}})
 	disk.Sync()
 	h := NewHost(Config{Store: disk, NodeID: "A"})
@@ -69,7 +70,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 		t.Errorf("the copy is %v", c)
 	}
 	var kinds []pb.EntryType
-	if err := eachEntry(disk, 3, 11, func(e *pb.Entry) error { kinds = append(kinds, e.GetType()); return nil }); err != nil {
+	if err := raftlog.EachEntry(disk, 3, 11, func(e *pb.Entry) error { kinds = append(kinds, e.GetType()); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if want := []pb.EntryType{pb.EntryNormal, pb.EntryConfChangeV2, pb.EntryNormal, pb.EntryNormal}; !slices.Equal(kinds, want) {
@@ -111,7 +112,7 @@ func TestRecoveryKeepsPartOfAGroup(t *testing.T) {
 	g.start("A")
 	g.added["kept"] = 5
 	g.add("kept")
-	g.until("the rows are written", func() bool { return g.master().rows.Waiting() == 0 })
+	g.until("the rows are written", func() bool { return g.master().state.Waiting() == 0 })
 	g.verify()
 	from, to := rows.GroupSpan(0, groupPartition+1, 2)
 	if left := countRows(t, n.disk, from, to); left != 0 {

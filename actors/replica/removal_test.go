@@ -49,7 +49,7 @@ func TestOldTableLetsNobodyGo(t *testing.T) {
 		}
 		g.until("a vote of the new replica", func() bool {
 			r := g.master()
-			return r != nil && !r.conf.isJoint() && slices.Contains(r.conf.state.GetVoters(), id)
+			return r != nil && !isJoint(r) && slices.Contains(votersOf(r), id)
 		})
 		for _, answer := range answers {
 			inbox.SendUserMessage(actor.NewPID("D", InboxName), answer)

@@ -244,7 +244,7 @@ func (s *scenario) state() {
 			}
 			s.logf("%s has no replica%s", id, map[bool]string{true: " any longer"}[last > 0])
 		default:
-			s.logf("%s is %s", id, r.roleName())
+			s.logf("%s is %s", id, r.member.RecoveryReport().GetRole())
 		}
 	}
 }
@@ -270,7 +270,7 @@ func (g *testGroup) observeScenario(n *groupNode, e Event) {
 			g.log("%s transfers the mastership", n.id)
 		}
 	case EventConfiguration:
-		if r := n.host.replicas[groupPartition]; r != nil && r.leading != nil {
+		if r := n.host.replicas[groupPartition]; r != nil && r.master() != nil {
 			g.log("%s applied the configuration: %s", n.id, g.names(e.Detail))
 		}
 	}

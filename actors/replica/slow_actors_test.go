@@ -114,8 +114,8 @@ func TestBusyActorDoesNotBlockATransfer(t *testing.T) {
 	w.ticks(10)
 	r := w.master()
 	replies := w.queue("x", 15, 15, 15)
-	r.transfers.start(0)
-	if w.run(drainTicks + 2); w.master() == nil || w.master() == r {
+	r.member.Transfer(0)
+	if w.run(5); w.master() == nil || w.master() == r {
 		t.Fatalf("the mastership has not moved: %s", w.describe())
 	}
 	for i, reply := range replies {
@@ -136,7 +136,7 @@ func TestBusyActorsDoNotDelayOtherTimers(t *testing.T) {
 	c.Kind = "coupon"
 	w.do(c)
 	w.run(24)
-	row, err := w.master().rows.Partitions()[0].Actor(actors.ActorID{Kind: "coupon", Key: "c"})
+	row, err := w.master().state.Partitions()[0].Actor(actors.ActorID{Kind: "coupon", Key: "c"})
 	if err != nil || row.GetVersion() != 2 {
 		t.Errorf("the timer of another kind has not fired: %v, %v", row, err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -45,16 +46,17 @@ type ShelvedEntry struct {
 // would not start it.
 func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 	p := row.GetPartition()
-	applied, truncated, hs := &messages.AppliedRow{}, &messages.TruncatedRow{}, &pb.HardState{}
-	if err := readAll(s, p, applied, truncated, hs); err != nil {
+	meta, err := raftlog.ReadMeta(s, group.ID(p))
+	if err != nil {
 		return nil, err
 	}
+	applied, truncated, hs := meta.Applied, meta.Truncated, meta.Hard
 	c := &Shelved{
-		Partition: p, ReplicaID: row.GetReplicaId(), Applied: applied, Term: hs.GetTerm(), Commit: max(hs.GetCommit(), applied.GetIndex()),
+		Partition: p, ReplicaID: row.GetReplicaId(), Applied: applied, Term: hs.GetTerm(), Commit: meta.Commit(),
 		Truncated: truncated.GetIndex(), First: truncated.GetIndex() + 1, Last: truncated.GetIndex(), LastTerm: truncated.GetTerm(), store: s,
 	}
 	next := uint64(0)
-	err := eachEntry(s, p, 0, func(e *pb.Entry) error {
+	err = raftlog.EachEntry(s, group.ID(p), 0, func(e *pb.Entry) error {
 		if next == 0 {
 			c.First = min(e.GetIndex(), c.First)
 		}
@@ -71,16 +73,16 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 	case err != nil:
 		return nil, err
 	case next != 0 && next <= c.Truncated:
-		return nil, fmt.Errorf("partition %d: read the log: entry %d is missing", p, next)
+		return nil, fmt.Errorf("group %d: read the log: entry %d is missing", p, next)
 	case applied.GetIndex() > c.Last || applied.GetIndex() < c.Truncated:
-		return nil, fmt.Errorf("partition %d: entry %d is applied, but the log has entries %d to %d", p, applied.GetIndex(), c.Truncated, c.Last)
+		return nil, fmt.Errorf("group %d: entry %d is applied, but the log has entries %d to %d", p, applied.GetIndex(), c.Truncated, c.Last)
 	}
 	return c, nil
 }
 
 // Entries visits the existing entries from one index to another.
 func (c *Shelved) Entries(from, to uint64, visit func(*ShelvedEntry) error) error {
-	err := eachEntry(c.store, c.Partition, from, func(e *pb.Entry) error {
+	err := raftlog.EachEntry(c.store, group.ID(c.Partition), from, func(e *pb.Entry) error {
 		if e.GetIndex() > to {
 			return rows.ErrStop
 		}
@@ -162,7 +164,7 @@ func (s *shelvedChanges) removes(key []byte) bool {
 func (c *Shelved) advance(entries []*ShelvedEntry, count int) (over *shelvedChanges, next *messages.AppliedRow, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("partition %d: log and rows do not match: %v", c.Partition, r)
+			err = fmt.Errorf("group %d: log and rows do not match: %v", c.Partition, r)
 		}
 	}()
 	base := proto.CloneOf(c.Applied)

@@ -41,14 +41,14 @@ func TestLaggingSlave(t *testing.T) {
 			slaves := slices.DeleteFunc(slices.Clone(g.order), func(id string) bool { return id == master })
 			g.kill(slaves[0])
 			write(200)
-			if got := g.master().log.bytes; got > 2*inMemory {
+			if got := g.master().member.Log().Bytes; got > 2*inMemory {
 				t.Errorf("the master has %d bytes of log in memory, want about %d", got, inMemory)
 			}
 			test.meanwhile(g, master, slaves[1])
 			g.start(slaves[0])
 			g.until("the slave catches up", func() bool {
 				r := g.nodes[slaves[0]].host.replicas[groupPartition]
-				return r != nil && g.master() != nil && r.rows.Applied == g.master().rows.Applied
+				return r != nil && g.master() != nil && r.state.Applied == g.master().state.Applied
 			})
 			if got := g.steps[EventSnapshot]; got != test.snapshots {
 				t.Errorf("%d snapshots were installed, want %d", got, test.snapshots)
@@ -59,7 +59,7 @@ func TestLaggingSlave(t *testing.T) {
 			g.reviveAll()
 			write(60)
 			for _, id := range g.order {
-				if kept := g.nodes[id].host.replicas[groupPartition].log.kept; len(kept) > 0 {
+				if kept := g.nodes[id].host.replicas[groupPartition].member.Log().Kept; len(kept) > 0 {
 					t.Errorf("%s keeps log that no replica needs: %v", id, kept)
 				}
 			}

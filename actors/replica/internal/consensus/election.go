@@ -1,0 +1,131 @@
+package consensus
+
+import (
+	"go.etcd.io/raft/v3"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+)
+
+// election decides when this replica stands for election.
+type election struct {
+	env       *shared.Env
+	host      *Host
+	roster    *roster
+	raft      *machine
+	transfers *transfers
+	// heardAt is the tick of the newest message from a master.
+	heardAt uint64
+	// heardTime is the steady clock's time then, tickedTime at the newest tick.
+	heardTime, tickedTime int64
+	// standAt is the tick at which to stand for election; 0: not planned.
+	standAt uint64
+	// campaigns is how many more ticks a replica that a split created stands for election.
+	campaigns int
+}
+
+// leavingSlowness is how much slower a replica stands for election that must not have
+// masterships: others are elected first. It still does, because there may be no other
+// candidate.
+const leavingSlowness = 4
+
+// rankTicks separates the candidacies of the slaves after a master's link broke. It is time enough for
+// a pre-vote and a vote with their syncs, so that the first candidate usually wins alone.
+const rankTicks = 3
+
+// ticked handles a tick.
+func (e *election) ticked() {
+	e.tickRaft()
+	e.campaign()
+	if e.standAt > 0 && e.env.Tick >= e.standAt {
+		e.standAt = 0
+		if e.raft.lead == 0 && e.raft.role == raft.StateFollower && !e.transfers.leaving {
+			e.stand()
+		}
+	}
+}
+
+func (e *election) tickRaft() {
+	if e.heardAt == 0 {
+		e.heardAt = e.env.Tick
+	}
+	if e.raft.role == raft.StateLeader {
+		// All masters of a node send heartbeats at the same tick, so that they and their
+		// answers share frames, which are most of what idle groups cost. On an idle
+		// node raft's clock is slower for masters.
+		if e.env.Tick%e.host.Network.HeartbeatTicks() == 0 {
+			for range e.env.Cfg.Limits.HeartbeatTicks {
+				e.raft.Tick()
+			}
+		}
+		return
+	}
+	if e.env.Tick <= e.heardAt {
+		return
+	}
+	silent := e.env.Tick - e.heardAt
+	if !e.transfers.leaving || silent+1 < uint64(e.env.Cfg.Limits.ElectionTicks) {
+		e.raft.Tick()
+		return
+	}
+	if e.raft.lead != 0 {
+		// Others may be elected from now on.
+		if err := e.raft.ForgetLeader(); err != nil {
+			e.env.Logger.Debug("raft did not forget its leader", "error", err)
+		}
+	}
+	if silent%leavingSlowness == 0 {
+		e.raft.Tick()
+	}
+}
+
+// ticksArrived places the newest message of a master between the ticks that arrived
+// together: the ticks before it do not count against the master.
+func (e *election) ticksArrived(t *call.Tick) {
+	took, heard := t.Now-e.tickedTime, e.heardTime-e.tickedTime
+	if e.heardAt == e.env.Tick && heard > 0 && heard <= took {
+		e.heardAt += uint64(heard) * (t.Number - e.env.Tick) / uint64(took)
+	}
+	e.tickedTime = t.Now
+}
+
+// plan makes the slaves that have a vote stand for election in the order of their replica
+// ids.
+func (e *election) plan(dead uint64) {
+	if !e.roster.conf.isVoter(e.env.ID) {
+		return
+	}
+	rank := uint64(0)
+	for _, id := range e.roster.conf.voters() {
+		if id < e.env.ID && id != dead {
+			rank++
+		}
+	}
+	e.standAt = e.env.Tick + 1 + rankTicks*rank
+	e.env.Reached("a slave planned an election because a link broke")
+	if rank == 0 && !e.transfers.leaving {
+		e.standAt = 0
+		e.raft.advance()
+		e.stand()
+	}
+}
+
+// campaign repeats the first election of a new group: the other replicas may not exist yet.
+func (e *election) campaign() {
+	if e.campaigns == 0 || e.raft.lead != 0 || e.raft.role == raft.StateCandidate {
+		e.campaigns = 0
+		return
+	}
+	e.campaigns--
+	e.stand()
+}
+
+func (e *election) stand() {
+	if !e.roster.conf.isVoter(e.env.ID) {
+		return
+	}
+	e.env.At("replica.campaign")
+	if err := e.raft.Campaign(); err != nil {
+		e.env.Logger.Debug("raft did not start an election", "error", err)
+	}
+}

@@ -1,0 +1,139 @@
+package consensus
+
+import (
+	"fmt"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+)
+
+// machine is raft's state machine, with the role that it reported last. The parts of a member drive
+// it; only Member.Advance takes its output.
+type machine struct {
+	*raft.RawNode
+	env    *shared.Env
+	state  *apply.State
+	roster *roster
+	log    *raftlog.Log
+	// advance is Member.Advance. log.Last is exact only right after it.
+	advance func()
+
+	lead uint64
+	role raft.StateType
+	// leading is nil unless this replica is the master.
+	leading *leadership
+	// appliedTerm is the term of the newest entry applied since the replica was loaded;
+	// unsettled are the questions that wait for one of the leader's own term.
+	appliedTerm uint64
+	unsettled   []func()
+}
+
+// leadership is what a replica keeps while it leads its group, for one term.
+type leadership struct {
+	term   uint64
+	master Master
+	mode   *mode.Mode
+	// changeAt is the newest split or change of the configuration that was proposed here: until
+	// it is applied there is no other one. commitBefore is what was committed a tick ago.
+	changeAt, commitBefore uint64
+	progress               moveProgress
+	// moveAt is the tick from which a move may transfer the mastership again. moveTries counts those
+	// attempts, and handOnTries the ones for a newer program, so that each asks another slave.
+	moveAt                 uint64
+	moveTries, handOnTries int
+	// drainUntil is the tick that ends mode.Draining.
+	drainUntil uint64
+	following  following
+}
+
+// inFlightBytes limits the entries on their way to a slave. When it catches up, heartbeats wait
+// behind them on the link and on both loops, and must still arrive before an election starts.
+const inFlightBytes = 2 << 20
+
+const (
+	// messageBytes is the size of one append, so that the window holds several and stays full while
+	// one is acknowledged. inFlightMessages limits the window for small entries instead.
+	messageBytes     = inFlightBytes / 8
+	inFlightMessages = 256
+	// applyBytes limits the entries that are applied at a time, because that blocks the loop.
+	applyBytes = 4 << 20
+)
+
+func (ma *machine) start(log *raftlog.Log) (err error) {
+	limits := &ma.env.Cfg.Limits
+	ma.log = log
+	ma.RawNode, err = raft.NewRawNode(&raft.Config{
+		ID: ma.env.ID, ElectionTick: limits.ElectionTicks, HeartbeatTick: limits.HeartbeatTicks,
+		Storage: log, Applied: ma.state.Applied, AsyncStorageWrites: true,
+		MaxSizePerMsg: messageBytes, MaxCommittedSizePerReady: applyBytes,
+		MaxInflightMsgs: inFlightMessages, MaxInflightBytes: inFlightBytes,
+		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
+		DisableConfChangeValidation: ma.env.Planted("single-step-change"),
+		// Effects may be proposed only where they were computed.
+		DisableProposalForwarding: true,
+		ReadOnlyOption:            raft.ReadOnlySafe,
+		Logger:                    raftLogger{ma.env.Logger},
+	})
+	if err != nil {
+		return fmt.Errorf("group %d: start raft: %w", ma.env.Group, err)
+	}
+	return nil
+}
+
+func (ma *machine) step(m *pb.Message) {
+	if err := ma.Step(m); err != nil {
+		ma.env.Logger.Debug("raft rejected a message", "type", m.GetType().String(), "error", err)
+	}
+}
+
+// onceSettled calls ask when raft can tell what is committed. A leader can once an entry of
+// its own term is committed. Raft waits for that, except with a single voter: after a
+// restart that voter would report the commit index on its disk, which may be old.
+func (ma *machine) onceSettled(ask func()) {
+	if st := ma.BasicStatus(); st.RaftState == raft.StateLeader && ma.appliedTerm != st.HardState.GetTerm() {
+		ma.env.Reached("a new master was asked what is committed before it knew")
+		ma.unsettled = append(ma.unsettled, ask)
+		return
+	}
+	ask()
+}
+
+// settled runs the questions that waited.
+func (ma *machine) settled() {
+	waiting := ma.unsettled
+	ma.unsettled = nil
+	for _, ask := range waiting {
+		ask()
+	}
+}
+
+// announce reports the master to the node. A new master is announced once it can serve.
+func (ma *machine) announce() {
+	m := &call.MasterChanged{Partition: ma.env.Group.First(), Others: ma.state.Count() - 1, Term: ma.env.Term}
+	if ma.role == raft.StateLeader {
+		if ma.leading != nil && !ma.leading.mode.Is(mode.Loading) {
+			m.Node = ma.env.Cfg.NodeID
+		}
+	} else if ma.lead != 0 {
+		m.Node = ma.roster.peers.node[ma.lead]
+	}
+	ma.env.ToParent(m)
+}
+
+// roleName is the replica's role for reports.
+func (ma *machine) roleName() string {
+	switch ma.role {
+	case raft.StateLeader:
+		return "master"
+	case raft.StateFollower:
+		return "slave"
+	default:
+		return "candidate"
+	}
+}

@@ -1,0 +1,133 @@
+package consensus
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Removable reports to the node that a replica may be removed. It is repeated until the
+// replica's actor is stopped.
+type Removable struct {
+	Partition, ReplicaID uint64
+}
+
+// A replica that the table no longer names may still be needed: its group may still be
+// moving and count its vote. Only the group's master knows. So the replica asks, and is
+// removed when a master answers that no configuration has it, none that is in progress, and
+// that a majority knows this.
+
+// removal finds out whether this replica may be removed.
+type removal struct {
+	env       *shared.Env
+	state     *apply.State
+	roster    *roster
+	raft      *machine
+	transfers *transfers
+	election  *election
+	moves     *moves
+	// muted is set when the node may remove the replica: it promises nothing any longer.
+	muted bool
+}
+
+// due reports whether the newest table has the group, but not this replica.
+func (rm *removal) due() bool {
+	return rm.roster.placement.assignment != nil && !rm.roster.placement.wanted(rm.env.ID)
+}
+
+// ticked asks every Limits.CheckTicks whether this replica may be removed.
+func (rm *removal) ticked() {
+	every := rm.env.Cfg.Limits.CheckTicks
+	if !rm.due() || !rm.env.Every(every) {
+		return
+	}
+	if rm.muted || rm.env.Planted("remove-unasked") {
+		rm.announce()
+		return
+	}
+	nodes := map[string]bool{}
+	for _, a := range slices.Concat(rm.roster.placement.assignment.GetReplicas(), rm.roster.placement.assignment.GetTarget()) {
+		nodes[a.GetNodeId()] = true
+	}
+	for _, node := range rm.roster.peers.node {
+		nodes[node] = true
+	}
+	delete(nodes, rm.env.Cfg.NodeID)
+	rm.env.At("replica.beforeCheck")
+	for _, node := range slices.Sorted(maps.Keys(nodes)) {
+		rm.env.Cfg.System.Root.Send(actor.NewPID(node, pass.InboxName), &messages.ReplicaCheck{
+			Partition: rm.env.Group.First(), ReplicaId: rm.env.ID, NodeId: rm.env.Cfg.NodeID, Term: rm.env.Term, TableEpoch: rm.roster.placement.epoch,
+		})
+	}
+}
+
+// announce reports that this replica may be removed. Until it is stopped it is mute: any
+// promise it made would be lost with it.
+func (rm *removal) announce() {
+	rm.muted = true
+	rm.env.Observe(shared.EventGone, rm.state.Applied, "", "")
+	rm.env.ToParent(&Removable{Partition: rm.env.Group.First(), ReplicaID: rm.env.ID})
+	rm.env.At("replica.mayGo")
+}
+
+// answered handles a master's answer. One of an earlier term does not cover what this
+// replica did since.
+func (rm *removal) answered(m *messages.ReplicaGone) {
+	if m.GetReplicaId() == rm.env.ID && rm.due() && rm.raft.leading == nil && m.GetTerm() >= rm.env.Term {
+		rm.announce()
+	}
+}
+
+// check answers a replica that asks whether it may be removed.
+func (rm *removal) check(c *messages.ReplicaCheck) {
+	id := c.GetReplicaId()
+	if rm.roster.placement.assignment == nil || rm.roster.placement.epoch < rm.roster.conf.epoch {
+		return
+	}
+	if rm.roster.placement.wanted(id) || slices.Contains(members(rm.roster.conf.state), id) || !rm.moves.possible() {
+		return
+	}
+	if c.GetTableEpoch() > rm.roster.placement.epoch && !rm.env.Planted("gone-by-old-table") {
+		return // this master may have to give the replica a vote, by a table in between
+	}
+	if c.GetTerm() > rm.env.Term {
+		rm.catchUpWith(c)
+		return
+	}
+	if !rm.moves.known() {
+		rm.moves.addWitness()
+		return
+	}
+	rm.env.At("replica.beforeGone")
+	rm.env.Cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), pass.InboxName), &messages.ReplicaGone{
+		Partition: rm.env.Group.First(), ReplicaId: id, Term: rm.env.Term,
+	})
+}
+
+// catchUpWith brings the group to a newer term if a removed replica has one, because it
+// stood for election before it was cut off. Otherwise no master could ever answer it.
+func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
+	if rm.transfers.start(0); rm.transfers.current != nil {
+		rm.env.Wake()
+		return
+	}
+	if len(rm.roster.conf.voters()) > 1 {
+		return
+	}
+	// A single voter handles this as a vote request, which it rejects: the sender's log is
+	// empty.
+	rm.raft.step(&pb.Message{
+		Type: pb.MsgVote.Enum(), From: new(c.GetReplicaId()), To: new(rm.env.ID), Term: new(c.GetTerm()),
+		Index: new(uint64(0)), LogTerm: new(uint64(0)), Context: []byte("CampaignTransfer"),
+	})
+	rm.raft.advance()
+	rm.election.stand()
+	rm.env.Wake()
+}

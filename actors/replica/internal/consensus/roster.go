@@ -1,0 +1,251 @@
+package consensus
+
+import (
+	"maps"
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// roster is what a replica knows about the members of its group and their nodes.
+//
+// Raft's configuration, as far as it is applied here, decides which replicas belong to a
+// group. The table only says where the group should move, and a message's
+// sender proves nothing.
+//
+// A replica never moves: its id is given once, to one node. So its address may be learned
+// from any source — the row that created this replica, the table, the change that added the
+// replica, the applied row, a snapshot, or a message — and is never wrong. A new member
+// needs that: its master sends to it before it has any configuration. So does a slave that
+// lags: an unknown member may ask for its vote.
+type roster struct {
+	env       *shared.Env
+	state     *apply.State
+	host      *Host
+	peers     peers
+	nodes     nodeStates
+	conf      configuration
+	placement placement
+}
+
+func newRoster(env *shared.Env, state *apply.State, host *Host) roster {
+	return roster{
+		env: env, state: state, host: host,
+		peers: peers{node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}},
+		nodes: nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
+		conf:  configuration{state: &pb.ConfState{}},
+	}
+}
+
+// peers is what a replica knows about the others of its group, by replica id.
+type peers struct {
+	node map[uint64]string
+	// repliedAt is the tick of the newest answer. Raft's own mark is reset at each check
+	// of the majority and set again by the next answer.
+	repliedAt map[uint64]uint64
+	// sentEmpty is the tick of the newest empty append.
+	sentEmpty map[uint64]uint64
+}
+
+// nodeStates are the nodes that are not in full service.
+type nodeStates struct {
+	down     map[string]bool // their links are broken
+	drained  map[string]bool // they must not have masterships
+	stopping map[string]bool // they are about to end
+}
+
+// configuration is raft's configuration as far as it is applied.
+type configuration struct {
+	state *pb.ConfState
+	// epoch is that of the table which the configuration follows.
+	epoch uint64
+	// changes are the entries in the log that change the configuration and are not known
+	// to be committed by what is written.
+	changes []uint64
+}
+
+// placement is where the newest table wants the group.
+type placement struct {
+	assignment *messages.Assignment
+	epoch      uint64
+	table      *messages.Table
+	// partitions is the size of the group in the table.
+	partitions int
+}
+
+// learn records the node of a replica.
+func (p *peers) learn(id uint64, node string) {
+	if _, known := p.node[id]; !known && id != 0 && node != "" {
+		p.node[id] = node
+	}
+}
+
+func (p *peers) learnAll(addresses []*messages.ReplicaAddress) {
+	for _, a := range addresses {
+		p.learn(a.GetReplicaId(), a.GetNodeId())
+	}
+}
+
+// unreachable reports whether the links do not reach a replica's node.
+func (ro *roster) unreachable(id uint64) bool {
+	node := ro.peers.node[id]
+	return node == "" || ro.nodes.down[node]
+}
+
+func (n *nodeStates) linkChanged(p *call.PeerChanged) {
+	delete(n.stopping, p.Node)
+	if p.Up {
+		delete(n.down, p.Node)
+	} else {
+		n.down[p.Node] = true
+	}
+}
+
+// active reports whether another replica answered recently and its node can be reached. An
+// idle node answers less often.
+func (ro *roster) active(id uint64) bool {
+	at, ever := ro.peers.repliedAt[id]
+	return ever && ro.env.Tick-at < uint64(ro.env.Cfg.Limits.ElectionTicks)+ro.host.Network.IdleTicks() && !ro.unreachable(id)
+}
+
+// members are all replicas of a configuration, sorted.
+func members(cs *pb.ConfState) []uint64 {
+	ids := slices.Concat(cs.GetVoters(), cs.GetVotersOutgoing(), cs.GetLearners(), cs.GetLearnersNext())
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// voters are the replicas with a vote in either half of the configuration, sorted.
+func (c *configuration) voters() []uint64 {
+	ids := slices.Concat(c.state.GetVoters(), c.state.GetVotersOutgoing())
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+func (c *configuration) isVoter(id uint64) bool { return slices.Contains(c.voters(), id) }
+
+// isJoint reports whether a change of the voters is in progress: both halves have to agree
+// to everything.
+func (c *configuration) isJoint() bool { return len(c.state.GetVotersOutgoing()) > 0 }
+
+// majority reports whether the links reach a majority of the voters, of both halves if
+// there are two. The links notice a failure sooner than raft. A master without a majority
+// takes no requests, so that callers learn at once that theirs did not run.
+func (ro *roster) majority() bool {
+	reached := func(id uint64) bool { return id == ro.env.ID || !ro.unreachable(id) }
+	return most(ro.conf.state.GetVoters(), reached) && most(ro.conf.state.GetVotersOutgoing(), reached)
+}
+
+// most reports whether holds is true for a majority of one half of a configuration. An
+// empty half always agrees.
+func most(half []uint64, holds func(id uint64) bool) bool {
+	n := 0
+	for _, id := range half {
+		if holds(id) {
+			n++
+		}
+	}
+	return len(half) == 0 || n > len(half)/2
+}
+
+// withConfiguration puts the applied configuration and the addresses of its members into an
+// applied row.
+func (ro *roster) withConfiguration(a *messages.AppliedRow) {
+	raftlog.WithConfState(a, ro.conf.state)
+	a.Peers = nil
+	for _, id := range members(ro.conf.state) {
+		if node := ro.peers.node[id]; node != "" {
+			a.Peers = append(a.Peers, &messages.ReplicaAddress{ReplicaId: id, NodeId: node})
+		}
+	}
+	a.TableEpoch = ro.conf.epoch
+}
+
+// configureFrom takes the configuration from an applied row.
+func (ro *roster) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
+	ro.conf.state, ro.conf.epoch = cs, max(ro.conf.epoch, a.GetTableEpoch())
+	ro.peers.learnAll(a.GetPeers())
+}
+
+// tableChanged takes the newest table, which says where the group should be. It reports whether
+// the table was news.
+func (ro *roster) tableChanged(t *messages.Table) bool {
+	a := ring.AssignmentOf(t, ro.env.Group.First())
+	if a == nil || a.GetShared() || t.GetEpoch() <= ro.placement.epoch {
+		return false
+	}
+	ro.placement = placement{assignment: a, epoch: t.GetEpoch(), table: t, partitions: len(ring.Group(t, ro.env.Group.First()))}
+	clear(ro.nodes.drained)
+	for _, s := range t.GetStandings() {
+		switch s.GetState() {
+		case messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_LEAVING:
+			ro.nodes.drained[s.GetNodeId()] = true
+		}
+	}
+	ro.peers.learnAll(a.GetReplicas())
+	ro.peers.learnAll(a.GetTarget())
+	return true
+}
+
+// wanted reports whether the table names a replica.
+func (p *placement) wanted(id uint64) bool { return Wanted(p.assignment, id) }
+
+// destination is where the table wants the replicas, the preferred master first. A single
+// replica cannot be replaced on its own node. If a move was canceled too late and left the
+// group in that state, it first moves back.
+func (ro *roster) destination() []*messages.ReplicaAddress {
+	before, target := ro.placement.assignment.GetReplicas(), ro.placement.assignment.GetTarget()
+	if len(target) == 0 {
+		return before
+	}
+	if only := ro.conf.state.GetVoters(); len(only) == 1 && len(target) == 1 && target[0].GetReplicaId() != only[0] &&
+		target[0].GetNodeId() == ro.peers.node[only[0]] &&
+		!slices.ContainsFunc(before, func(a *messages.ReplicaAddress) bool { return a.GetReplicaId() == only[0] }) {
+		return before
+	}
+	return target
+}
+
+// noteChanges tracks the changes of the configuration that are in the log and not yet
+// committed according to the store.
+func (c *configuration) noteChanges(entries []*pb.Entry) {
+	first := entries[0].GetIndex()
+	c.changes = slices.DeleteFunc(c.changes, func(index uint64) bool { return index >= first })
+	for _, e := range entries {
+		if t := e.GetType(); t == pb.EntryConfChange || t == pb.EntryConfChangeV2 {
+			c.changes = append(c.changes, e.GetIndex())
+		}
+	}
+}
+
+// Wanted reports whether an assignment names a replica, as a current or as a future one. A
+// replica that is to be replaced on its own node does not count: a node has one at a time.
+func Wanted(a *messages.Assignment, id uint64) bool {
+	is := func(a *messages.ReplicaAddress) bool { return a.GetReplicaId() == id }
+	if slices.ContainsFunc(a.GetTarget(), is) {
+		return true
+	}
+	i := slices.IndexFunc(a.GetReplicas(), is)
+	return i >= 0 && !slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool {
+		return t.GetNodeId() == a.GetReplicas()[i].GetNodeId()
+	})
+}
+
+// splitDue reports whether the table has fewer partitions in this group than its log.
+func (ro *roster) splitDue() bool {
+	return ro.placement.assignment != nil && ro.placement.partitions < ro.state.Count()
+}
+
+func sortedKeys[V any](m map[uint64]V) []uint64 {
+	if len(m) == 0 {
+		return nil // the usual case at every tick
+	}
+	return slices.Sorted(maps.Keys(m))
+}

@@ -1,0 +1,94 @@
+package consensus
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+)
+
+// Flush submits the rows of everything applied, unless such a write is pending.
+func (mb *Member) Flush() {
+	if mb.state.Writing() || mb.state.Applied == mb.state.Base.GetIndex() || mb.env.Stopped || mb.env.Fails("replica.postponeRows") {
+		return
+	}
+	// Raft returns entries to apply only once they are stable, and reads them from this
+	// log. Committed entries are not replaced, and cutLog stops at the rows.
+	index := mb.state.NextIndex()
+	ops := mb.state.Build(mb.raft.log.TermOf(index))
+	if !mb.env.Planted("conf-not-in-batch") {
+		mb.roster.withConfiguration(mb.state.Base)
+	}
+	if mb.state.Splitting() {
+		created, done := mb.divide()
+		ops = append(ops, created...)
+		defer mb.reportResized(done)
+	}
+	ops = append(ops, rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaApplied), mb.state.Base))
+	if mb.env.Planted("applied-before-rows") {
+		mb.host.Disk.Add(ops[len(ops)-1:], true, nil)
+		mb.host.Disk.Submit()
+		ops = ops[:len(ops)-1]
+	}
+	mb.env.At("replica.flush")
+	mb.host.Disk.Add(ops, false, &write{inbox: &mb.inbox, rows: index})
+}
+
+// rowsWritten cuts the log once the store has the rows up to an entry.
+func (mb *Member) rowsWritten(index uint64) {
+	mb.env.At("replica.rowsWritten")
+	if !mb.state.Written(index) {
+		return
+	}
+	mb.raft.log.RowsWritten(mb.state.Base)
+	if mb.raft.leading != nil {
+		mb.raft.leading.master.RowsWritten(index)
+	}
+	mb.env.Observe(shared.EventFlush, index, "", "")
+	mb.cutLog()
+}
+
+// logSharesMax limits how many partitions of a group add their Limits.LogBytesMax to its log.
+const logSharesMax = 16
+
+// memberLacks reports whether another replica may lack an entry. A slave knows only which
+// nodes are unreachable; it may be the master when they return.
+func (mb *Member) memberLacks(index uint64) bool {
+	if mb.raft.role != raft.StateLeader {
+		return slices.ContainsFunc(mb.roster.conf.voters(), mb.roster.unreachable)
+	}
+	for id, p := range mb.raft.Status().Progress {
+		if id != mb.env.ID && p.Match < index {
+			return true
+		}
+	}
+	return false
+}
+
+// historyShare of Limits.LogBytes stays on disk for each partition after the first, so that the history
+// of an actor in a shared log reaches about as far back as in a log of its own.
+const historyShare = 8
+
+// cutLog removes old entries whose rows are written from memory, and from the store unless a
+// lagging member or an audit needs them.
+func (mb *Member) cutLog() {
+	cut := mb.raft.log.Cuttable()
+	if cut == 0 {
+		return
+	}
+	limits, partitions := &mb.env.Cfg.Limits, mb.state.Count()
+	keep := max(partitions*limits.KeptLogBytes, (partitions-1)*limits.LogBytes/historyShare)
+	if mb.memberLacks(cut) {
+		keep = max(keep, min(partitions, logSharesMax)*limits.LogBytesMax)
+	}
+	// Any replica may be the master when a learner needs the entries after its snapshot.
+	if mb.sender.need(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
+		keep = max(keep, limits.SnapshotLogBytes)
+	}
+	ops, deleted := mb.raft.log.Cut(cut, keep)
+	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted), "a log was cut that a slave still needed")
+	mb.host.Disk.Add(ops, false, nil)
+	mb.env.At("replica.logCut")
+}

@@ -1,0 +1,103 @@
+package consensus
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// pieceReader reads the rows of an outgoing snapshot. It reads ahead in the background, because
+// the rows are rarely cached, and the loop must not wait for the disk.
+type pieceReader struct {
+	env  *shared.Env
+	disk *pass.Disk
+	view rows.Snapshot
+	// read reads the piece that starts at a key. It may run on any goroutine.
+	read func(from []byte) pieceRows
+	// ahead has the pieces from the number first on.
+	ahead []pieceRows
+	first uint64
+	// busy: the background is using the view. closed: it is no longer needed.
+	busy, closed bool
+}
+
+// pieceRows is the result of rows.ReadPiece, with its checksum.
+type pieceRows struct {
+	rows     []*messages.Row
+	size     int
+	next     []byte
+	checksum uint64
+	err      error
+}
+
+// piecesRead tells a replica that its snapshots can continue.
+type piecesRead struct{}
+
+// piecesAhead is how many pieces are read ahead.
+const piecesAhead = 4
+
+func newPieceReader(env *shared.Env, disk *pass.Disk, view rows.Snapshot, applied *messages.AppliedRow) *pieceReader {
+	read, layout := rows.ReadPiece, &messages.SnapshotChunk{Others: uint32(len(applied.GetOthers()))}
+	if layout.GetOthers() > 0 {
+		read = rows.ReadGroupPiece
+	}
+	_, end := rows.GroupSpan(applied.GetGeneration(), env.Group.First(), rows.Count(applied))
+	limit, defect := env.Cfg.Limits.SnapshotChunkBytes, env.Planted("snapshot-without-sessions")
+	return &pieceReader{env: env, disk: disk, view: view, read: func(from []byte) (p pieceRows) {
+		p.rows, p.size, p.next, p.err = read(view, from, end, limit)
+		if defect {
+			p.rows = slices.DeleteFunc(p.rows, func(row *messages.Row) bool {
+				_, key := placeOf(layout, row)
+				return rows.IsSession(key)
+			})
+		}
+		p.checksum = rows.Checksum(p.rows)
+		return p
+	}}
+}
+
+// take returns the piece with a number, which starts at a key. False means that it is not ready;
+// the replica then gets piecesRead.
+func (pr *pieceReader) take(number uint64, from []byte) (pieceRows, bool) {
+	if len(pr.ahead) == 0 || pr.first != number {
+		if pr.busy {
+			return pieceRows{}, false
+		}
+		pr.ahead, pr.first = []pieceRows{pr.read(from)}, number
+	}
+	piece, last := pr.ahead[0], pr.ahead[len(pr.ahead)-1]
+	pr.ahead, pr.first = pr.ahead[1:], number+1
+	// The slave may refuse the first piece.
+	if number > 0 && !pr.busy && last.next != nil && pr.env.Cfg.Background != nil {
+		pr.readAhead(last.next, piecesAhead-len(pr.ahead))
+	}
+	return piece, true
+}
+
+func (pr *pieceReader) readAhead(from []byte, count int) {
+	var pieces []pieceRows
+	pr.busy = true
+	pr.disk.Background(func() {
+		for from != nil && len(pieces) < count {
+			piece := pr.read(from)
+			pieces, from = append(pieces, piece), piece.next
+		}
+	}, func() {
+		if pr.busy = false; pr.closed {
+			pr.close()
+			return
+		}
+		pr.ahead = append(pr.ahead, pieces...)
+		pr.env.Post(&piecesRead{})
+	})
+}
+
+// close releases the view, as soon as the background is done with it.
+func (pr *pieceReader) close() {
+	if pr.closed = true; !pr.busy {
+		pr.env.CloseView(pr.view)
+	}
+}

@@ -1,0 +1,358 @@
+package consensus
+
+import (
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// snapshotSender sends the snapshots of a master.
+type snapshotSender struct {
+	env    *shared.Env
+	state  *apply.State
+	host   *Host
+	roster *roster
+	raft   *machine
+	// outgoing are the snapshots in progress to slaves, trailing the slaves that catch up
+	// after one, by replica ID.
+	outgoing map[uint64]*outgoing
+	trailing map[uint64]*trailing
+	// attempts counts the snapshots started here.
+	attempts uint64
+}
+
+// busy reports whether a slave is getting a snapshot, or catching up after one.
+func (sn *snapshotSender) busy() bool { return len(sn.outgoing)+len(sn.trailing) > 0 }
+
+func (sn *snapshotSender) stop() {
+	for _, id := range sortedKeys(sn.outgoing) {
+		sn.dropOutgoing(id)
+	}
+	clear(sn.trailing)
+}
+
+// outgoing is a snapshot on its way to a slave.
+type outgoing struct {
+	to      uint64
+	reader  *pieceReader
+	message *pb.Message
+	applied *messages.AppliedRow
+	attempt uint64
+	// marks are where each piece starts that was read, and where the next one does: about
+	// 60 bytes each, so that a slave whose store lost some can get them again.
+	marks []mark
+	acked uint64 // number of acknowledged pieces
+	next  uint64 // number of the piece that is sent next
+	// pieces is how many pieces there are; 0 while the last one was not read.
+	pieces  uint64
+	began   uint64 // tick
+	touched uint64 // tick of the last progress
+	sent    uint64 // tick of the last piece
+	spent   int    // bytes sent within the tick sent
+	bytes   uint64 // sent, for reports; repeated pieces count again
+	// away: the link to the slave is broken. The stream waits for it, and others may run.
+	away bool
+}
+
+// mark is a place between two pieces: the key of the next row, and number and checksum of
+// the rows before it.
+type mark struct {
+	from     []byte
+	rows     uint64
+	checksum uint64
+}
+
+func (o *outgoing) index() uint64 { return o.message.GetSnapshot().GetMetadata().GetIndex() }
+
+// read is the number of pieces that were read.
+func (o *outgoing) read() uint64 { return uint64(len(o.marks)) - 1 }
+
+// done says that the last piece was sent.
+func (o *outgoing) done() bool { return o.pieces > 0 && o.next == o.pieces }
+
+// rewind returns to the newest acknowledged piece.
+func (o *outgoing) rewind() { o.next = o.acked }
+
+// start begins to send what raft wants to send as one message. The index, term and
+// configuration are those of the rows as they are read. needsRows: the slave is not a member in
+// those rows, so newer ones must be written first.
+func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
+	if sn.outgoing[m.GetTo()] != nil {
+		return false // already in progress
+	}
+	if sn.roster.unreachable(m.GetTo()) || sn.roster.spares(m.GetTo()) || sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
+		sn.env.Reached("a snapshot had to wait for its turn")
+		// Raft asks again with the slave's next heartbeat.
+		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+		return false
+	}
+	view := sn.env.Cfg.Store.Snapshot()
+	applied, err := sn.state.AppliedIn(view)
+	if err != nil {
+		sn.env.Logger.Error("cannot send a snapshot; raft will retry", "to_replica", m.GetTo(), "error", err)
+		sn.env.CloseView(view)
+		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+		return false
+	}
+	if !slices.Contains(members(raftlog.ConfStateOf(applied)), m.GetTo()) {
+		// An entry that is not in the rows yet added it, so it would not accept them.
+		sn.env.CloseView(view)
+		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
+		return true
+	}
+	m.Snapshot = &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
+		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: raftlog.ConfStateOf(applied),
+	}}
+	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), sn.env.Group.First()))
+	sn.attempts++
+	o := &outgoing{
+		to: m.GetTo(), reader: newPieceReader(sn.env, sn.host.Disk, view, applied), message: m, applied: applied, marks: []mark{{from: from}},
+		began: sn.env.Tick, touched: sn.env.Tick, attempt: sn.attempts,
+	}
+	sn.outgoing[o.to] = o
+	sn.host.streams.sending++
+	delete(sn.trailing, o.to)
+	sn.sendPieces(o)
+	return false
+}
+
+// dropOutgoing ends a snapshot in progress; false means there was none.
+func (sn *snapshotSender) dropOutgoing(to uint64) bool {
+	o := sn.outgoing[to]
+	if o == nil {
+		return false
+	}
+	delete(sn.outgoing, to)
+	if !o.away {
+		sn.host.streams.sending--
+	}
+	o.reader.close()
+	return true
+}
+
+// failOutgoing ends a snapshot and reports that to raft, which then starts another one.
+func (sn *snapshotSender) failOutgoing(to uint64) {
+	delete(sn.trailing, to)
+	if sn.dropOutgoing(to) {
+		sn.env.Reached("a snapshot was aborted")
+		sn.raft.ReportSnapshot(to, raft.SnapshotFailure)
+		sn.env.Wake()
+	}
+}
+
+// suspendOutgoing pauses a snapshot whose link broke. It does not count toward the limit of
+// the node.
+func (sn *snapshotSender) suspendOutgoing(to uint64) {
+	if o := sn.outgoing[to]; o != nil && !o.away {
+		o.away = true
+		sn.host.streams.sending--
+	}
+}
+
+// resumeOutgoing continues a snapshot whose link is back. A restarted slave reports where
+// its store ends; one without the snapshot refuses.
+func (sn *snapshotSender) resumeOutgoing(to uint64) {
+	o := sn.outgoing[to]
+	if o == nil {
+		return
+	}
+	if o.away {
+		sn.env.Reached("a snapshot went on over a new link")
+		o.away = false
+		sn.host.streams.sending++
+	}
+	o.touched = sn.env.Tick
+	o.rewind()
+	sn.sendPieces(o)
+}
+
+// piecesAtOnce limits the pieces sent in one go: encoding one takes up to a
+// millisecond of the node's loop. An answer allows two more, so a window fills soon.
+const piecesAtOnce = 2
+
+// sendPieces sends as many pieces as the window and the node's rate allow. The first one
+// goes alone: a slave that cannot take a snapshot now refuses it.
+func (sn *snapshotSender) sendPieces(o *outgoing) {
+	window := uint64(sn.env.Cfg.Limits.SnapshotWindow)
+	if o.acked == 0 {
+		window = 1
+	}
+	if o.sent != sn.env.Tick {
+		o.spent = 0
+	}
+	for range piecesAtOnce {
+		if o.away || o.done() || sn.roster.spares(o.to) || o.next >= o.acked+window || !sn.maySpend(o) {
+			return
+		}
+		read, ready := o.reader.take(o.next, o.marks[o.next].from)
+		if !ready {
+			return
+		}
+		piece, err := sn.piece(o, read)
+		if err != nil {
+			sn.env.Logger.Error("cannot read the rows for a snapshot; raft will retry", "to_replica", o.to, "error", err)
+			sn.failOutgoing(o.to)
+			return
+		}
+		o.next++
+		o.sent = sn.env.Tick
+		o.spent += read.size
+		o.bytes += uint64(read.size)
+		sn.host.streams.left -= read.size
+		sn.env.At("replica.snapshotPiece")
+		sn.host.Network.SendTo(sn.roster.peers.node[o.to], piece)
+	}
+}
+
+// sendAll continues all outgoing snapshots.
+func (sn *snapshotSender) sendAll() {
+	for _, id := range sortedKeys(sn.outgoing) {
+		sn.sendPieces(sn.outgoing[id])
+	}
+}
+
+// maySpend reports whether a snapshot may send one more piece in this tick: the node has
+// some of its rate left, and the snapshot some of its share. A piece may exceed both; the
+// excess counts for the next ticks.
+func (sn *snapshotSender) maySpend(o *outgoing) bool {
+	s, limits := &sn.host.streams, sn.env.Cfg.Limits
+	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
+	if s.refilled < sn.env.Tick {
+		s.refilled = sn.env.Tick
+		s.left = min(s.left+perTick, perTick)
+	}
+	return s.left > 0 && o.spent <= perTick/max(1, s.sending)
+}
+
+// piece returns the message for the next piece. A piece that is read again is the same: the
+// view does not change.
+func (sn *snapshotSender) piece(o *outgoing, read pieceRows) (c *messages.SnapshotChunk, err error) {
+	if read.err != nil {
+		return nil, read.err
+	}
+	c = &messages.SnapshotChunk{
+		Partition: sn.env.Group.First(), FromReplica: sn.env.ID, ToReplica: o.to, Term: o.message.GetTerm(),
+		Index: o.index(), Attempt: o.attempt, Number: o.next, Others: uint32(len(o.applied.GetOthers())),
+		Rows: read.rows, Checksum: read.checksum,
+	}
+	if o.next == 0 {
+		c.Splits = o.applied.GetSplits()
+	}
+	at := o.marks[o.next]
+	after := mark{from: read.next, rows: at.rows + uint64(len(c.Rows)), checksum: rows.RunningChecksum(at.checksum, c.Checksum)}
+	if o.next == o.read() {
+		o.marks = append(o.marks, after)
+	}
+	if read.next == nil {
+		o.pieces = o.next + 1
+		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, o.applied, after.rows, after.checksum
+		if c.RaftMessage, err = proto.Marshal(o.message); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// acknowledged handles an answer of the receiver and sends more pieces.
+func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
+	o := sn.outgoing[a.GetToReplica()]
+	if o == nil || o.attempt != a.GetAttempt() || o.index() != a.GetIndex() {
+		return
+	}
+	switch {
+	case a.GetRefused():
+		sn.failOutgoing(o.to)
+		return
+	case a.GetResume():
+		if a.GetNumber() > o.read() {
+			return // about pieces that were never read
+		}
+		sn.env.Reached("a snapshot went on after pieces were lost")
+		sn.env.Logger.Info("resuming a snapshot", "to_replica", o.to, "node", sn.roster.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
+		o.acked, o.next = a.GetNumber(), a.GetNumber()
+	case a.GetNumber() < o.acked || a.GetNumber() >= o.read():
+		return // a repeated answer
+	default:
+		o.acked, o.touched = a.GetNumber()+1, sn.env.Tick
+		o.next = max(o.next, o.acked)
+	}
+	if o.pieces > 0 && o.acked == o.pieces {
+		sn.env.Logger.Info("snapshot sent", "to_replica", o.to, "node", sn.roster.peers.node[o.to], "index", o.index(), "pieces", o.pieces,
+			"rows", o.marks[o.pieces].rows, "took", time.Duration(sn.env.Tick-o.began)*sn.env.Cfg.Limits.Tick)
+		sn.env.At("replica.snapshotSent")
+		sn.raft.ReportSnapshot(o.to, raft.SnapshotFinish)
+		sn.dropOutgoing(o.to)
+		sn.trailing[o.to] = &trailing{match: o.index(), until: sn.raft.log.Last, touched: sn.env.Tick}
+		sn.env.Wake()
+		return
+	}
+	sn.sendPieces(o)
+}
+
+// trailing is a slave that got a snapshot and now catches up with what was written in the
+// meantime. The log is kept for it: otherwise a busy partition would cut it off, and it
+// would need snapshot after snapshot.
+type trailing struct {
+	match   uint64 // what it has
+	until   uint64 // it has caught up when it has this
+	touched uint64 // tick of the last progress
+}
+
+// trailed checks the progress of a trailing slave.
+func (sn *snapshotSender) trailed(id uint64) {
+	t := sn.trailing[id]
+	match := sn.raft.Status().Progress[id].Match
+	if match > t.match {
+		t.match, t.touched = match, sn.env.Tick
+	}
+	if t.match >= t.until || sn.env.Tick-t.touched > sn.env.Cfg.Limits.SnapshotStallTicks {
+		delete(sn.trailing, id)
+	}
+}
+
+// need reports whether a slave that is getting a snapshot, or just got one, needs an entry.
+func (sn *snapshotSender) need(index uint64) bool {
+	for _, o := range sn.outgoing {
+		if o.index() < index {
+			return true
+		}
+	}
+	for _, t := range sn.trailing {
+		if t.match < index {
+			return true
+		}
+	}
+	return false
+}
+
+// ticked sends what exceeded the last tick's budget, repeats what was not answered, and
+// ends snapshots without progress.
+func (sn *snapshotSender) ticked() {
+	limits := sn.env.Cfg.Limits
+	for _, id := range sortedKeys(sn.outgoing) {
+		o := sn.outgoing[id]
+		idle := sn.env.Tick - o.touched
+		switch {
+		case o.away && idle > limits.SnapshotAwayTicks, !o.away && idle > limits.SnapshotStallTicks:
+			sn.failOutgoing(id)
+		case o.next > o.acked && !o.away && sn.env.Tick-o.sent >= limits.SnapshotRepeatTicks:
+			sn.env.Reached("pieces of a snapshot were sent again")
+			o.rewind()
+			sn.sendPieces(o)
+		default:
+			sn.sendPieces(o)
+		}
+	}
+	for _, id := range sortedKeys(sn.trailing) {
+		sn.trailed(id)
+	}
+}

@@ -1,0 +1,168 @@
+package consensus
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A group splits when the ring's table starts new groups among its partitions. No row is
+// copied, and the new replicas have the nodes and IDs of the old ones.
+//
+//  1. The master takes no more requests and finishes the pending ones.
+//  2. It drops all speculation and proposes the split entry. No turn runs until the entry
+//     is applied, so later entries have no effects on the moved partitions. If the master
+//     fails, the next one compares the table with what it has applied.
+//  3. Each replica stops serving the moved partitions when it applies the entry. One write
+//     then stores the rows up to the entry and creates the new replicas, whose logs continue
+//     after it. The write needs no sync: every promise of a new replica comes later.
+//  4. The node starts the new replicas. Those on the old master's node stand for election.
+//
+// A slave may skip the entry by a snapshot. It then deletes the moved partitions, and its node
+// creates empty replicas for them. A slave that has the entry in its log must not skip it: it may
+// belong to the only majority that has the data of the new groups. See applySplits.
+
+// Resized reports to the node that a replica has fewer partitions in the store now.
+type Resized struct {
+	Row *messages.ReplicaRow
+	// Created are the replicas that have the other partitions; none after a snapshot.
+	Created []*messages.ReplicaRow
+	// Master: the replica was the master.
+	Master bool
+}
+
+// SplitTerms is what the first term of a new group is a multiple of. Routes compare terms, so the old
+// group must never overtake the new one, even on a replica that has missed the split. It would need
+// up to a million elections to do that.
+const SplitTerms = 1_000_000
+
+// AdvanceSplit takes the master's next step.
+func (mb *Member) AdvanceSplit() {
+	l := mb.raft.leading
+	switch {
+	case l == nil:
+		return
+	case !mb.roster.splitDue() || !l.mode.Allows(mode.Split) || mb.state.Applied < l.changeAt:
+		l.mode.Set(mode.Draining, false)
+		return
+	case !l.mode.Is(mode.Draining):
+		l.mode.Set(mode.Draining, true)
+		l.drainUntil = mb.env.Tick + mb.env.Cfg.Limits.TransferTicks
+		mb.env.Observe(shared.EventSplit, mb.raft.log.Last, "", "drain")
+	}
+	if mb.env.Tick+mb.env.Cfg.Limits.TransferTicks >= l.drainUntil+drainTicks {
+		l.master.ReturnTurns()
+	}
+	undrained := mb.env.Planted("split-undrained")
+	if l.master.Pending() > 0 && mb.env.Tick < l.drainUntil && !undrained {
+		return
+	}
+	if mb.Advance(); mb.raft.leading != l { // lastIndex is exact only when raft has nothing pending
+		return
+	}
+	var starts []uint64
+	for _, pt := range mb.state.Partitions()[1:] {
+		if !ring.AssignmentOf(mb.roster.placement.table, pt.Number).GetShared() {
+			starts = append(starts, pt.Number)
+		}
+	}
+	l.mode.Set(mode.Draining, false)
+	if index, ok := l.master.ProposeSplit(starts); ok {
+		l.changeAt = index
+		mb.env.Observe(shared.EventSplit, index, "", "propose")
+	}
+}
+
+// splitApplied stops serving the partitions that a split moves.
+func (mb *Member) splitApplied(s *apply.Split) {
+	mb.roster.withConfiguration(s.Members)
+	mb.receiver.dropIncoming()
+	mb.keepOnly(int(mb.env.Group.Offset(s.Starts[0])))
+	mb.env.Observe(shared.EventSplit, s.Index, "", "apply")
+	mb.env.Wake()
+}
+
+// divide removes the moved partitions from the applied row of the oldest split. It returns the
+// operations that create their replicas.
+func (mb *Member) divide() (ops []rows.Op, done *Resized) {
+	term := (mb.env.Term/SplitTerms + 1) * SplitTerms
+	if mb.env.Planted("split-term-reset") {
+		term = 0
+	}
+	done = &Resized{Master: mb.raft.role == raft.StateLeader}
+	for _, g := range mb.state.Divide() {
+		if mb.env.Planted("split-late-clock") {
+			g.Applied.Time = mb.reader.Now()
+		}
+		row := mb.replicaRow(g.ID, g.Applied)
+		ops, done.Created = append(ops, raftlog.Creation(row, term, g.Applied)...), append(done.Created, row)
+	}
+	done.Row = mb.replicaRow(mb.env.Group, mb.state.Base)
+	own := []rows.Op{rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaReplica), done.Row)}
+	if mb.env.Planted("split-torn") {
+		mb.host.Disk.Add(ops, false, nil)
+		mb.host.Disk.Submit()
+		return own, done
+	}
+	return append(own, ops...), done
+}
+
+// replicaRow describes a replica with this one's ID.
+func (mb *Member) replicaRow(g group.ID, a *messages.AppliedRow) *messages.ReplicaRow {
+	return &messages.ReplicaRow{Partition: g.First(), ReplicaId: mb.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
+}
+
+// reportResized informs the node once the current write is done, even if the replica has
+// ended by then.
+func (mb *Member) reportResized(m *Resized) {
+	mb.host.Disk.Add(nil, false, pass.Then(func() {
+		if len(m.Created) > 0 {
+			mb.env.Observe(shared.EventSplit, mb.state.Applied, "", "write")
+		}
+		mb.env.ToParent(m)
+	}))
+}
+
+// applySplits reports whether a snapshot has to wait, because it would skip a split that is in
+// this replica's log. The snapshot proves that the entry is committed, so raft gets that news
+// as if from the sender.
+func (mb *Member) applySplits(c *messages.SnapshotChunk) bool {
+	if mb.state.Count() > 1 {
+		mb.Advance() // the log has all entries only when raft has nothing pending
+	}
+	for _, s := range slices.Concat(c.GetSplits(), c.GetApplied().GetSplits()) {
+		if s.GetIndex() <= mb.state.Applied {
+			continue
+		}
+		if term, err := mb.raft.log.Term(s.GetIndex()); err != nil || term != s.GetTerm() || mb.env.Planted("split-skipped") {
+			continue
+		}
+		mb.env.Reached("a snapshot waited for a split")
+		mb.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(mb.env.ID), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
+		return true
+	}
+	return mb.state.Splitting()
+}
+
+// keepOnly stops serving all but the first partitions.
+func (mb *Member) keepOnly(count int) {
+	moved := mb.state.Partitions()[count:]
+	mb.state.KeepOnly(count)
+	mb.reader.Shrunk()
+	if mb.raft.leading != nil {
+		mb.env.ObserveEach(count, count+len(moved), shared.EventSlave, mb.state.Applied, "")
+	}
+	mb.env.ToParent(&call.MasterChanged{Partition: moved[0].Number, Others: len(moved) - 1, Term: mb.env.Term})
+}

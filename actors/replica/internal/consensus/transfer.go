@@ -1,0 +1,177 @@
+package consensus
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+)
+
+// transfers moves the mastership to other replicas.
+type transfers struct {
+	env     *shared.Env
+	state   *apply.State
+	roster  *roster
+	raft    *machine
+	current *transfer // nil if none is in progress
+	// leaving is set while the node must not have masterships: the replica transfers its
+	// own, and stands for election after all others.
+	leaving bool
+	// retryAt is the tick from which a failed transfer of a leaving replica may be retried,
+	// handOnAt that from which a master that cannot serve may transfer.
+	retryAt, handOnAt uint64
+}
+
+// transfer is a transfer of the mastership in progress. The master takes no more requests,
+// finishes or returns the pending ones, and only then lets raft transfer: until then, raft refuses
+// proposals, and a refused proposal costs all speculation.
+type transfer struct {
+	to      uint64 // replica id
+	began   uint64 // tick
+	handing bool
+}
+
+// start begins a transfer to a replica; 0 selects the most caught-up one.
+func (tr *transfers) start(to uint64) {
+	if tr.raft.leading == nil || tr.current != nil || to == tr.env.ID {
+		return
+	}
+	if tr.state.Applied < tr.raft.leading.changeAt {
+		return // no replica stands for election before the change is applied
+	}
+	progress := tr.raft.Status().Progress
+	if to == 0 {
+		to = tr.mostCaughtUp(progress)
+	}
+	if p, ok := progress[to]; !ok || p.IsLearner || !tr.roster.active(to) || tr.roster.spares(to) || tr.roster.nodes.stopping[tr.roster.peers.node[to]] {
+		return
+	}
+	tr.current = &transfer{to: to, began: tr.env.Tick}
+	tr.raft.leading.mode.Set(mode.Transferring, true)
+}
+
+// mostCaughtUp is the voter with the longest log whose node stays. Nodes that must not have
+// masterships are the last choice, and do not transfer to one another.
+func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
+	for _, drained := range []bool{false, true} {
+		if drained && tr.roster.nodes.drained[tr.env.Cfg.NodeID] {
+			break
+		}
+		for _, half := range [][]uint64{tr.roster.conf.state.GetVoters(), tr.roster.conf.state.GetVotersOutgoing()} {
+			best, match := uint64(0), uint64(0)
+			for _, id := range slices.Sorted(slices.Values(half)) {
+				p := progress[id]
+				if id != tr.env.ID && tr.roster.nodes.drained[tr.roster.peers.node[id]] == drained && tr.roster.active(id) && !tr.roster.spares(id) && !tr.roster.nodes.stopping[tr.roster.peers.node[id]] && p.Match > match {
+					best, match = id, p.Match
+				}
+			}
+			if best != 0 {
+				return best
+			}
+		}
+	}
+	return 0
+}
+
+// advance lets raft transfer once no request is pending, and aborts a transfer that takes
+// too long.
+func (tr *transfers) advance() {
+	t := tr.current
+	if t == nil {
+		if tr.leaving && tr.raft.role == raft.StateLeader && tr.env.Tick >= tr.retryAt {
+			tr.retryAt = tr.env.Tick + tr.env.Cfg.Limits.TransferPauseTicks
+			tr.start(0)
+		}
+		return
+	}
+	if tr.env.Tick-t.began > tr.env.Cfg.Limits.TransferTicks {
+		tr.env.Reached("a mastership transfer took too long")
+		tr.abort()
+		return
+	}
+	if !t.handing && tr.env.Tick-t.began >= drainTicks {
+		tr.raft.leading.master.ReturnTurns()
+	}
+	if t.handing || tr.raft.leading.master.Pending() > 0 {
+		return
+	}
+	t.handing = true
+	if !tr.env.Fails("replica.failTransfer") {
+		tr.raft.TransferLeader(t.to)
+	}
+	tr.raft.advance()
+}
+
+// abort ends a transfer that did not succeed: the replica continues to serve.
+func (tr *transfers) abort() {
+	if tr.current.handing {
+		// A transfer to itself cancels the pending one: raft takes proposals again.
+		tr.raft.TransferLeader(tr.env.ID)
+	}
+	tr.current = nil
+	tr.raft.leading.mode.Set(mode.Transferring, false)
+	tr.raft.announce()
+}
+
+// drainTicks is how long a transfer or a split waits for handlers. All other actors of the
+// group wait with it.
+const drainTicks = 3
+
+// handOnTicks is how long a master that lacks a kind waits before it asks another slave to take over.
+const handOnTicks = 20
+
+// successor is the next voter on a suitable node that could take over; 0: there is none.
+func (tr *transfers) successor(suits func(node string) bool) uint64 {
+	ids, tries := tr.roster.conf.voters(), 0
+	if tr.raft.leading != nil {
+		tries = tr.raft.leading.handOnTries
+	}
+	for i := range ids {
+		id := ids[(tries+i)%len(ids)]
+		if node := tr.roster.peers.node[id]; id != tr.env.ID && tr.roster.active(id) && !tr.roster.nodes.stopping[node] && !tr.roster.nodes.drained[node] && suits(node) {
+			return id
+		}
+	}
+	return 0
+}
+
+// handOn starts a transfer to a node that suits one of some kinds, and returns both.
+func (tr *transfers) handOn(kinds []string, suits func(node, kind string) bool) (node, kind string) {
+	if tr.env.Tick < tr.handOnAt {
+		return "", ""
+	}
+	for _, kind := range kinds {
+		id := tr.successor(func(node string) bool { return suits(node, kind) })
+		if id == 0 {
+			continue
+		}
+		tr.raft.leading.handOnTries++
+		tr.handOnAt = tr.env.Tick + handOnTicks
+		if tr.start(id); tr.current != nil {
+			tr.env.Wake()
+			return tr.roster.peers.node[id], kind
+		}
+	}
+	return "", ""
+}
+
+// leaveFullDisk transfers the mastership of a full node if the group can do without it.
+func (tr *transfers) leaveFullDisk() {
+	if tr.raft.role == raft.StateLeader && tr.env.Tick >= tr.handOnAt && tr.roster.spares(tr.env.ID) {
+		tr.env.Reached("a master left a full disk")
+		tr.handOnAt = tr.env.Tick + tr.env.Cfg.Limits.TransferPauseTicks
+		tr.start(0)
+	}
+}
+
+// peerEnds restarts a transfer to a node that is about to end, with another replica.
+func (tr *transfers) peerEnds(node string) {
+	if tr.current != nil && tr.roster.peers.node[tr.current.to] == node {
+		tr.abort()
+		tr.retryAt = 0
+	}
+}

@@ -1,0 +1,144 @@
+// Package pass batches what the replicas of a node send out during one pass of its loop: one write
+// to the store, and one frame to each peer.
+//
+// Writes reach the store in the order in which they were added, and their waiters are told in that
+// order, on the loop. After a failed write nobody is told any more, so no replica promises what may
+// not be on disk. Frames may be lost; raft repeats what matters.
+package pass
+
+import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+)
+
+// Disk collects the write of the current pass.
+type Disk struct {
+	node    *shared.Node
+	write   *rows.Write
+	waiters []Waiter
+	// submitted and done number the writes.
+	submitted, done uint64
+	failed          bool
+}
+
+// Waiter waits for a write.
+type Waiter interface {
+	// Written is called on the loop when the write is done; it is durable if it was synced.
+	Written()
+}
+
+// Then is a function as a Waiter.
+type Then func()
+
+// Written calls the function.
+func (f Then) Written() { f() }
+
+// Done is the message that reports a write to the node's inbox, which passes it to Disk.Finish.
+type Done struct {
+	waiters []Waiter
+	number  uint64 // of the write; 0 if it has none
+	err     error
+}
+
+// NewDisk returns the Disk of a node.
+func NewDisk(node *shared.Node) *Disk { return &Disk{node: node} }
+
+// Add appends operations to the write of this pass. w may be nil.
+func (d *Disk) Add(ops []rows.Op, sync bool, w Waiter) {
+	if d.write == nil {
+		d.write = &rows.Write{}
+	}
+	d.write.Ops = append(d.write.Ops, ops...)
+	d.write.Sync = d.write.Sync || sync
+	if w != nil {
+		d.waiters = append(d.waiters, w)
+	}
+}
+
+// Pending reports whether this pass has a write.
+func (d *Disk) Pending() bool { return d.write != nil }
+
+// Next is the number that the write of this pass gets.
+func (d *Disk) Next() uint64 { return d.submitted + 1 }
+
+// Newest is the number of the newest write that is or will be submitted.
+func (d *Disk) Newest() uint64 {
+	if d.write != nil {
+		return d.Next()
+	}
+	return d.submitted
+}
+
+// Reached reports whether the write with a number is done.
+func (d *Disk) Reached(number uint64) bool { return d.done >= number }
+
+// Submit hands the write of this pass to the store.
+func (d *Disk) Submit() {
+	if d.write == nil || d.failed {
+		return
+	}
+	w, done := d.write, &Done{waiters: d.waiters}
+	d.write, d.waiters = nil, nil
+	if d.node.Planted("ack-before-fsync") {
+		w.Sync = false
+		d.node.Cfg.System.Root.Send(d.node.Inbox, done)
+		done = &Done{}
+	}
+	d.submitted++
+	w.Done, done.number = d.notify(done), d.submitted
+	d.node.At("replica.beforeSubmit")
+	d.node.Cfg.Store.Submit(w)
+	d.node.At("replica.afterSubmit")
+}
+
+// SubmitBulk submits a bulk after the writes of this pass so far.
+func (d *Disk) SubmitBulk(b rows.Bulk) {
+	if d.Submit(); d.failed {
+		b.Discard()
+		return
+	}
+	b.Submit()
+}
+
+// Notify returns the callback for a write that bypasses the pass, such as a part of a bulk.
+func (d *Disk) Notify(waiters ...Waiter) func(error) { return d.notify(&Done{waiters: waiters}) }
+
+func (d *Disk) notify(done *Done) func(error) {
+	system, inbox := d.node.Cfg.System, d.node.Inbox
+	return func(err error) {
+		done.err = err
+		system.Root.Send(inbox, done)
+	}
+}
+
+// Background runs read on another goroutine, and afterwards then on the loop, even if the
+// replica that asked has stopped.
+func (d *Disk) Background(read, then func()) {
+	done := d.Notify(Then(then))
+	d.node.Cfg.Background(func() {
+		read()
+		done(nil)
+	})
+}
+
+// Finish tells the waiters of a write. It returns false once the store has failed.
+func (d *Disk) Finish(done *Done) bool {
+	if done.number > 0 {
+		d.done = done.number
+	}
+	if d.failed {
+		return false
+	}
+	if done.err != nil && !d.node.Planted("fsync-retried") {
+		d.failed = true
+		d.node.Cfg.Fatal(done.err)
+		return false
+	}
+	for _, w := range done.waiters {
+		w.Written()
+	}
+	return true
+}
+
+// Fail makes the Disk act as after a failed write.
+func (d *Disk) Fail() { d.failed = true }

@@ -1,0 +1,104 @@
+package raftlog
+
+import (
+	"errors"
+	"math"
+
+	"go.etcd.io/raft/v3"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Cuttable returns the entry up to which the log should be cut now; 0: it is short enough, or the
+// rows are not written yet. Cutting it to half of its limit makes cuts rare.
+func (l *Log) Cuttable() uint64 {
+	limit := l.env.Cfg.Limits.LogBytes
+	if l.Bytes <= limit {
+		return 0
+	}
+	return l.cutFor(limit/2, l.written.GetIndex())
+}
+
+// Cut removes the entries up to an index from memory. About keep bytes of old entries remain in the
+// store. It returns the operations, and the newest entry that they delete; 0 if none.
+func (l *Log) Cut(index uint64, keep int) (ops []rows.Op, deleted uint64) {
+	first, _ := l.tail.FirstIndex()
+	before, g := l.Bytes, l.env.Group.First()
+	err := l.tail.Compact(index)
+	shared.Invariant(err == nil || errors.Is(err, raft.ErrCompacted), "cut the log at %d: %v", index, err)
+	l.measure()
+	from, gone := l.keep(keep, first, index, before-l.Bytes)
+	ops = []rows.Op{rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept})}
+	if gone < from {
+		return ops, 0
+	}
+	l.floor = entryID{gone, l.TermOf(gone)}
+	return append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(g, from), Value: rows.LogKey(g, gone+1)}), gone
+}
+
+// keptParts is the number of parts in which the cut-off log is kept: the oldest is removed
+// as a whole.
+const keptParts = 8
+
+// keep decides about the entries from first to cut, which were cut off and take so many
+// bytes: about limit bytes remain in the store. It returns the range of entries to delete,
+// which is empty if gone is below from.
+func (l *Log) keep(limit int, first, cut uint64, bytes int) (from, gone uint64) {
+	if limit <= 0 && len(l.Kept) == 0 {
+		return first, cut
+	}
+	n := len(l.Kept)
+	if n > 0 && l.Kept[n-1].GetBytes()+uint64(bytes) <= uint64(limit/keptParts) {
+		l.Kept[n-1] = &messages.KeptLog{To: cut, Bytes: l.Kept[n-1].GetBytes() + uint64(bytes)}
+	} else {
+		l.Kept = append(l.Kept, &messages.KeptLog{To: cut, Bytes: uint64(bytes)})
+	}
+	total := uint64(0)
+	for _, k := range l.Kept {
+		total += k.GetBytes()
+	}
+	for len(l.Kept) > 0 && total > uint64(limit) {
+		gone = l.Kept[0].GetTo()
+		total -= l.Kept[0].GetBytes()
+		l.Kept = l.Kept[1:]
+	}
+	return 1, gone
+}
+
+func (l *Log) measure() {
+	l.Bytes = 0
+	first, _ := l.tail.FirstIndex()
+	last, _ := l.tail.LastIndex()
+	if last < first {
+		return
+	}
+	entries, err := l.tail.Entries(first, last+1, math.MaxInt64)
+	shared.Invariant(err == nil, "read the tail of the log: %v", err)
+	for _, e := range entries {
+		l.Bytes += entrySize(e)
+	}
+}
+
+// cutFor returns the newest entry whose removal leaves about keep bytes, but none
+// after limit; 0 if there is nothing to cut.
+func (l *Log) cutFor(keep int, limit uint64) uint64 {
+	first, _ := l.tail.FirstIndex()
+	last, _ := l.tail.LastIndex()
+	limit = min(limit, last)
+	if limit < first {
+		return 0
+	}
+	entries, err := l.tail.Entries(first, limit+1, math.MaxInt64)
+	shared.Invariant(err == nil, "read the tail of the log: %v", err)
+	over, cut := l.Bytes-keep, uint64(0)
+	for _, e := range entries {
+		if over <= 0 {
+			break
+		}
+		over -= entrySize(e)
+		cut = e.GetIndex()
+	}
+	return cut
+}
