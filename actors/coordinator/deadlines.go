@@ -107,7 +107,7 @@ func (c *coordinator) resendOverdue() {
 		return true
 	})
 	for _, r := range lost {
-		fault.Reached(c.cfg.Faults, "an answer was long in coming, and its request sent again")
+		fault.Reached(c.cfg.Faults, "a coordinator resent a request whose answer was overdue")
 		r.Trail.Unanswered++
 		c.endAttempt(r, c.sendToMaster)
 	}

@@ -177,7 +177,7 @@ func (r *Replica) tryLoad() {
 		return
 	}
 	if !r.host.members.Disk.Reached(r.loadAfter) {
-		r.env.Reached("a replica waited for the writes of its former life")
+		r.env.Reached("a restarted replica waited for its earlier writes")
 		r.host.waiting = append(r.host.waiting, r)
 		return
 	}

@@ -20,13 +20,13 @@ var rare = []struct {
 	{stageFormation, []string{"bootstrap.release"}},
 	{stageCanceledReplacement, []string{"a replica failed for good", "a replica was listed again just before its removal"}},
 	{stageFormer, []string{"a former member came back"}},
-	{stageBurst, []string{"a request came while a refused proposal was got over", "turns ended after their mastership"}},
-	{stageTransfers, []string{"a slave went away that was to take over", "a frame of an earlier process was dropped"}},
-	{stageLateSnapshots, []string{"a snapshot came in vain", "a snapshot came while rows were written"}},
+	{stageBurst, []string{"a request arrived during the recovery from a refused proposal", "turns ended after their mastership"}},
+	{stageTransfers, []string{"the target of a mastership transfer became unreachable", "a frame of an earlier process was dropped"}},
+	{stageLateSnapshots, []string{"a received snapshot was not needed", "a snapshot arrived while rows were written"}},
 	{stageLostReplies, []string{"outcome: OUTCOME_STATE_REJECTED", "the answer to a retry was too large to be kept"}},
 	{stageTableChanges, []string{"ring owner: refused"}},
 	{stageFrequentFaults, []string{
-		probeDamage, "a clock leapt ahead under a copy that counts ages", "each node saw a majority, and no two the same",
+		probeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
 	{stageGaps, []string{probeGap}},
 }
@@ -155,7 +155,7 @@ func stageBurst(seed uint64) (Config, func(w *World)) {
 		for range 12 {
 			w.Go(RandomCalls)
 		}
-		w.sleepUntil("a request came while a refused proposal was got over", "turns ended after their mastership")
+		w.sleepUntil("a request arrived during the recovery from a refused proposal", "turns ended after their mastership")
 	}
 }
 
@@ -169,7 +169,7 @@ func stageTransfers(seed uint64) (Config, func(w *World)) {
 		}
 		r := w.Client().Rand()
 		w.net.conditions.replay = 0.05
-		for n := 0; !w.met("a slave went away that was to take over", "a frame of an earlier process was dropped"); n++ {
+		for n := 0; !w.met("the target of a mastership transfer became unreachable", "a frame of an earlier process was dropped"); n++ {
 			w.Retire(n % 3)
 			w.Sleep(between(r, 0, 3*time.Millisecond))
 			w.Crash((n + 1) % 3)
@@ -193,7 +193,7 @@ func stageLateSnapshots(seed uint64) (Config, func(w *World)) {
 		}
 		w.Sleep(5 * time.Second)
 		r := w.Client().Rand()
-		for n := 0; !w.met("a snapshot came in vain", "a snapshot came while rows were written"); n++ {
+		for n := 0; !w.met("a received snapshot was not needed", "a snapshot arrived while rows were written"); n++ {
 			slave := n % 3
 			w.Slow(slave, 1, float64(between(r, 100, 2000)))
 			w.Sleep(between(r, 100*time.Millisecond, time.Second))
@@ -259,7 +259,7 @@ func stageFrequentFaults(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(shelving)
 		}
-		w.sleepUntil(probeDamage, "a clock leapt ahead under a copy that counts ages", "each node saw a majority, and no two the same")
+		w.sleepUntil(probeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same")
 	}
 }
 

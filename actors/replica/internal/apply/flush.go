@@ -116,7 +116,7 @@ func (s *State) Build(term uint64) []rows.Op {
 // replaced those rows in the meantime.
 func (s *State) Written(index uint64) bool {
 	if index != s.Base.GetIndex() {
-		s.env.Reached("a snapshot came while rows were written")
+		s.env.Reached("a snapshot arrived while rows were written")
 		return false
 	}
 	p := &s.progress

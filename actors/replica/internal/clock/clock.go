@@ -68,7 +68,7 @@ func (c *Clock) Stamp(e *messages.Entry) {
 	e.Time = c.last
 	leap := c.SessionTime() - (c.sessions.time + c.env.Cfg.Steady() - c.sessions.at)
 	if leap > apply.LeapMin || leap < -apply.LeapMin {
-		c.env.Reached("the time of a log leapt")
+		c.env.Reached("the time of a log jumped")
 		e.Leap = leap
 		c.sessions.leaps += leap
 	}

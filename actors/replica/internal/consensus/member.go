@@ -212,7 +212,7 @@ func (mb *Member) peerChanged(p *call.PeerChanged) {
 		mb.sender.suspendOutgoing(id)
 		mb.raft.ReportUnreachable(id)
 		if mb.transfers.current != nil && mb.transfers.current.to == id {
-			mb.env.Reached("a slave went away that was to take over")
+			mb.env.Reached("the target of a mastership transfer became unreachable")
 			mb.transfers.abort()
 		}
 		if mb.raft.role == raft.StateFollower && mb.raft.lead == id {

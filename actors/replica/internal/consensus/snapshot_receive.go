@@ -104,7 +104,7 @@ func (sn *snapshotReceiver) beginIncoming(c *messages.SnapshotChunk) bool {
 	}
 	sn.dropIncoming()
 	if sn.host.streams.receiving >= sn.env.Cfg.Limits.SnapshotsReceived || sn.env.Fails("replica.refuseSnapshot") {
-		sn.env.Reached("a snapshot was refused because others came")
+		sn.env.Reached("a snapshot was refused because others were arriving")
 		return false
 	}
 	sn.host.streams.receiving++
@@ -190,7 +190,7 @@ func (sn *snapshotReceiver) dropIncoming() {
 	if in == nil {
 		return
 	}
-	sn.env.Reached("a snapshot ended before all of it had come")
+	sn.env.Reached("a snapshot ended before it was complete")
 	in.dropped = true
 	in.discardBulk()
 	sn.incoming = nil
@@ -257,7 +257,7 @@ func (sn *snapshotReceiver) completed(in *incoming) {
 	sn.incoming = nil
 	sn.host.streams.receiving--
 	if !in.installed {
-		sn.env.Reached("a snapshot came in vain")
+		sn.env.Reached("a received snapshot was not needed")
 		// Raft has all of it already, or follows another master.
 		sn.host.Disk.Add(sn.clearStaging(), false, nil)
 	}

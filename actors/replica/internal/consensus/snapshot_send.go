@@ -166,7 +166,7 @@ func (sn *snapshotSender) resumeOutgoing(to uint64) {
 		return
 	}
 	if o.away {
-		sn.env.Reached("a snapshot went on over a new link")
+		sn.env.Reached("a snapshot resumed over a new link")
 		o.away = false
 		sn.host.streams.sending++
 	}
@@ -276,7 +276,7 @@ func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 		if a.GetNumber() > o.read() {
 			return // about pieces that were never read
 		}
-		sn.env.Reached("a snapshot went on after pieces were lost")
+		sn.env.Reached("a snapshot resumed after pieces were lost")
 		sn.env.Logger.Info("resuming a snapshot", "to_replica", o.to, "node", sn.roster.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
 		o.acked, o.next = a.GetNumber(), a.GetNumber()
 	case a.GetNumber() < o.acked || a.GetNumber() >= o.read():

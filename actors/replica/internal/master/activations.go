@@ -87,7 +87,7 @@ func (as *activations) makeRoom() {
 		if !ok {
 			return
 		}
-		as.env.Reached("an actor was let go to make room")
+		as.env.Reached("an actor was passivated to make room")
 		as.passivate(a)
 	}
 }

@@ -29,13 +29,13 @@ func (m *Master) Request(req *call.Request) {
 func (m *Master) noteBlocked() {
 	switch {
 	case m.mode.Is(mode.Loading):
-		m.env.Reached("a request came to a master that was not ready")
+		m.env.Reached("a request reached a master that was not ready")
 	case m.mode.Is(mode.Transferring):
-		m.env.Reached("a request came to a master that handed over")
+		m.env.Reached("a request reached a master during a mastership transfer")
 	case m.mode.Is(mode.Resetting):
-		m.env.Reached("a request came while a refused proposal was got over")
+		m.env.Reached("a request arrived during the recovery from a refused proposal")
 	default:
-		m.env.Reached("a request came to a master without a majority")
+		m.env.Reached("a request reached a master without a majority")
 	}
 }
 

@@ -46,7 +46,7 @@ func (d *dedup) check(t *turn) bool {
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
-		d.env.Reached("a request came late whose answer its client had")
+		d.env.Reached("a request arrived after its client had the answer")
 		d.reads.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
 		return false
 	}
@@ -55,7 +55,7 @@ func (d *dedup) check(t *turn) bool {
 			d.reads.conclude(t, conflict())
 			return false
 		}
-		d.env.Reached("a retry came while the first attempt ran")
+		d.env.Reached("a retry arrived while the first attempt ran")
 		first.again = append(first.again, t.req)
 		return false
 	}
@@ -94,7 +94,7 @@ func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 	reply := d.replyOf(a)
 	reply.Replayed, reply.ByAlias = true, byAlias
 	if a.Batch != 0 && !d.env.Planted("dup-ungated") {
-		d.env.Reached("a retry came while the first attempt was not committed")
+		d.env.Reached("a retry arrived before the first attempt was committed")
 		b := d.pipeline.batch(a.Batch)
 		b.replies = append(b.replies, gated{t.req, reply})
 		return
@@ -104,7 +104,7 @@ func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 
 func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {
 	if a.Fenced {
-		d.env.Reached("a request came after its fence")
+		d.env.Reached("a request arrived after its fence")
 		return fencedReply(a)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: a.Reply, Index: a.Index}

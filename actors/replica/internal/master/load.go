@@ -37,7 +37,7 @@ func (m *Master) load() {
 	m.clock.Start()
 	m.env.ReachedIf(len(m.active.live.byActor) > 0, "a new master found committed effects that were not in the rows")
 	m.env.ReachedIf(m.outbox.Count() > 0, "a new master found sends to deliver")
-	m.env.ReachedIf(len(m.tasks.open) > 0, "a new master found works to do")
+	m.env.ReachedIf(len(m.tasks.open) > 0, "a new master found tasks to run")
 	m.tasks.start()
 	announceSubscriptions(m.env, m.state, &m.active.live)
 	m.env.ObserveEach(0, m.state.Count(), shared.EventMaster, m.state.Applied, "")

@@ -96,7 +96,7 @@ func (m *Master) resetUntil(index uint64) {
 func (m *Master) resume() {
 	if m.mode.Is(mode.Resetting) && m.state.Applied >= m.resumeAt {
 		m.mode.Set(mode.Resetting, false)
-		m.env.Reached("a refused proposal was got over")
+		m.env.Reached("a master recovered from a refused proposal")
 		m.load()
 	}
 }

@@ -155,7 +155,7 @@ func (e *taskEnded) Deliver() {
 	ts := e.tasks
 	ts.env.At("replica.workEnded")
 	if ts.runner.closed || ts.open[taskID{e.task.pt.Offset, e.task.row.GetId()}] != e.task {
-		ts.env.Reached("a work ended after its mastership")
+		ts.env.Reached("a task ended after its mastership")
 		return
 	}
 	e.task.reply, e.task.err = e.reply, e.err

@@ -141,7 +141,7 @@ func (o *Outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 		st.trim()
 		o.noteDelivered(st.id)
 	case messages.Code_CODE_TOO_EARLY:
-		o.env.Reached("a send came before one that has to be first")
+		o.env.Reached("a send overtook its predecessor")
 		s.waits = true
 	case messages.Code_CODE_OVERLOADED:
 		if reply.GetTerm() == 0 {

@@ -57,7 +57,7 @@ func (c *ageClock) now(clock, steady int64) (now int64, leapt bool) {
 func (a *stateAge) now() int64 {
 	now, leapt := a.clock.now(a.env.Cfg.Clock(), a.env.Cfg.Steady())
 	if leapt {
-		a.env.Reached("a clock leapt ahead under a copy that counts ages")
+		a.env.Reached("a clock jumped ahead on a replica that serves stale reads")
 	}
 	a.seen = now
 	return now

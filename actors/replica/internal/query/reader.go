@@ -77,7 +77,7 @@ func (r *Reader) Now() int64 {
 // Reject answers a request that no replica of the group may serve, and reports whether it did.
 func (r *Reader) Reject(req *call.Request) bool {
 	if r.state.PartitionOf(req) == nil {
-		r.env.Reached("a request came for a partition that was split off")
+		r.env.Reached("a request arrived for a partition that was split off")
 		req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: req.Partition})
 		return true
 	}

@@ -59,7 +59,7 @@ func (s *staleReads) ticked() {
 		if now < rd.until && !rd.req.Answered() {
 			return false
 		}
-		s.env.Reached("a copy did not learn in time how old its state is")
+		s.env.Reached("a replica did not learn the age of its state in time")
 		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: s.why(rd)}, 0, 0)
 		return true
 	})
