@@ -1,6 +1,7 @@
 package doctest
 
 import (
+	"cmp"
 	"go/ast"
 	"go/constant"
 	"go/token"
@@ -144,7 +145,7 @@ func (d declarations) evaluate(f *sourcetree.File, e ast.Expr) constant.Value {
 	return constant.MakeUnknown()
 }
 
-// defaults returns the numbers that a type's method withDefaults or WithDefaults assigns to its
+// defaults returns the numbers that the method or function WithDefaults of a type assigns to its
 // fields, as set(&l.Field, value) or l.Field = value.
 func (d declarations) defaults(typ declaration) map[string]constant.Value {
 	found := map[string]constant.Value{}
@@ -156,7 +157,10 @@ func (d declarations) defaults(typ declaration) map[string]constant.Value {
 		}
 		for _, decl := range f.Syntax.Decls {
 			fn, ok := decl.(*ast.FuncDecl)
-			if !ok || !strings.EqualFold(fn.Name.Name, "withDefaults") || fn.Recv == nil || lastName(fn.Recv.List[0].Type) != typ.name {
+			if !ok || !strings.EqualFold(fn.Name.Name, "withDefaults") {
+				continue
+			}
+			if subject := cmp.Or(fn.Recv, fn.Type.Params).List; len(subject) == 0 || lastName(subject[0].Type) != typ.name {
 				continue
 			}
 			ast.Inspect(fn, func(n ast.Node) bool {

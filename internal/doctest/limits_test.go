@@ -61,7 +61,7 @@ var limitSections = []limitSection{
 	},
 	{
 		title: "Replica", intro: replicaIntro,
-		folder: "actors/replica", typ: "Limits",
+		folder: "actors/replica/internal/shared", typ: "Limits",
 	},
 	{
 		title: "Ring owner", intro: "These are fixed, except for the one with a flag. [Node](#node) has the ring owner's other settings.",

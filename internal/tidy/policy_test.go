@@ -37,7 +37,7 @@ var importRules = []importRule{
 	{"actors/replica/turns", []string{"messages", "actors", "actors/loop", "actors/internal/call"}},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
-	{"actors/replica", []string{"messages", "actors", "actors/index", "actors/cron", "actors/fault", "actors/loop", "actors/replica/...", "actors/ring", "actors/internal/..."}},
+	{"actors/replica", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/...", "actors/internal/..."}},
 	{"actors/replica/internal/mode", nil},
 	{"actors/internal/group", nil},
 	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
@@ -252,8 +252,8 @@ var dependencies = []dependency{
 	},
 	{
 		"go.etcd.io/raft/v3",
-		[]string{"actors/replica"},
-		[]string{"actors/replica", "cluster/storage", "cluster/sim", "cluster/transport"},
+		[]string{"actors/replica", "actors/replica/internal/consensus", "actors/replica/internal/raftlog", "actors/replica/internal/pass"},
+		[]string{"actors/replica/...", "cluster/storage", "cluster/sim", "cluster/transport"},
 		"consensus",
 	},
 	{
@@ -475,6 +475,9 @@ var forbiddenChains = []struct {
 	{"actors/replica/rows", "go.etcd.io/raft/v3", "a tool that reads rows does not build consensus"},
 	{"actors/replica/rows", "github.com/asynkron/protoactor-go", "a tool that reads rows runs no actors"},
 	{"actors/replica/turns", "go.etcd.io/raft/v3", "a batch of turns runs without the log"},
+	{"actors/replica/internal/master", "go.etcd.io/raft/v3", "the master reaches the log through an interface, and is tested without raft"},
+	{"actors/replica/internal/query", "go.etcd.io/raft/v3", "it reads only committed state"},
+	{"actors/replica/internal/apply", "go.etcd.io/raft/v3", "entries go in, and row operations come out"},
 	{"actors/loop", "github.com/asynkron/protoactor-go", "the loop serves any mailbox"},
 	{"actors/node", "github.com/cockroachdb/pebble/v2", "the engine uses a store interface; the simulator provides another store"},
 	{"actors/node", "github.com/hashicorp/memberlist", "the engine receives gossip as a hint"},
