@@ -23,8 +23,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// testGroup is one partition on a few nodes, without anything else: a parent for each
-// replica does what the root of a node does for it.
+// testGroup is one group on a few nodes, without anything else: a parent on each node does what
+// the node's root does for a replica.
 type testGroup struct {
 	t      rapid.TB
 	now    int64
@@ -34,8 +34,8 @@ type testGroup struct {
 	limits Limits
 	defect string
 	table  *messages.Table
-	// masters is who was master in each term.
-	masters map[uint64]string
+	// masters is who was master, by partition and term.
+	masters map[[2]uint64]string
 	// steps counts what was done, crash is the fault point at which a node dies.
 	steps map[string]int
 	crash func(node, point string) bool
@@ -61,28 +61,6 @@ type testGroup struct {
 	unchecked map[string]bool
 }
 
-type groupNode struct {
-	g    *testGroup
-	id   string
-	life int
-	up   bool
-	// crashed says that it died in the middle of a pass.
-	crashed bool
-	system  *actor.ActorSystem
-	loop    *loop.Loop
-	disk    *memstore.Store
-	host    *Host
-	parent  *actor.PID
-	// table is the newest one the node has; it outlives the process.
-	table *messages.Table
-	row   *messages.ReplicaRow
-	pid   *actor.PID
-	// removing says that the replica is being removed, making that one is being made.
-	removing, making bool
-	term             uint64
-	master           string
-}
-
 const groupPartition = 1
 
 // seedRaft makes the times that raft draws for its elections repeat themselves.
@@ -93,9 +71,13 @@ func seedRaft(seed uint64) {
 }
 
 func newGroup(t rapid.TB, nodes, voters int, limits Limits) *testGroup {
+	return newGroupOf(t, 1, nodes, voters, limits)
+}
+
+func newGroupOf(t rapid.TB, partitions, nodes, voters int, limits Limits) *testGroup {
 	seedRaft(uint64(nodes))
 	g := &testGroup{
-		t: t, now: 1e18, nodes: map[string]*groupNode{}, limits: limits, masters: map[uint64]string{},
+		t: t, now: 1e18, nodes: map[string]*groupNode{}, limits: limits, masters: map[[2]uint64]string{},
 		steps: map[string]int{}, cuts: map[string]bool{}, added: map[string]int64{}, ahead: map[string]int64{}, unchecked: map[string]bool{}, homes: map[string]string{},
 	}
 	for i := range nodes {
@@ -106,10 +88,13 @@ func newGroup(t rapid.TB, nodes, voters int, limits Limits) *testGroup {
 	g.table = &messages.Table{Epoch: 1, PartitionCount: 1, Assignments: []*messages.Assignment{
 		{}, {Partition: groupPartition, Replicas: g.addresses(voters)},
 	}, NextReplicaId: 100}
+	for p := range uint64(partitions - 1) {
+		g.table.Assignments = append(g.table.Assignments, &messages.Assignment{Partition: groupPartition + 1 + p, Replicas: g.addresses(voters), Shared: true})
+	}
 	g.remember()
 	for i, a := range g.assignment().GetReplicas() {
 		n := g.nodes[g.order[i]]
-		row := &messages.ReplicaRow{Partition: groupPartition, ReplicaId: a.GetReplicaId(), Peers: g.assignment().GetReplicas()}
+		row := &messages.ReplicaRow{Partition: groupPartition, ReplicaId: a.GetReplicaId(), Peers: g.assignment().GetReplicas(), Others: uint32(partitions - 1)}
 		n.disk.Submit(Create(row, nil))
 		n.disk.Sync()
 	}
@@ -192,26 +177,6 @@ func idsOf(list []*messages.ReplicaAddress) []uint64 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// Here implements fault.Points.
-func (n *groupNode) Here(point string) {
-	n.g.steps[point]++
-	if n.g.crash != nil && n.up && n.g.crash(n.id, point) {
-		n.up, n.crashed = false, true
-	}
-}
-
-// Fails implements fault.Points.
-func (n *groupNode) Fails(point string) bool {
-	n.Here(point)
-	return false
-}
-
-// Reached implements fault.Points.
-func (*groupNode) Reached(string) {}
-
-// Planted implements fault.Points.
-func (n *groupNode) Planted(defect string) bool { return defect == n.g.defect }
-
 // link delivers to the actors of another node.
 type link struct {
 	from     *groupNode
@@ -238,6 +203,7 @@ func (g *testGroup) start(id string) {
 	n.life++
 	n.disk.Crash(0)
 	n.up, n.removing, n.making, n.pid, n.row, n.master, n.term = true, false, false, nil, nil, "", 0
+	n.splitOff = map[uint64]*actor.PID{}
 	n.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 	n.loop = loop.New()
 	n.system.ProcessRegistry.Address = id
@@ -316,8 +282,8 @@ func (g *testGroup) heal() {
 }
 
 func (g *testGroup) tellLink(at, node string, up bool) {
-	if n := g.nodes[at]; n.up && n.pid != nil {
-		n.system.Root.Send(n.pid, &call.PeerChanged{Node: node, Up: up})
+	if n := g.nodes[at]; n.up {
+		n.broadcast(&call.PeerChanged{Node: node, Up: up})
 	}
 }
 
@@ -337,23 +303,6 @@ func (g *testGroup) linkChanged(id string, up bool) {
 	}
 }
 
-func (n *groupNode) spawn(row *messages.ReplicaRow) {
-	n.row, n.making = row, false
-	pid, err := n.system.Root.SpawnNamed(n.host.Props(row), Name(groupPartition))
-	if err != nil {
-		n.g.t.Fatal(err)
-	}
-	n.pid = pid
-	for _, other := range n.g.order {
-		if !n.g.nodes[other].up && other != n.id {
-			n.system.Root.Send(pid, &call.PeerChanged{Node: other})
-		}
-	}
-	if n.table != nil {
-		n.system.Root.Send(pid, &call.TableChanged{Table: n.table})
-	}
-}
-
 // inform gives a node the newest table.
 func (g *testGroup) inform(id string) {
 	n := g.nodes[id]
@@ -361,60 +310,9 @@ func (g *testGroup) inform(id string) {
 		return
 	}
 	n.table = g.table
-	if n.pid != nil {
-		n.system.Root.Send(n.pid, &call.TableChanged{Table: n.table})
-	}
+	n.broadcast(&call.TableChanged{Table: n.table})
 	n.make()
-}
-
-// make brings the replica into being that the table gives the node.
-func (n *groupNode) make() {
-	if n.row != nil || n.making || n.table == nil {
-		return
-	}
-	a := n.table.GetAssignments()[groupPartition]
-	peers := slices.Concat(a.GetReplicas(), a.GetTarget())
-	last, err := Tombstone(n.disk, groupPartition)
-	if err != nil {
-		n.g.t.Fatal(err)
-	}
-	for _, p := range peers {
-		if p.GetNodeId() == n.id && p.GetReplicaId() > last {
-			row := &messages.ReplicaRow{Partition: groupPartition, ReplicaId: p.GetReplicaId(), Peers: peers}
-			w := CreateLearner(row)
-			w.Done = func(error) {
-				n.g.note("%s has a new, empty replica", n.id)
-				n.spawn(row)
-			}
-			n.making = true
-			n.host.Submit(w)
-			return
-		}
-	}
-}
-
-func (n *groupNode) receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
-	case *call.MasterChanged:
-		n.master, n.term = m.Node, m.Term
-	case *Removable:
-		if n.row.GetReplicaId() == m.ReplicaID && !n.removing {
-			n.removing = true
-			ctx.Watch(n.pid)
-			ctx.Stop(n.pid)
-		}
-	case *actor.Terminated:
-		row := n.row
-		n.pid = nil
-		removed := func() {
-			n.g.note("%s removed its replica", n.id)
-			n.row, n.removing = nil, false
-			n.make()
-		}
-		if err := n.host.Remove(row, removed); err != nil {
-			n.g.t.Error(err)
-		}
-	}
+	n.makeSplitOff()
 }
 
 // observe checks what must hold at each step.
@@ -428,10 +326,10 @@ func (g *testGroup) observe(n *groupNode, e Event) {
 	}
 	switch e.Name {
 	case EventMaster:
-		if before := g.masters[e.Term]; before != "" && before != n.id {
+		if before := g.masters[[2]uint64{e.Partition, e.Term}]; before != "" && before != n.id {
 			g.violate("%s and %s are both master in term %d", before, n.id, e.Term)
 		}
-		g.masters[e.Term] = n.id
+		g.masters[[2]uint64{e.Partition, e.Term}] = n.id
 	case EventMove:
 		g.steps["move "+e.Detail]++
 		if g.onMove != nil {
@@ -488,8 +386,8 @@ func (g *testGroup) ticks(count int) {
 		g.now += 50e6
 		g.tick++
 		for _, id := range g.order {
-			if n := g.nodes[id]; n.up && n.pid != nil {
-				n.system.Root.Send(n.pid, &call.Tick{Now: g.now, Number: g.tick})
+			if n := g.nodes[id]; n.up {
+				n.broadcast(&call.Tick{Now: g.now, Number: g.tick})
 			}
 		}
 		for g.pass() {

@@ -2,7 +2,9 @@ package replica
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,26 +12,30 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// TestScenarios runs the scenarios in testdata/scenarios: a partition with real replicas on a
+// TestScenarios runs the scenarios in testdata/scenarios: a group with real replicas on a
 // few nodes, whose time passes only with the commands. The output of a command lists what
 // happened. Regenerate with -rewrite, and review the difference.
 //
 //	group nodes=N voters=N  start nodes A, B, ..., with a replica on the first ones;
 //	                        log=BYTES limits the log, piece=BYTES a piece of a snapshot,
-//	                        defect=NAME plants a defect
+//	                        defect=NAME plants a defect, partitions=N shares the log
 //	add N                   so many acknowledged additions to counters
 //	write N                 the same, with a tick after each
-//	request SEQ KEY         send one numbered addition to the master, without waiting; at=NODE
+//	request SEQ KEY         send one numbered addition to the master, without waiting; at=NODE,
+//	                        partition=N
 //	tick N                  let N ticks pass
 //	kill, start NODE        end and start a node's process; start all
 //	crash NODE at=POINT     end it the next time it passes a fault point
 //	cut, heal               isolate a node, and repair all links
-//	move NODE...            place the partition on these nodes; NODE+ is a new replica there
+//	move NODE...            place the group on these nodes; NODE+ is a new replica there
+//	split N...              start new groups at these partitions, in the table
+//	groups                  print the replicas on each node, with their partitions
 //	cancel                  abort the move
 //	settle                  wait until the replicas are where the table places them, and read
 //	                        every counter
@@ -71,13 +77,14 @@ func (s *scenario) step(t *testing.T, d *datadriven.TestData) string {
 
 func (s *scenario) start(t *testing.T, d *datadriven.TestData) {
 	limits := Limits{FlushTicks: 2}
-	var nodes, voters int
+	nodes, voters, partitions := 0, 0, 1
+	d.MaybeScanArgs(t, "partitions", &partitions)
 	d.ScanArgs(t, "nodes", &nodes)
 	d.ScanArgs(t, "voters", &voters)
 	d.MaybeScanArgs(t, "log", &limits.LogBytes)
 	d.MaybeScanArgs(t, "piece", &limits.SnapshotChunkBytes)
 	limits.LogBytesMax = 2 * limits.LogBytes
-	s.g = newGroup(t, nodes, voters, limits)
+	s.g = newGroupOf(t, partitions, nodes, voters, limits)
 	d.MaybeScanArgs(t, "defect", &s.g.defect)
 	s.first = s.g.table
 	s.g.log = s.logf
@@ -144,6 +151,10 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) {
 		g.heal()
 	case "move":
 		s.move(d)
+	case "split":
+		s.split(t, d)
+	case "groups":
+		s.groups()
 	case "cancel":
 		g.callOff()
 	case "settle":
@@ -158,10 +169,12 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) {
 
 // request sends an addition and logs its reply, which may come with a later command.
 func (s *scenario) request(t *testing.T, d *datadriven.TestData, sequence uint64, key string) {
-	at := s.g.masterNode()
+	partition := uint64(groupPartition)
+	d.MaybeScanArgs(t, "partition", &partition)
+	at := s.masterOf(partition)
 	d.MaybeScanArgs(t, "at", &at)
 	n := s.g.nodes[at]
-	if n == nil || n.pid == nil {
+	if n == nil || n.replicaOf(partition) == nil {
 		s.logf("there is no master")
 		return
 	}
@@ -170,7 +183,8 @@ func (s *scenario) request(t *testing.T, d *datadriven.TestData, sequence uint64
 		t.Fatal(err)
 	}
 	life, replied := n.life, false
-	n.system.Root.Send(n.pid, &call.Request{
+	n.replicaOf(partition).env.Post(&call.Request{
+		Partition: partition,
 		Call: &messages.Call{Kind: "counter", Key: key, Method: "Add", Payload: payload, Request: &messages.RequestID{
 			Client: []byte("fedcba9876543210"), Sequence: sequence, LowWater: 1,
 		}},
@@ -258,13 +272,24 @@ func (g *testGroup) note(format string, args ...any) {
 
 // observeScenario logs the events that tell the story of a group.
 func (g *testGroup) observeScenario(n *groupNode, e Event) {
+	if n.host.present[group.ID(e.Partition)] == nil {
+		return // the first partition of a group stands for all
+	}
+	of := ""
+	if len(g.table.GetAssignments()) > groupPartition+1 {
+		of = fmt.Sprintf(" of group %d", e.Partition)
+	}
 	switch e.Name {
 	case EventMaster:
-		g.log("%s is master in term %d", n.id, e.Term)
+		g.log("%s is master%s in term %d", n.id, of, e.Term)
 	case EventSlave:
-		g.log("%s is no longer master", n.id)
+		g.log("%s is no longer master%s", n.id, of)
 	case EventSnapshot:
-		g.log("%s installed a snapshot", n.id)
+		g.log("%s installed a snapshot%s", n.id, of)
+	case EventSplit:
+		if step := splitSteps[e.Detail]; step != "" {
+			g.log("%s %s", n.id, step)
+		}
 	case EventMove:
 		if e.Detail == "transfer" {
 			g.log("%s transfers the mastership", n.id)
@@ -294,5 +319,44 @@ func (g *testGroup) remember() {
 	a := g.assignment()
 	for _, r := range slices.Concat(a.GetReplicas(), a.GetTarget()) {
 		g.homes[fmt.Sprint(r.GetReplicaId())] = r.GetNodeId()
+	}
+}
+
+var splitSteps = map[string]string{"drain": "takes no more requests", "propose": "proposes the split", "apply": "applied the split"}
+
+// masterOf is the node with the newest master of a partition, or empty.
+func (s *scenario) masterOf(partition uint64) (node string) {
+	term := uint64(0)
+	for _, id := range s.g.order {
+		if r := s.g.nodes[id].replicaOf(partition); r != nil && serves(r) && r.env.Term > term {
+			node, term = id, r.env.Term
+		}
+	}
+	return node
+}
+
+func (s *scenario) split(t *testing.T, d *datadriven.TestData) {
+	s.g.change(func(*messages.Assignment) {
+		for _, arg := range d.CmdArgs {
+			start, err := strconv.Atoi(arg.Key)
+			if err != nil {
+				d.Fatalf(t, "split: %v", err)
+			}
+			s.g.table.Assignments[start].Shared = false
+		}
+	})
+}
+
+func (s *scenario) groups() {
+	for _, id := range s.g.order {
+		n, spans := s.g.nodes[id], []string{}
+		for _, g := range slices.Sorted(maps.Keys(n.host.replicas)) {
+			all := n.host.replicas[g].state.Partitions()
+			spans = append(spans, fmt.Sprintf("%d-%d", g, all[len(all)-1].Number))
+		}
+		if !n.up {
+			spans = []string{"down"}
+		}
+		s.logf("%s: %s", id, strings.Join(spans, " "))
 	}
 }
