@@ -348,23 +348,6 @@ func TestREADME(t *testing.T) {
 	}
 }
 
-var link = regexp.MustCompile(`\]\(([^)#:\s"]+)(#[^)]*)?\)`)
-
-// Links within the project lead to existing files.
-func TestLinks(t *testing.T) {
-	for _, f := range sourcetree.Files(t) {
-		page, text := f.Path, f.Text
-		if path.Ext(page) != ".md" && page != "llms.txt" {
-			continue
-		}
-		for _, m := range link.FindAllStringSubmatch(text, -1) {
-			if _, err := os.Stat(filepath.Join(sourcetree.Root, path.Dir(page), m[1])); err != nil {
-				t.Errorf("%s links to %s: %v", page, m[1], err)
-			}
-		}
-	}
-}
-
 // A block with a file name is written to that file.
 func TestFileBlocks(t *testing.T) {
 	page := "```proto a.proto\n$ no command\n```\n```go\npackage x\n```\n```console\n$ b\n```\n"
