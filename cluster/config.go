@@ -96,7 +96,7 @@ type Config struct {
 	// JoinStable is the uninterrupted uptime after which a node receives replicas. It
 	// doubles each time that the node fails again. Default 10 s.
 	JoinStable time.Duration
-	// MovesMax limits the partitions that move at a time, in the whole cluster. Default 4:
+	// MovesMax limits the groups that move at a time, in the whole cluster. Default 4:
 	// snapshots share disks and links with calls.
 	MovesMax int
 	// RejoinWait limits how long a restarted node waits for other nodes to confirm that its
@@ -165,10 +165,10 @@ type Config struct {
 	// wait. Default 256: most tasks wait for the network and use little CPU time.
 	Works int
 	// DrainTimeout limits how long Drain waits for the transfer of masterships. Default
-	// 30 s: more than the transfer of every partition takes.
+	// 30 s: more than the transfer of every group takes.
 	DrainTimeout time.Duration
-	// TickInterval is the time between two ticks of the engine. Default 50 ms: an election
-	// takes about twenty ticks, one second.
+	// TickInterval is the time between two ticks of the engine. Default 50 ms. Replicas
+	// count their timeouts in ticks, such as ReplicaLimits.ElectionTicks.
 	TickInterval time.Duration
 	// MemTableBytes and CacheBytes size the store's memory; see storage.Config.
 	// Defaults 64 MiB each.

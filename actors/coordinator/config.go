@@ -58,7 +58,7 @@ type Config struct {
 // Limits bound a coordinator's memory and waits. Zero fields mean the defaults.
 type Limits struct {
 	// MaxHeld is the number of requests that may wait for a master; further ones are
-	// rejected with CODE_OVERLOADED. The default of 4096 lasts for an election of 1.5 s
+	// rejected with CODE_OVERLOADED. The default of 4096 lasts for the 1.5 s of HoldFor
 	// at 2,700 requests per second. Requests that return from a lost master are kept
 	// beyond this limit; MaxInFlight bounds them.
 	MaxHeld int
@@ -66,10 +66,10 @@ type Limits struct {
 	MaxHeldBytes int
 	// HoldFor is how long a request that certainly did not run waits for a master before
 	// it is answered with CODE_UNAVAILABLE. The default of 1.5 s is longer than an
-	// election and keeps the promise of an answer within 2 s.
+	// election timeout and keeps the promise of an answer within 2 s.
 	HoldFor time.Duration
 	// HoldBriefly is the same limit for a caller that can turn to other nodes. Default:
-	// 500 ms, about an election.
+	// 500 ms.
 	HoldBriefly time.Duration
 	// MaxInFlight bounds the requests in flight at other nodes, and separately those at
 	// this node's replica. Default: 16384.

@@ -123,7 +123,7 @@ type Config struct {
 	// of Silence, so that one late heartbeat has no effect.
 	Heartbeat time.Duration
 	// Silence is how long a peer may acknowledge nothing before it is down. Default: 1 s, about
-	// an election; faster detection has no benefit.
+	// an election timeout; faster detection has no benefit.
 	Silence time.Duration
 	// DialTimeout limits one attempt to connect. Default: 1 s.
 	DialTimeout time.Duration

@@ -34,7 +34,8 @@ const replicaIntro = `Fields of {{cluster.Config.ReplicaLimits}}. A replica hold
 snapshots and transfers belong to the group; sessions, sends and events to each partition. The partitions of a group pool
 {{Activations}}, {{Readers}}, {{Watches}} and {{KeptLogBytes}}: a group of 16 has 16 times the value.
 
-Ticks are shown with their time at the default {{TickInterval}}. If you change that, set {{Tick}} to the same value.`
+The election timeout is between {{ElectionTicks}} and twice that. Ticks are shown with their time
+at the default {{TickInterval}}. If you change that, set {{Tick}} to the same value.`
 
 // A limitSection shows the numeric fields of a struct, or a list of constants.
 type limitSection struct {

@@ -433,7 +433,7 @@ var dependencies = []dependency{
 	{
 		"github.com/rogpeppe/go-internal",
 		[]string{},
-		[]string{"", "cmd"},
+		[]string{"cmd"},
 		"testscript runs command lines in tests",
 	},
 	{

@@ -55,10 +55,10 @@ func newPartsCollector(cfg *Config) *partsCollector {
 		queued:     desc("link_queued_bytes", "Bytes queued for other nodes.", "lane"),
 		dropped:    desc("dead_letters_total", "Messages to other nodes that were dropped.", "reason"),
 		turns:      desc("handler_turns_total", "Turns and queries that ran on this node.", "kind", "method"),
-		turnTime:   desc("handler_seconds_total", "Time of the handlers of these turns.", "kind", "method"),
+		turnTime:   desc("handler_seconds_total", "Time that the handlers of turns and queries ran on this node.", "kind", "method"),
 		workers:    desc("workers", "Slow handlers that run outside the node's loop, and actors that wait to.", "state"),
 		offLoop:    desc("worker_batches_total", "Batches of turns that ran outside the node's loop."),
-		workerWait: desc("worker_wait_seconds_total", "Time that these batches waited for a worker."),
+		workerWait: desc("worker_wait_seconds_total", "Time that batches of turns waited for a worker."),
 
 		linkRefused: desc("link_refused_total", "Connections of other nodes that were refused."),
 	}

@@ -41,7 +41,7 @@ func newRingCollector(cfg *Config) *ringCollector {
 		memberStates: desc("member_standings", "Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing"),
 		replicas:     desc("replicas", "Replicas on this node.", "role"),
 		lacking:      desc("partitions_under_replicated", "Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes."),
-		tolerance:    desc("failure_tolerance_nodes", "How many nodes can be lost now, whichever and with their disks, without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
+		tolerance:    desc("failure_tolerance_nodes", "How many arbitrary nodes can be lost now, with their disks, without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
 		missing:      desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
 		restarts:     desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
 		stopped:      desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),

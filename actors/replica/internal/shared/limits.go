@@ -164,12 +164,12 @@ type Limits struct {
 	TransferPauseTicks uint64
 	// PromoteLag is how many committed entries a new replica may lack to get a vote, and
 	// any replica to count as caught up. Default 64: some rounds, far less than arrives
-	// within a heartbeat on a busy partition.
+	// within a heartbeat on a busy group.
 	PromoteLag uint64
 	// CheckTicks is how often a replica that the table no longer names asks whether it may
 	// be removed. Default 20, a second.
 	CheckTicks uint64
-	// HoldTicks limits the pause of a partition for a backup. Default 40, two seconds:
+	// HoldTicks limits the pause of a group for a backup. Default 40, two seconds:
 	// callers wait, and most have a timeout of five.
 	HoldTicks int
 }
