@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,7 +20,7 @@ type coordinator struct {
 	generations *uint64
 
 	ctx     actor.Context
-	group   uint64
+	group   group.ID
 	replica *actor.PID
 	calls   map[string]*actor.PID
 	// redirect is the Request.Redirect of every request that goes to the replica.
@@ -63,7 +64,7 @@ func Producer(cfg Config) actor.Producer {
 			cfg:         cfg,
 			generations: generations,
 			calls:       make(map[string]*actor.PID),
-			group:       cfg.Partition,
+			group:       group.ID(cfg.Partition),
 			replica:     actor.NewPID(cfg.Self, ReplicaName(cfg.Partition)),
 			route:       newRoute(cfg.Self),
 			inFlight:    newInFlight(cfg.Self),
@@ -231,8 +232,8 @@ func (c *coordinator) findReplica() {
 	if c.cfg.GroupOf == nil {
 		return
 	}
-	if group := c.cfg.GroupOf(c.cfg.Partition); group != c.group {
-		c.group, c.replica, c.watching = group, actor.NewPID(c.cfg.Self, ReplicaName(group)), false
+	if g := group.ID(c.cfg.GroupOf(c.cfg.Partition)); g != c.group {
+		c.group, c.replica, c.watching = g, actor.NewPID(c.cfg.Self, ReplicaName(g.First())), false
 	}
 }
 

@@ -16,7 +16,7 @@ type directed struct {
 }
 
 func (r *root) onDirected(ctx actor.Context, m *directed) {
-	pid, ok := r.PID(replica.Name(r.local.groupOf(m.partition)))
+	pid, ok := r.PID(replicaName(r.local.groupOf(m.partition)))
 	if !ok {
 		m.absent()
 		return

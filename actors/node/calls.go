@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,7 +38,7 @@ func (c *calls) Receive(ctx actor.Context) {
 		c.node.Submit(m, req.Done)
 		return
 	}
-	if pid, ok := c.children.PID(replica.Name(c.local.groupOf(p))); ok && c.view.table != nil {
+	if pid, ok := c.children.PID(replicaName(c.local.groupOf(p))); ok && c.view.table != nil {
 		req.Partition = p
 		ctx.Send(pid, req)
 		return

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
@@ -41,8 +42,10 @@ func (c *children) hasChild(name string) bool {
 	return slices.ContainsFunc(c.Statuses(), func(s supervisor.Status) bool { return s.Name == name })
 }
 
-func (c *children) toReplica(ctx actor.Context, group uint64, m any) {
-	if pid, ok := c.PID(replica.Name(group)); ok {
+func replicaName(g group.ID) string { return replica.Name(g.First()) }
+
+func (c *children) toReplica(ctx actor.Context, g group.ID, m any) {
+	if pid, ok := c.PID(replicaName(g)); ok {
 		ctx.Send(pid, m)
 	}
 }

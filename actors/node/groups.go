@@ -4,6 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,19 +15,20 @@ func lastPartition(row *messages.ReplicaRow) uint64 {
 }
 
 // othersOf counts the partitions of a group besides its first.
-func othersOf(table *messages.Table, group uint64) uint32 {
-	return uint32(len(ring.Group(table, group)) - 1)
+func othersOf(table *messages.Table, g group.ID) uint32 {
+	return uint32(len(ring.Group(table, g.First())) - 1)
 }
 
 // onResized runs the replicas that a split created.
 func (r *root) onResized(ctx actor.Context, m *replica.Resized) {
 	r.local.add(m.Row)
 	for _, row := range m.Created {
-		r.cfg.Logger.Info("replica split off", "group", row.GetPartition(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
+		g := group.Of(row)
+		r.cfg.Logger.Info("replica split off", "group", g.First(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
 		r.local.add(row)
-		r.runReplica(ctx, row.GetPartition())
+		r.runReplica(ctx, g)
 		if m.Master {
-			r.toReplica(ctx, row.GetPartition(), &replica.Campaign{})
+			r.toReplica(ctx, g, &replica.Campaign{})
 		}
 	}
 	r.createMissingReplicas()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -19,46 +20,46 @@ import (
 // Both are one synced write. The node may crash before, between or after the steps: it
 // compares its rows with the table, and continues.
 type localReplicas struct {
-	groups []uint64 // groups with a replica here, sorted
+	groups []group.ID // groups with a replica here, sorted
 	// rows has the replicas on disk, by group.
-	rows map[uint64]*messages.ReplicaRow
+	rows map[group.ID]*messages.ReplicaRow
 	// creating has the replicas that are being created, and removing the IDs of those that are
 	// being removed.
-	creating map[uint64]*messages.ReplicaRow
-	removing map[uint64]uint64
+	creating map[group.ID]*messages.ReplicaRow
+	removing map[group.ID]uint64
 	// removedIDs has the highest ID of removed replicas, by group. It caches the store's
 	// tombstones.
-	removedIDs map[uint64]uint64
+	removedIDs map[group.ID]uint64
 	// failures has the reason for each replica that failed too often.
-	failures map[uint64]string
+	failures map[group.ID]string
 	// recoveries are those in progress, by group.
-	recoveries map[uint64]*recovery
+	recoveries map[group.ID]*recovery
 }
 
 func newLocalReplicas() *localReplicas {
 	return &localReplicas{
-		rows: map[uint64]*messages.ReplicaRow{}, creating: map[uint64]*messages.ReplicaRow{}, removing: map[uint64]uint64{}, removedIDs: map[uint64]uint64{},
-		failures: map[uint64]string{}, recoveries: map[uint64]*recovery{},
+		rows: map[group.ID]*messages.ReplicaRow{}, creating: map[group.ID]*messages.ReplicaRow{}, removing: map[group.ID]uint64{}, removedIDs: map[group.ID]uint64{},
+		failures: map[group.ID]string{}, recoveries: map[group.ID]*recovery{},
 	}
 }
 
 // add adds a replica to those of this node.
 func (l *localReplicas) add(row *messages.ReplicaRow) {
-	group := row.GetPartition()
-	l.rows[group] = row
-	if at, found := slices.BinarySearch(l.groups, group); !found {
-		l.groups = slices.Insert(l.groups, at, group)
+	g := group.Of(row)
+	l.rows[g] = row
+	if at, found := slices.BinarySearch(l.groups, g); !found {
+		l.groups = slices.Insert(l.groups, at, g)
 	}
 }
 
 // remove drops a replica whose rows are deleted.
 func (l *localReplicas) remove(row *messages.ReplicaRow) {
-	group := row.GetPartition()
-	l.removedIDs[group] = max(l.removedIDs[group], row.GetReplicaId())
-	delete(l.removing, group)
-	delete(l.rows, group)
-	delete(l.failures, group)
-	if at, found := slices.BinarySearch(l.groups, group); found {
+	g := group.Of(row)
+	l.removedIDs[g] = max(l.removedIDs[g], row.GetReplicaId())
+	delete(l.removing, g)
+	delete(l.rows, g)
+	delete(l.failures, g)
+	if at, found := slices.BinarySearch(l.groups, g); found {
 		l.groups = slices.Delete(l.groups, at, at+1)
 	}
 }
@@ -69,25 +70,27 @@ func (l *localReplicas) changing() bool {
 }
 
 // groupOf returns the group whose replica on this node has a partition. During a split, that
-// may differ from the table. Without such a replica, it returns the partition.
-func (l *localReplicas) groupOf(partition uint64) uint64 {
-	at, found := slices.BinarySearch(l.groups, partition)
+// may differ from the table. Without such a replica, it returns the group that would start at
+// the partition.
+func (l *localReplicas) groupOf(partition uint64) group.ID {
+	own := group.ID(partition)
+	at, found := slices.BinarySearch(l.groups, own)
 	if !found && at > 0 && lastPartition(l.rows[l.groups[at-1]]) >= partition {
 		return l.groups[at-1]
 	}
-	return partition
+	return own
 }
 
 // overlaps reports whether a replica here, or one that is being created, has a partition of a
 // group in the table.
-func (l *localReplicas) overlaps(table *messages.Table, group uint64) bool {
-	if l.rows[group] != nil {
+func (l *localReplicas) overlaps(table *messages.Table, g group.ID) bool {
+	if l.rows[g] != nil {
 		return true
 	}
-	last := group + uint64(othersOf(table, group))
-	for _, all := range []map[uint64]*messages.ReplicaRow{l.rows, l.creating} {
-		for first, row := range all {
-			if first <= last && group <= lastPartition(row) {
+	last := g.Partition(othersOf(table, g))
+	for _, all := range []map[group.ID]*messages.ReplicaRow{l.rows, l.creating} {
+		for other, row := range all {
+			if other.First() <= last && g.First() <= lastPartition(row) {
 				return true
 			}
 		}
@@ -100,15 +103,15 @@ func (l *localReplicas) overlaps(table *messages.Table, group uint64) bool {
 func (l *localReplicas) missingReports(v *view) []*messages.ReplicaReport {
 	var list []*messages.ReplicaReport
 	for _, a := range ring.Groups(v.table) {
-		group, wanted := a.GetPartition(), v.assignedID(a)
+		g, wanted := group.Of(a), v.assignedID(a)
 		switch {
-		case wanted == 0 || l.rows[group].GetReplicaId() >= wanted:
-		case l.rows[group] != nil:
-			list = append(list, &messages.ReplicaReport{Partition: group, Others: othersOf(v.table, group), ReplicaId: wanted, Role: RoleWaiting})
-		case l.removedIDs[group] >= wanted:
+		case wanted == 0 || l.rows[g].GetReplicaId() >= wanted:
+		case l.rows[g] != nil:
+			list = append(list, &messages.ReplicaReport{Partition: g.First(), Others: othersOf(v.table, g), ReplicaId: wanted, Role: RoleWaiting})
+		case l.removedIDs[g] >= wanted:
 			list = append(list, &messages.ReplicaReport{
-				Partition: group, Others: othersOf(v.table, group), ReplicaId: wanted, Role: RoleRemoved,
-				Failure: fmt.Sprintf("replica %d of group %d was removed from this node; a new one needs a new ID", wanted, group),
+				Partition: g.First(), Others: othersOf(v.table, g), ReplicaId: wanted, Role: RoleRemoved,
+				Failure: fmt.Sprintf("replica %d of group %d was removed from this node; a new one needs a new ID", wanted, g),
 			})
 		}
 	}

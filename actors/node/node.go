@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -275,7 +276,7 @@ func FormWrite(plan *messages.BootstrapPlan, nodeID string) ([]rows.Op, error) {
 			continue
 		}
 		id, _ := ring.ReplicaOn(table, p, nodeID)
-		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, p)}
+		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, group.ID(p))}
 		var system []*messages.Row
 		if p == ring.SystemPartition {
 			system = append(system, rows.ActorStateRow(ring.SystemKind, ring.TableKey, state))

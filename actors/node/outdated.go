@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -73,13 +74,13 @@ func (r *root) checkEntry(table *messages.Table) {
 
 // onLostEntries handles a replica whose log lacks entries that it had confirmed to its master.
 // It returns true if the node stops.
-func (r *root) onLostEntries(group uint64, master string, last, known uint64) bool {
+func (r *root) onLostEntries(g group.ID, master string, last, known uint64) bool {
 	if checkDisabled(r.cfg.Faults) {
 		return false
 	}
 	if !r.identityRejected {
 		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(master), Reason: fmt.Sprintf(
-			"the log of group %d ends with entry %d, but this node had confirmed entry %d", group, last, known)})
+			"the log of group %d ends with entry %d, but this node had confirmed entry %d", g, last, known)})
 	}
 	return true
 }

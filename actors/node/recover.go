@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,7 +33,7 @@ type (
 		report   *messages.CopyReport
 	}
 	recovered struct {
-		group uint64
+		group group.ID
 		row   *messages.ReplicaRow
 		err   error
 	}
@@ -60,9 +61,9 @@ func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 			m.reply(reports, nil)
 		}
 	}
-	for _, group := range r.local.groups {
-		if why, failed := r.local.failures[group]; failed {
-			c, err := replica.CopyInStore(r.cfg.Store, r.local.rows[group], r.nodeID, why)
+	for _, g := range r.local.groups {
+		if why, failed := r.local.failures[g]; failed {
+			c, err := replica.CopyInStore(r.cfg.Store, r.local.rows[g], r.nodeID, why)
 			if err != nil {
 				m.reply(nil, err)
 				return
@@ -70,7 +71,7 @@ func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 			reports = append(reports, c)
 			continue
 		}
-		pid, ok := r.PID(replica.Name(group))
+		pid, ok := r.PID(replicaName(g))
 		if !ok {
 			continue // it is starting
 		}
@@ -91,35 +92,35 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 		r.createEmpty(m)
 		return
 	}
-	group := m.ask.GetPartition()
-	row := r.local.rows[group]
+	g := group.Of(m.ask)
+	row := r.local.rows[g]
 	var problem error
 	switch {
 	case m.ask.GetClusterId() != r.clusterID:
 		problem = fmt.Errorf("this node belongs to cluster %s, not to %s", r.clusterID, m.ask.GetClusterId())
 	case row == nil || row.GetReplicaId() != m.ask.GetReplicaId():
-		problem = fmt.Errorf("this node has no replica %d of group %d", m.ask.GetReplicaId(), group)
-	case r.local.recoveries[group] != nil || r.local.removing[group] != 0:
-		problem = fmt.Errorf("group %d is being recovered or removed here", group)
+		problem = fmt.Errorf("this node has no replica %d of group %d", m.ask.GetReplicaId(), g)
+	case r.local.recoveries[g] != nil || r.local.removing[g] != 0:
+		problem = fmt.Errorf("group %d is being recovered or removed here", g)
 	}
 	if problem != nil {
 		m.reply(problem)
 		return
 	}
 	rec := &recovery{ask: m.ask, reply: m.reply}
-	r.local.recoveries[group] = rec
-	pid, running := r.PID(replica.Name(group))
-	switch _, failed := r.local.failures[group]; {
+	r.local.recoveries[g] = rec
+	pid, running := r.PID(replicaName(g))
+	switch _, failed := r.local.failures[g]; {
 	case failed:
-		if r.hasChild(replica.Name(group)) { // stopped after failures, and still supervised
-			if err := r.Children.Stop(ctx, replica.Name(group)); err != nil {
-				r.endRecovery(group, err)
+		if r.hasChild(replicaName(g)) { // stopped after failures, and still supervised
+			if err := r.Children.Stop(ctx, replicaName(g)); err != nil {
+				r.endRecovery(g, err)
 				return
 			}
 		}
-		r.rewrite(group)
+		r.rewrite(g)
 	case !running:
-		r.endRecovery(group, fmt.Errorf("group %d: its replica is starting; retry", group))
+		r.endRecovery(g, fmt.Errorf("group %d: its replica is starting; retry", g))
 	default:
 		self := ctx.Self()
 		ctx.Send(pid, &replica.AskCopy{Reply: func(c *messages.CopyReport) { r.cfg.System.Root.Send(self, &recoverable{rec, c}) }})
@@ -128,36 +129,36 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 
 // onRecoverable ends the replica's actor, unless its group has a master.
 func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
-	group := m.recovery.ask.GetPartition()
-	if r.local.recoveries[group] != m.recovery || m.recovery.ended {
+	g := group.Of(m.recovery.ask)
+	if r.local.recoveries[g] != m.recovery || m.recovery.ended {
 		return
 	}
 	c, ask := m.report, m.recovery.ask
 	switch {
 	case c == nil:
-		r.endRecovery(group, fmt.Errorf("group %d: its replica is starting; retry", group))
+		r.endRecovery(g, fmt.Errorf("group %d: its replica is starting; retry", g))
 		return
 	case c.GetMaster() != 0:
-		r.endRecovery(group, fmt.Errorf("group %d has a master, replica %d, and needs no recovery", group, c.GetMaster()))
+		r.endRecovery(g, fmt.Errorf("group %d has a master, replica %d, and needs no recovery", g, c.GetMaster()))
 		return
 	case c.GetLastIndex() != ask.GetLastIndex() || c.GetLastTerm() != ask.GetLastTerm():
-		r.endRecovery(group, fmt.Errorf("group %d: the replica now ends with entry %d of term %d; create a new plan", group, c.GetLastIndex(), c.GetLastTerm()))
+		r.endRecovery(g, fmt.Errorf("group %d: the replica now ends with entry %d of term %d; create a new plan", g, c.GetLastIndex(), c.GetLastTerm()))
 		return
 	}
 	m.recovery.ended = true
-	if err := r.Children.Stop(ctx, replica.Name(group)); err != nil || !r.hasChild(replica.Name(group)) {
-		r.rewrite(group)
+	if err := r.Children.Stop(ctx, replicaName(g)); err != nil || !r.hasChild(replicaName(g)) {
+		r.rewrite(g)
 	}
 }
 
 // rewrite replaces the configuration of the replica's group after its actor has ended.
-func (r *root) rewrite(group uint64) {
-	rec := r.local.recoveries[group]
+func (r *root) rewrite(g group.ID) {
+	rec := r.local.recoveries[g]
 	rec.ended = true
 	r.cfg.Logger.Warn("recovering the group from this replica only; writes that only other replicas had are lost",
-		"group", group, "replica", rec.ask.GetReplicaId(), "entry", rec.ask.GetLastIndex(), "term", rec.ask.GetTerm())
-	r.host.Recover(r.local.rows[group], rec.ask, func(row *messages.ReplicaRow, err error) {
-		r.cfg.System.Root.Send(r.n.pid, &recovered{group, row, err})
+		"group", g.First(), "replica", rec.ask.GetReplicaId(), "entry", rec.ask.GetLastIndex(), "term", rec.ask.GetTerm())
+	r.host.Recover(r.local.rows[g], rec.ask, func(row *messages.ReplicaRow, err error) {
+		r.cfg.System.Root.Send(r.n.pid, &recovered{g, row, err})
 	})
 }
 
@@ -171,18 +172,18 @@ func (r *root) onRecovered(ctx actor.Context, m *recovered) {
 	r.endRecovery(m.group, m.err)
 }
 
-func (r *root) endRecovery(group uint64, err error) {
-	if rec := r.local.recoveries[group]; rec != nil {
-		delete(r.local.recoveries, group)
+func (r *root) endRecovery(g group.ID, err error) {
+	if rec := r.local.recoveries[g]; rec != nil {
+		delete(r.local.recoveries, g)
 		rec.reply(err)
 	}
 }
 
 // continueRecovery continues the recoveries of replicas whose actor has ended.
 func (r *root) continueRecovery(name string) {
-	for _, group := range r.local.groups {
-		if rec := r.local.recoveries[group]; rec != nil && rec.ended && replica.Name(group) == name && !r.hasChild(name) {
-			r.rewrite(group)
+	for _, g := range r.local.groups {
+		if rec := r.local.recoveries[g]; rec != nil && rec.ended && replicaName(g) == name && !r.hasChild(name) {
+			r.rewrite(g)
 		}
 	}
 }

@@ -106,8 +106,8 @@ func (r *root) endCheck(ctx actor.Context) {
 	r.check.waiting = false
 	fault.Here(r.cfg.Faults, "node.checked")
 	r.cfg.Checked()
-	for _, group := range r.local.groups {
-		r.runReplica(ctx, group)
+	for _, g := range r.local.groups {
+		r.runReplica(ctx, g)
 	}
 	r.createMissingReplicas()
 }

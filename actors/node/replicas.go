@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -51,34 +52,35 @@ func (r *root) createMissingReplicas() {
 		return
 	}
 	for _, a := range ring.Groups(r.table) {
-		group, wanted := a.GetPartition(), r.assignedID(a)
-		if wanted == 0 || r.local.overlaps(r.table, group) {
+		g, wanted := group.Of(a), r.assignedID(a)
+		if wanted == 0 || r.local.overlaps(r.table, g) {
 			continue
 		}
-		if removed, ok := r.highestRemovedID(group); ok && wanted > removed {
+		if removed, ok := r.highestRemovedID(g); ok && wanted > removed {
 			r.createReplica(a, wanted)
 		}
 	}
 }
 
 // highestRemovedID returns the highest ID of a group's replicas that were removed from here.
-func (r *root) highestRemovedID(group uint64) (uint64, bool) {
-	if id, known := r.local.removedIDs[group]; known {
+func (r *root) highestRemovedID(g group.ID) (uint64, bool) {
+	if id, known := r.local.removedIDs[g]; known {
 		return id, true
 	}
-	id, err := replica.Tombstone(r.cfg.Store, group)
+	id, err := replica.Tombstone(r.cfg.Store, g.First())
 	if err != nil {
-		r.cfg.Fatal(fmt.Errorf("read the removed replicas of group %d: %w", group, err))
+		r.cfg.Fatal(fmt.Errorf("read the removed replicas of group %d: %w", g, err))
 		return 0, false
 	}
-	r.local.removedIDs[group] = id
+	r.local.removedIDs[g] = id
 	return id, true
 }
 
 // createReplica writes an empty replica, which then waits for its master.
 func (r *root) createReplica(a *messages.Assignment, id uint64) {
-	row := &messages.ReplicaRow{Partition: a.GetPartition(), ReplicaId: id, Peers: addresses(a), Others: othersOf(r.table, a.GetPartition())}
-	r.local.creating[row.GetPartition()] = row
+	g := group.Of(a)
+	row := &messages.ReplicaRow{Partition: g.First(), ReplicaId: id, Peers: addresses(a), Others: othersOf(r.table, g)}
+	r.local.creating[g] = row
 	fault.Here(r.cfg.Faults, "node.makeCopy")
 	w := replica.CreateLearner(row)
 	w.Done = func(err error) {
@@ -92,40 +94,40 @@ func (r *root) createReplica(a *messages.Assignment, id uint64) {
 }
 
 func (r *root) onCreated(ctx actor.Context, m *replicaCreated) {
-	group := m.row.GetPartition()
-	delete(r.local.creating, group)
+	g := group.Of(m.row)
+	delete(r.local.creating, g)
 	fault.Here(r.cfg.Faults, "node.copyMade")
-	r.cfg.Logger.Info("replica created", "group", group, "replica", m.row.GetReplicaId())
+	r.cfg.Logger.Info("replica created", "group", g.First(), "replica", m.row.GetReplicaId())
 	r.local.add(m.row)
-	r.runReplica(ctx, group)
+	r.runReplica(ctx, g)
 	r.createMissingReplicas()
 }
 
 // runReplica spawns a replica and sends it the current state of the cluster.
-func (r *root) runReplica(ctx actor.Context, group uint64) {
-	if r.spawn(ctx, replica.Name(group), r.host.Props(r.local.rows[group])) != nil {
-		r.updateReplica(ctx, group)
+func (r *root) runReplica(ctx actor.Context, g group.ID) {
+	if r.spawn(ctx, replicaName(g), r.host.Props(r.local.rows[g])) != nil {
+		r.updateReplica(ctx, g)
 	}
 }
 
 // updateReplica sends a new replica the current state of the cluster.
-func (r *root) updateReplica(ctx actor.Context, group uint64) {
+func (r *root) updateReplica(ctx actor.Context, g group.ID) {
 	if r.table != nil {
-		r.toReplica(ctx, group, &call.TableChanged{Table: r.table})
+		r.toReplica(ctx, g, &call.TableChanged{Table: r.table})
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.up)) {
 		if !r.up[node] {
-			r.toReplica(ctx, group, &call.PeerChanged{Node: node})
+			r.toReplica(ctx, g, &call.PeerChanged{Node: node})
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.ending)) {
-		r.toReplica(ctx, group, &call.PeerEnds{Node: node})
+		r.toReplica(ctx, g, &call.PeerEnds{Node: node})
 	}
 	if r.draining {
-		r.toReplica(ctx, group, &call.PeerEnds{Node: r.nodeID})
+		r.toReplica(ctx, g, &call.PeerEnds{Node: r.nodeID})
 	}
 	if r.avoidsMasterships() {
-		r.toReplica(ctx, group, &replica.Handover{})
+		r.toReplica(ctx, g, &replica.Handover{})
 	}
 }
 
@@ -143,7 +145,7 @@ const (
 )
 
 func (r *root) toReplicas(ctx actor.Context, m any) {
-	for _, group := range r.local.groups {
-		r.toReplica(ctx, group, m)
+	for _, g := range r.local.groups {
+		r.toReplica(ctx, g, m)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 )
 
@@ -11,32 +12,32 @@ import (
 // its rows. If the table lists it again, that decision is newer than the group's answer:
 // the master will add the replica again.
 func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
-	group, id := m.Partition, m.ReplicaID
-	if r.isListed(group, id) {
+	g, id := group.ID(m.Partition), m.ReplicaID
+	if r.isListed(g, id) {
 		fault.Reached(r.cfg.Faults, "a replica was listed again just before its removal")
 	}
-	if r.local.rows[group].GetReplicaId() != id || id == 0 || r.local.removing[group] != 0 || r.isListed(group, id) {
+	if r.local.rows[g].GetReplicaId() != id || id == 0 || r.local.removing[g] != 0 || r.isListed(g, id) {
 		return
 	}
-	r.local.removing[group] = id
-	r.cfg.Logger.Info("removing replica; its group continues without it", "group", group, "replica", id)
-	if err := r.Children.Stop(ctx, replica.Name(group)); err != nil || !r.hasChild(replica.Name(group)) {
-		r.removeRows(group)
+	r.local.removing[g] = id
+	r.cfg.Logger.Info("removing replica; its group continues without it", "group", g.First(), "replica", id)
+	if err := r.Children.Stop(ctx, replicaName(g)); err != nil || !r.hasChild(replicaName(g)) {
+		r.removeRows(g)
 	}
 }
 
 // continueRemoval continues the removal of a replica whose actor has ended.
 func (r *root) continueRemoval(name string) {
-	for _, group := range r.local.groups {
-		if r.local.removing[group] != 0 && replica.Name(group) == name && !r.hasChild(name) {
-			r.removeRows(group)
+	for _, g := range r.local.groups {
+		if r.local.removing[g] != 0 && replicaName(g) == name && !r.hasChild(name) {
+			r.removeRows(g)
 		}
 	}
 }
 
 // removeRows removes the rows of a replica whose actor has ended.
-func (r *root) removeRows(group uint64) {
-	row := r.local.rows[group]
+func (r *root) removeRows(g group.ID) {
+	row := r.local.rows[g]
 	fault.Here(r.cfg.Faults, "node.buryCopy")
 	if err := r.host.Remove(row, func() { r.cfg.System.Root.Send(r.n.pid, &replicaRemoved{row}) }); err != nil {
 		r.cfg.Fatal(err)
@@ -44,7 +45,7 @@ func (r *root) removeRows(group uint64) {
 }
 
 func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
-	r.forgetMasters(ctx, r.local.rows[m.row.GetPartition()])
+	r.forgetMasters(ctx, r.local.rows[group.Of(m.row)])
 	r.local.remove(m.row)
 	r.createMissingReplicas()
 }
@@ -53,9 +54,9 @@ func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
 // because they cannot ask themselves. It asks every node: the group may be on nodes that
 // the table does not list.
 func (r *root) requestRemovalOfFailed() {
-	for _, group := range r.local.groups {
-		row := r.local.rows[group]
-		if _, failed := r.local.failures[group]; !failed || r.local.removing[group] != 0 || r.isListed(group, row.GetReplicaId()) {
+	for _, g := range r.local.groups {
+		row := r.local.rows[g]
+		if _, failed := r.local.failures[g]; !failed || r.local.removing[g] != 0 || r.isListed(g, row.GetReplicaId()) {
 			continue
 		}
 		m, err := replica.CheckOf(r.cfg.Store, row, r.nodeID, r.table.GetEpoch())

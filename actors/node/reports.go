@@ -37,15 +37,15 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 	}
 	c.round, c.began, c.totals, c.waiting = c.round+1, c.clock.number, totals, 0
 	c.reports = c.local.missingReports(c.view)
-	for _, group := range c.local.groups {
-		id, others := c.local.rows[group].GetReplicaId(), c.local.rows[group].GetOthers()
-		if why, failed := c.local.failures[group]; failed {
-			c.reports = append(c.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
+	for _, g := range c.local.groups {
+		id, others := c.local.rows[g].GetReplicaId(), c.local.rows[g].GetOthers()
+		if why, failed := c.local.failures[g]; failed {
+			c.reports = append(c.reports, &messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
 			continue
 		}
-		pid, ok := c.children.PID(replica.Name(group))
+		pid, ok := c.children.PID(replicaName(g))
 		if !ok {
-			c.reports = append(c.reports, &messages.ReplicaReport{Partition: group, Others: others, ReplicaId: id, Role: RoleRestarting})
+			c.reports = append(c.reports, &messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleRestarting})
 			continue
 		}
 		c.waiting++

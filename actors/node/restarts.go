@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
@@ -15,10 +15,10 @@ import (
 
 func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
 	r.cfg.Logger.Error("actor failed too often; not restarting it", "actor", report.Name, "reason", fmt.Sprint(report.Reason))
-	for _, group := range r.local.groups {
-		if replica.Name(group) == report.Name {
-			r.local.failures[group] = fmt.Sprint(report.Reason)
-			r.forgetMasters(ctx, r.local.rows[group])
+	for _, g := range r.local.groups {
+		if replicaName(g) == report.Name {
+			r.local.failures[g] = fmt.Sprint(report.Reason)
+			r.forgetMasters(ctx, r.local.rows[g])
 		}
 	}
 }
@@ -45,8 +45,8 @@ func (r *root) updateRestarted(ctx actor.Context) {
 			switch who {
 			case coordinator.Name(uint64(p)):
 				r.coordinators.update(ctx, pid, uint64(p))
-			case replica.Name(uint64(p)):
-				r.updateReplica(ctx, uint64(p))
+			case replicaName(group.ID(p)):
+				r.updateReplica(ctx, group.ID(p))
 			case ringowner.Name:
 				if p == ring.SystemPartition {
 					ctx.Send(pid, &call.MasterChanged{Node: m.node, Term: m.term})

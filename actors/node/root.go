@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
@@ -26,7 +27,7 @@ import (
 //	├── calls           inbox of requests that other nodes forward
 //	├── bootstrap       forms the cluster, or joins one
 //	├── ringowner       decides placement where partition 0 has its master
-//	├── replica/P       one for each group with a replica here; see localReplicas
+//	├── replica/G       one for each group with a replica here; see localReplicas
 //	└── coordinator/P   one for each partition in use here
 type root struct {
 	// The embedded children also make the root their supervisor strategy.
@@ -88,8 +89,9 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 	r.coordinators = coordinators{
 		pids: &n.coordinators, view: v, children: &r.children, rng: rng,
 		template: coordinator.Config{
-			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing, GroupOf: local.groupOf,
-			Tick: clock.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
+			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing,
+			GroupOf: func(partition uint64) uint64 { return local.groupOf(partition).First() },
+			Tick:    clock.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
 		},
 	}
 
@@ -100,7 +102,10 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		DiskFull: cfg.DiskFull,
-		Mark:     r.mark, Heard: r.records.onFrame, Forgot: r.onLostEntries, Tick: func() uint64 { return r.clock.number },
+		Mark:     r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
+		Forgot: func(g uint64, master string, last, known uint64) bool {
+			return r.onLostEntries(group.ID(g), master, last, known)
+		},
 	})
 	return r
 }
@@ -134,7 +139,7 @@ func (r *root) Receive(ctx actor.Context) {
 	case *messages.NodeReport:
 		r.relayReport(ctx, m)
 	case *messages.TransferMastership:
-		r.toReplica(ctx, m.GetPartition(), m)
+		r.toReplica(ctx, group.Of(m), m)
 	case *replica.Removable:
 		r.onRemovable(ctx, m)
 	case *replica.Resized:
@@ -252,8 +257,8 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 	if r.checking() {
 		return
 	}
-	for _, group := range r.local.groups {
-		r.runReplica(ctx, group)
+	for _, g := range r.local.groups {
+		r.runReplica(ctx, g)
 	}
 	r.createMissingReplicas()
 }

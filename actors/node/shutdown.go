@@ -28,8 +28,8 @@ func (r *root) continueDrain() {
 	if r.drained == nil {
 		return
 	}
-	for _, group := range r.local.groups {
-		if r.masterOf(group).node == r.nodeID && r.transferable(group) {
+	for _, g := range r.local.groups {
+		if r.masterOf(g.First()).node == r.nodeID && r.transferable(g) {
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -112,8 +113,8 @@ func (v *view) reaches(p uint64) bool {
 
 // transferable reports whether another node could take a group's mastership: it has a replica, it
 // is not shutting down, and a majority is reachable to elect it.
-func (v *view) transferable(group uint64) bool {
-	a := ring.AssignmentOf(v.table, group)
+func (v *view) transferable(g group.ID) bool {
+	a := ring.AssignmentOf(v.table, g.First())
 	reached := 0
 	for _, listed := range a.GetReplicas() {
 		if node := listed.GetNodeId(); node == v.nodeID || v.up[node] {
@@ -133,24 +134,24 @@ func (v *view) partitionOf(kind, key string) uint64 {
 // perPartition returns a report for each partition of the reported groups.
 func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.ReplicaReport {
 	var all []*messages.ReplicaReport
-	for _, group := range reports {
-		if group.GetOthers() == 0 {
-			all = append(all, group)
+	for _, report := range reports {
+		if report.GetOthers() == 0 {
+			all = append(all, report)
 			continue
 		}
-		common := proto.CloneOf(group)
+		common := proto.CloneOf(report)
 		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
-		for i := range int(group.GetOthers()) + 1 {
+		for i := range int(report.GetOthers()) + 1 {
 			part := proto.CloneOf(common)
 			if part.Partition += uint64(i); i == 0 {
-				part.Backlog = group.GetBacklog()
+				part.Backlog = report.GetBacklog()
 			}
-			if i < len(group.GetFigures()) {
-				f := group.GetFigures()[i]
+			if i < len(report.GetFigures()) {
+				f := report.GetFigures()[i]
 				part.LiveActors, part.SendsWaiting, part.WorksOpen = f.GetLiveActors(), f.GetSendsWaiting(), f.GetWorksOpen()
 				part.Turns, part.Reads, part.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
 			}
-			for _, a := range group.GetTroubled() {
+			for _, a := range report.GetTroubled() {
 				if v.partitionOf(a.GetKind(), a.GetKey()) == part.GetPartition() {
 					part.Troubled = append(part.Troubled, a)
 				}
@@ -175,6 +176,6 @@ func (v *view) assignedID(a *messages.Assignment) (id uint64) {
 }
 
 // isListed reports whether the table lists a replica of this node.
-func (v *view) isListed(group, id uint64) bool {
-	return replica.Wanted(ring.AssignmentOf(v.table, group), id)
+func (v *view) isListed(g group.ID, id uint64) bool {
+	return replica.Wanted(ring.AssignmentOf(v.table, g.First()), id)
 }

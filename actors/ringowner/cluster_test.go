@@ -20,7 +20,7 @@ import (
 type cluster struct {
 	*world
 	rng    *rand.Rand
-	groups []*group
+	groups []*fakeGroup
 	// ids are all replica IDs that any group ever had, with their partitions.
 	ids map[uint64]uint64
 	// moved counts the new replicas.
@@ -31,8 +31,8 @@ type cluster struct {
 	bytes uint64
 }
 
-// group is a partition's group as its master has it.
-type group struct {
+// fakeGroup is a partition's group as its master has it.
+type fakeGroup struct {
 	partition                  uint64
 	voters, outgoing, learners []uint64
 	on                         map[uint64]string
@@ -49,7 +49,7 @@ func newCluster(t testing.TB, seed uint64, table *messages.Table, tune func(*Con
 	table.Level = 1
 	c := &cluster{world: newWorldWith(t, table, tune), rng: rand.New(rand.NewPCG(seed, 1)), ids: map[uint64]uint64{}, bytes: 1 << 30}
 	for _, a := range table.Assignments {
-		g := &group{partition: a.Partition, on: map[uint64]string{}, failed: map[uint64]string{}, term: 3}
+		g := &fakeGroup{partition: a.Partition, on: map[uint64]string{}, failed: map[uint64]string{}, term: 3}
 		for _, r := range a.Replicas {
 			g.voters = append(g.voters, r.ReplicaId)
 			g.on[r.ReplicaId] = r.NodeId
@@ -67,7 +67,7 @@ func newCluster(t testing.TB, seed uint64, table *messages.Table, tune func(*Con
 
 func (c *cluster) up(node string) bool { n := c.nodes[node]; return n != nil && !n.down }
 
-func (c *cluster) most(g *group, half []uint64) bool {
+func (c *cluster) most(g *fakeGroup, half []uint64) bool {
 	n := 0
 	for _, id := range half {
 		if c.up(g.on[id]) && g.failed[id] == "" {
@@ -78,7 +78,7 @@ func (c *cluster) most(g *group, half []uint64) bool {
 }
 
 // live keeps a master in the group if a majority of each half is up.
-func (c *cluster) live(g *group) bool {
+func (c *cluster) live(g *fakeGroup) bool {
 	if !c.most(g, g.voters) || !c.most(g, g.outgoing) {
 		g.master = 0
 		return false
@@ -97,7 +97,7 @@ func (c *cluster) live(g *group) bool {
 }
 
 // step takes one step of a group towards the table.
-func (c *cluster) step(g *group, table *messages.Table) {
+func (c *cluster) step(g *fakeGroup, table *messages.Table) {
 	if !c.live(g) {
 		return
 	}
@@ -444,7 +444,7 @@ func TestImpossibleDecommissionGivesAdvice(t *testing.T) {
 func TestMastersFollowTheLoad(t *testing.T) {
 	c := newCluster(t, 10, ring.NewTable("cluster", nodes("a", "b", "c"), 30, 3), quick)
 	c.seconds(5)
-	hot := []*group{}
+	hot := []*fakeGroup{}
 	for _, g := range c.groups[1:] {
 		if g.on[g.master] == "a" && len(hot) < 3 {
 			hot = append(hot, g)

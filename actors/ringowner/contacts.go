@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -24,7 +25,8 @@ type contact struct {
 
 // failure is a replica that its supervisor stopped restarting.
 type failure struct {
-	group, replica uint64
+	group   group.ID
+	replica uint64
 }
 
 // recordReport records a report.
@@ -42,7 +44,7 @@ func (o *owner) recordReport(id string, m *messages.NodeReport) {
 	c.reportedAt, c.boot = max(o.now, 1), m.GetMember().GetBoot()
 	o.justReported = append(o.justReported, c)
 	for _, r := range m.GetReplicas() {
-		f := failure{r.GetPartition(), r.GetReplicaId()}
+		f := failure{group.Of(r), r.GetReplicaId()}
 		if _, known := c.failed[f]; r.GetFailure() != "" && !known {
 			c.failed[f] = o.now
 		}

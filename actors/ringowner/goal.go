@@ -9,9 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// goal is the final placement of all partitions. It is computed once per set of members
+// goal is the final placement of all groups. It is computed once per set of members
 // and followed until it is reached. A new plan after every step could move more
-// partitions than necessary.
+// groups than necessary.
 type goal struct {
 	// basis identifies the inputs of the plan.
 	basis string
@@ -81,7 +81,7 @@ func (o *owner) plan() *goal {
 	return g
 }
 
-// planFor places the partitions on members, starting from their current targets.
+// planFor places the groups on members, starting from their current targets.
 func (o *owner) planFor(members []*messages.Member) ring.PlanResult {
 	return ring.PlanFrom(o.table, members, destination)
 }

@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // loads has the recent rate of turns and queries per second of each group.
 type loads struct {
-	rate map[uint64]float64
-	seen map[uint64]count
+	rate map[group.ID]float64
+	seen map[group.ID]count
 	// exchanged is when masterships were last exchanged because of load.
 	exchanged int64
 }
@@ -31,14 +32,14 @@ func (l *loads) update(r *messages.ReplicaReport, now int64) {
 	if r.GetMaster() == 0 || r.GetMaster() != r.GetReplicaId() {
 		return
 	}
-	c := count{r.GetTerm(), r.GetTurns() + r.GetReads(), now}
-	before, known := l.seen[r.GetPartition()]
-	l.seen[r.GetPartition()] = c
+	g, c := group.Of(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), now}
+	before, known := l.seen[g]
+	l.seen[g] = c
 	if !known || before.term != c.term || c.done < before.done || c.at <= before.at {
 		return
 	}
 	rate := float64(c.done-before.done) / (float64(c.at-before.at) / 1e9)
-	l.rate[r.GetPartition()] += smoothing * (rate - l.rate[r.GetPartition()])
+	l.rate[g] += smoothing * (rate - l.rate[g])
 }
 
 const (
@@ -67,7 +68,7 @@ func (o *owner) exchangeMasters(request *messages.MoveRequest) bool {
 			return false
 		}
 		if _, counts := node[a.GetReplicas()[0].GetNodeId()]; counts {
-			node[a.GetReplicas()[0].GetNodeId()] += o.loads.rate[a.GetPartition()]
+			node[a.GetReplicas()[0].GetNodeId()] += o.loads.rate[group.Of(a)]
 		}
 	}
 	high, low := o.extremes(node)
@@ -131,7 +132,7 @@ func (o *owner) bestExchange(node map[string]float64, high, low string) (give, t
 			if q.GetReplicas()[0].GetNodeId() != low || !holds(q, high) {
 				continue
 			}
-			shift := o.loads.rate[p.GetPartition()] - o.loads.rate[q.GetPartition()]
+			shift := o.loads.rate[group.Of(p)] - o.loads.rate[group.Of(q)]
 			if t := max(node[high]-shift, node[low]+shift); t < top {
 				give, take, top = p, q, t
 			}

@@ -1,17 +1,20 @@
 package ringowner
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // balance tracks the mastership transfers that the table asks for.
 type balance struct {
 	// transfers has each group whose transfer is in progress or failed.
-	transfers map[uint64]*masterTransfer
+	transfers map[group.ID]*masterTransfer
 	// inProgress counts the transfers in progress.
 	inProgress int
 }
@@ -28,12 +31,12 @@ type masterTransfer struct {
 	retryAt  int64
 }
 
-func newBalance() balance { return balance{transfers: map[uint64]*masterTransfer{}} }
+func newBalance() balance { return balance{transfers: map[group.ID]*masterTransfer{}} }
 
 // settle ends the transfers that a node's report shows as done.
 func (b *balance) settle(o *owner, m *messages.NodeReport) {
 	for _, r := range m.GetReplicas() {
-		tr := b.transfers[r.GetPartition()]
+		tr := b.transfers[group.Of(r)]
 		if tr == nil || r.GetMaster() != r.GetReplicaId() || r.GetReplicaId() != tr.replica {
 			continue
 		}
@@ -41,16 +44,16 @@ func (b *balance) settle(o *owner, m *messages.NodeReport) {
 			b.inProgress--
 			o.observe(Event{Kind: TransferDone, Partition: r.GetPartition(), Node: tr.to})
 		}
-		delete(b.transfers, r.GetPartition())
+		delete(b.transfers, group.Of(r))
 	}
 }
 
 // expire ends transfers that ran past their time limit.
 func (b *balance) expire(o *owner) {
 	limits := o.cfg.Limits
-	for group := range uint64(len(o.table.GetAssignments())) {
-		tr := b.transfers[group]
-		if tr == nil || tr.started == 0 || o.now-tr.started < int64(limits.TransferTimeout) {
+	for _, g := range slices.Sorted(maps.Keys(b.transfers)) {
+		tr := b.transfers[g]
+		if tr.started == 0 || o.now-tr.started < int64(limits.TransferTimeout) {
 			continue
 		}
 		b.inProgress--
@@ -58,8 +61,8 @@ func (b *balance) expire(o *owner) {
 		pause := min(limits.Interval<<min(tr.failures, 16), limits.BackoffMax)
 		tr.failures++
 		tr.retryAt = o.now + int64(pause)
-		o.observe(Event{Kind: TransferFailed, Partition: group, Node: tr.to})
-		o.cfg.Logger.Warn("mastership transfer failed", "group", group, "to", tr.to,
+		o.observe(Event{Kind: TransferFailed, Partition: g.First(), Node: tr.to})
+		o.cfg.Logger.Warn("mastership transfer failed", "group", g.First(), "to", tr.to,
 			"failures", tr.failures, "retry_in", pause)
 	}
 }
@@ -75,12 +78,12 @@ func (o *owner) balanceMasters() {
 	masters, wanted := o.masters(), o.wantedMasters()
 	started := 0
 	for i := range o.groups {
-		group := o.groups[(i+1)%len(o.groups)].GetPartition()
+		g := group.Of(o.groups[(i+1)%len(o.groups)])
 		if o.balance.inProgress >= o.cfg.Limits.TransfersMax || started >= o.cfg.Limits.TransfersMax {
 			return
 		}
-		if o.balance.isDue(o, group, masters[group], wanted[group]) {
-			o.transfer(group, masters[group], wanted[group])
+		if o.balance.isDue(o, g, masters[g], wanted[g]) {
+			o.transfer(g, masters[g], wanted[g])
 			started++
 		}
 	}
@@ -129,8 +132,8 @@ type master struct {
 
 // masters returns each group's master by the reports. If several replicas claim it,
 // the newest term wins.
-func (o *owner) masters() map[uint64]master {
-	found := map[uint64]master{}
+func (o *owner) masters() map[group.ID]master {
+	found := map[group.ID]master{}
 	for _, m := range o.table.GetMembers() {
 		report := o.reports[m.GetNodeId()]
 		if report == nil {
@@ -138,8 +141,8 @@ func (o *owner) masters() map[uint64]master {
 		}
 		for _, r := range report.GetReplicas() {
 			claims := r.GetMaster() != 0 && r.GetMaster() == r.GetReplicaId()
-			if claims && r.GetTerm() >= found[r.GetPartition()].GetTerm() {
-				found[r.GetPartition()] = master{m.GetNodeId(), r}
+			if claims && r.GetTerm() >= found[group.Of(r)].GetTerm() {
+				found[group.Of(r)] = master{m.GetNodeId(), r}
 			}
 		}
 	}
@@ -148,8 +151,8 @@ func (o *owner) masters() map[uint64]master {
 
 // isDue reports whether a mastership should be transferred now: the current master
 // reports that the wanted one has caught up.
-func (b *balance) isDue(o *owner, group uint64, present master, wanted *messages.ReplicaAddress) bool {
-	if len(o.table.GetAssignments()[group].GetTarget()) > 0 {
+func (b *balance) isDue(o *owner, g group.ID, present master, wanted *messages.ReplicaAddress) bool {
+	if len(o.table.GetAssignments()[g].GetTarget()) > 0 {
 		return false // the move transfers the mastership itself if necessary
 	}
 	if wanted == nil || present.ReplicaReport == nil || present.GetReplicaId() == wanted.GetReplicaId() {
@@ -158,7 +161,7 @@ func (b *balance) isDue(o *owner, group uint64, present master, wanted *messages
 	if !o.reporting(present.node) {
 		return false // its last report is out of date
 	}
-	if tr := b.transfers[group]; tr != nil && (tr.started != 0 || o.now < tr.retryAt) {
+	if tr := b.transfers[g]; tr != nil && (tr.started != 0 || o.now < tr.retryAt) {
 		return false
 	}
 	for _, id := range present.GetCaughtUp() {
@@ -170,17 +173,17 @@ func (b *balance) isDue(o *owner, group uint64, present master, wanted *messages
 }
 
 // transfer asks the current master of a group to transfer its mastership.
-func (o *owner) transfer(group uint64, present master, wanted *messages.ReplicaAddress) {
-	tr := o.balance.transfers[group]
+func (o *owner) transfer(g group.ID, present master, wanted *messages.ReplicaAddress) {
+	tr := o.balance.transfers[g]
 	if tr == nil || tr.replica != wanted.GetReplicaId() {
 		tr = &masterTransfer{to: wanted.GetNodeId(), replica: wanted.GetReplicaId()}
-		o.balance.transfers[group] = tr
+		o.balance.transfers[g] = tr
 	}
 	tr.started = max(o.now, 1)
 	o.balance.inProgress++
-	o.observe(Event{Kind: TransferAsked, Partition: group, Node: tr.to, Epoch: o.table.GetEpoch()})
+	o.observe(Event{Kind: TransferAsked, Partition: g.First(), Node: tr.to, Epoch: o.table.GetEpoch()})
 	o.ctx.Send(actor.NewPID(present.node, NodeName), &messages.TransferMastership{
-		Partition: group, ToReplica: wanted.GetReplicaId(),
+		Partition: g.First(), ToReplica: wanted.GetReplicaId(),
 	})
 }
 
@@ -197,29 +200,29 @@ func excluded(state messages.StandingState) bool {
 // wantedMasters returns the replica of each group that should be master. This is the one that the
 // table prefers. If its node is away or may not have masterships, it is the replica on the node
 // with the fewest.
-func (o *owner) wantedMasters() []*messages.ReplicaAddress {
-	all := make([]*messages.ReplicaAddress, len(o.table.GetAssignments()))
+func (o *owner) wantedMasters() map[group.ID]*messages.ReplicaAddress {
+	all := make(map[group.ID]*messages.ReplicaAddress, len(o.groups))
 	masters := map[string]int{}
 	available := func(id string) bool { return mayMaster(o.memberState(id)) && !o.away(id) }
 	for _, a := range o.groups {
-		i := a.GetPartition()
+		g := group.Of(a)
 		if rs := a.GetReplicas(); len(rs) > 0 && available(rs[0].GetNodeId()) {
-			all[i] = rs[0]
+			all[g] = rs[0]
 			masters[rs[0].GetNodeId()]++
 		}
 	}
 	for _, a := range o.groups {
-		i := a.GetPartition()
-		if all[i] != nil {
+		g := group.Of(a)
+		if all[g] != nil {
 			continue
 		}
 		for _, r := range a.GetReplicas() {
-			if available(r.GetNodeId()) && (all[i] == nil || masters[r.GetNodeId()] < masters[all[i].GetNodeId()]) {
-				all[i] = r
+			if available(r.GetNodeId()) && (all[g] == nil || masters[r.GetNodeId()] < masters[all[g].GetNodeId()]) {
+				all[g] = r
 			}
 		}
-		if all[i] != nil {
-			masters[all[i].GetNodeId()]++
+		if all[g] != nil {
+			masters[all[g].GetNodeId()]++
 		}
 	}
 	return all

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -105,7 +106,7 @@ func (o *owner) isUnused(id string) bool {
 		if slices.Contains(lost, a.GetPartition()) {
 			continue
 		}
-		m := masters[a.GetPartition()]
+		m := masters[group.Of(a)]
 		if !o.reporting(m.node) || m.GetTableEpoch() < o.table.GetEpoch() {
 			return false
 		}

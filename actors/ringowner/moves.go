@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -19,7 +20,7 @@ const movesLevel = 1
 func (o *owner) settleMoves() bool {
 	masters, request := o.masters(), &messages.SettleRequest{}
 	for _, a := range o.groups {
-		if len(a.GetTarget()) > 0 && o.arrived(a, masters[a.GetPartition()]) {
+		if len(a.GetTarget()) > 0 && o.arrived(a, masters[group.Of(a)]) {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetTarget()})
 		}
 	}
@@ -64,10 +65,10 @@ type knownTarget struct {
 }
 
 func (o *owner) targetSince(a *messages.Assignment) uint64 {
-	known, ok := o.knownTargets[a.GetPartition()]
+	known, ok := o.knownTargets[group.Of(a)]
 	if !ok || !sameReplicas(known.target, a.GetTarget()) {
 		known = knownTarget{a.GetTarget(), o.table.GetEpoch()}
-		o.knownTargets[a.GetPartition()] = known
+		o.knownTargets[group.Of(a)] = known
 	}
 	return known.epoch
 }
@@ -79,7 +80,7 @@ func (o *owner) cancelMoves() bool {
 	masters := o.masters()
 	request := &messages.MoveRequest{Epoch: o.table.GetEpoch(), NextReplicaId: o.table.GetNextReplicaId()}
 	for _, a := range o.groups {
-		if reason := o.cancelReason(a, masters[a.GetPartition()]); reason != "" {
+		if reason := o.cancelReason(a, masters[group.Of(a)]); reason != "" {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas(), Reason: reason})
 		}
 	}
@@ -190,14 +191,14 @@ func (o *owner) dueSteps() []step {
 	if !o.cfg.Manual {
 		return all
 	}
-	approved := map[uint64]*messages.Assignment{}
+	approved := map[uint64]*messages.Assignment{} // by partition
 	for _, a := range o.table.GetApproved().GetAssignments() {
 		approved[a.GetPartition()] = a
 	}
 	all = slices.DeleteFunc(all, func(s step) bool { return !s.repair })
 	for _, a := range o.groups {
 		plan := approved[a.GetPartition()]
-		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() || slices.ContainsFunc(all, func(s step) bool { return s.group == a.GetPartition() }) {
+		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() || slices.ContainsFunc(all, func(s step) bool { return s.group == group.Of(a) }) {
 			continue
 		}
 		if s, ok := o.stepTowards(a, nodesOf(plan.GetTarget())); ok {
@@ -209,10 +210,10 @@ func (o *owner) dueSteps() []step {
 
 // assignmentFor returns the assignment of a step, with new IDs for new replicas.
 func (o *owner) assignmentFor(a *messages.Assignment, s step, request *messages.MoveRequest) *messages.Assignment {
-	next := &messages.Assignment{Partition: s.group, Replicas: a.GetReplicas(), Reason: s.reason}
+	next := &messages.Assignment{Partition: s.group.First(), Replicas: a.GetReplicas(), Reason: s.reason}
 	var list []*messages.ReplicaAddress
 	for _, node := range s.nodes {
-		if id, ok := ring.ReplicaOn(o.table, s.group, node); ok && !s.renew[node] {
+		if id, ok := ring.ReplicaOn(o.table, s.group.First(), node); ok && !s.renew[node] {
 			list = append(list, &messages.ReplicaAddress{ReplicaId: id, NodeId: node})
 			continue
 		}

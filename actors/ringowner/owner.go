@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -26,7 +27,7 @@ type owner struct {
 	balance         balance
 	loads           loads
 	goal            *goal
-	knownTargets    map[uint64]knownTarget
+	knownTargets    map[group.ID]knownTarget
 	replicaShortage replicaShortage
 	// upgradeSeen is when the wait for the end of an upgrade was last recorded; 0: no
 	// upgrade is in progress.
@@ -91,8 +92,8 @@ func (o *owner) onMaster(m *call.MasterChanged) {
 	o.reports = map[string]*report{}
 	o.balance = newBalance()
 	o.activeSince, o.justActive = o.now, true
-	o.contacts, o.justReported, o.knownTargets = map[string]*contact{}, nil, map[uint64]knownTarget{}
-	o.loads = loads{rate: map[uint64]float64{}, seen: map[uint64]count{}}
+	o.contacts, o.justReported, o.knownTargets = map[string]*contact{}, nil, map[group.ID]knownTarget{}
+	o.loads = loads{rate: map[group.ID]float64{}, seen: map[group.ID]count{}}
 	o.observe(Event{Kind: Activated})
 	o.cfg.Logger.Info("became ring owner", "term", m.Term)
 	o.load()

@@ -11,11 +11,11 @@ import (
 // stranded returns a cluster in which a move to d was canceled because of a slightly
 // outdated report: the group has its only vote on d, and the table lists no replica
 // there.
-func stranded(t *testing.T) (*cluster, *group) {
+func stranded(t *testing.T) (*cluster, *fakeGroup) {
 	c := newCluster(t, 1, ring.NewTable("cluster", nodes("a", "b", "c"), 8, 1), quick)
 	c.seconds(3)
 	c.join("d")
-	var g *group
+	var g *fakeGroup
 	for g == nil {
 		c.seconds(1)
 		for _, a := range c.ring.table().Assignments {

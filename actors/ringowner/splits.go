@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -33,7 +34,7 @@ func (o *owner) startSplits() bool {
 	}
 	masters := o.masters()
 	for _, a := range o.groups {
-		m := masters[a.GetPartition()]
+		m := masters[group.Of(a)]
 		if a.GetSplitting() || len(a.GetTarget()) > 0 || !m.has(a.GetReplicas()) || len(m.GetCurrent()) < len(m.GetVoters()) {
 			return false
 		}
@@ -49,7 +50,7 @@ func (o *owner) startSplits() bool {
 func (o *owner) settleSplits() bool {
 	masters := o.masters()
 	incomplete := slices.DeleteFunc(slices.Clone(o.groups), func(a *messages.Assignment) bool {
-		m := masters[a.GetPartition()]
+		m := masters[group.Of(a)]
 		return !a.GetSplitting() || m.GetEstablished() && int(m.GetOthers())+1 == len(ring.Group(o.table, a.GetPartition()))
 	})
 	request := &messages.SplitRequest{Epoch: o.table.GetEpoch()}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,7 +33,7 @@ func sorted(nodes []string) []string {
 
 // step is one change towards the goal.
 type step struct {
-	group  uint64
+	group  group.ID
 	nodes  []string
 	reason string
 	// urgency orders the steps, the most urgent first. repair is set if a replica is lost
@@ -83,7 +84,7 @@ func (o *owner) steps() []step {
 // table until there is a place for its successor.
 func (o *owner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
-	s := step{group: a.GetPartition(), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
+	s := step{group: group.Of(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
 	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(o.table.GetReplicationFactor()) {
 		return s, false
 	}
@@ -132,7 +133,7 @@ func (o *owner) replaceFailed(a *messages.Assignment) (step, bool) {
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
-		s := step{group: a.GetPartition(), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
+		s := step{group: group.Of(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
 		to := o.spareNode(a)
 		if to == "" {
 			to = r.GetNodeId()
@@ -154,7 +155,7 @@ func (o *owner) failureOf(a *messages.Assignment, r *messages.ReplicaAddress) st
 		return ""
 	}
 	for _, rep := range o.reports[r.GetNodeId()].GetReplicas() {
-		if rep.GetPartition() == a.GetPartition() && rep.GetReplicaId() == r.GetReplicaId() {
+		if group.Of(rep) == group.Of(a) && rep.GetReplicaId() == r.GetReplicaId() {
 			return rep.GetFailure()
 		}
 	}
@@ -195,7 +196,7 @@ func (o *owner) planned() (id string, list []*messages.Assignment) {
 	digest := xxhash.New()
 	for _, s := range o.steps() {
 		a := o.table.GetAssignments()[s.group]
-		next := &messages.Assignment{Partition: s.group, Replicas: a.GetReplicas(), Reason: s.reason}
+		next := &messages.Assignment{Partition: s.group.First(), Replicas: a.GetReplicas(), Reason: s.reason}
 		fmt.Fprintf(digest, "%d", s.group)
 		for _, node := range s.nodes {
 			r := &messages.ReplicaAddress{NodeId: node}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -28,16 +29,16 @@ const (
 	UpgradeFinalized = "upgrade-finalized"
 )
 
-// emit emits a ring event. Its epoch is that of the changed table.
-func emit(tx *actors.Tx[*messages.Table], kind, node string, partition *uint64, format string, args ...any) {
-	others := 0
-	if partition != nil {
-		others = len(ring.Group(tx.State, *partition)) - 1
-	}
-	tx.Emit(&messages.RingEvent{
-		Kind: kind, Time: tx.Now().UnixNano(), Epoch: tx.State.GetEpoch() + 1, Partition: partition, Others: uint32(others), Node: node,
+// emit emits a ring event, about a group if g is not nil. Its epoch is that of the changed table.
+func emit(tx *actors.Tx[*messages.Table], kind, node string, g *group.ID, format string, args ...any) {
+	e := &messages.RingEvent{
+		Kind: kind, Time: tx.Now().UnixNano(), Epoch: tx.State.GetEpoch() + 1, Node: node,
 		Text: strings.TrimSpace(fmt.Sprintf(format, args...)),
-	})
+	}
+	if g != nil {
+		e.Partition, e.Others = new(g.First()), uint32(len(ring.Group(tx.State, g.First()))-1)
+	}
+	tx.Emit(e)
 }
 
 // move changes the targets and preferred masters of groups.
@@ -78,7 +79,7 @@ func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.Ri
 }
 
 func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, reason string) {
-	p, group := next.GetPartition(), ring.Describe(tx.State, next.GetPartition())
+	g, what := group.Of(next), ring.Describe(tx.State, next.GetPartition())
 	names := func(list []*messages.ReplicaAddress) string {
 		var all []string
 		for _, r := range list {
@@ -88,12 +89,12 @@ func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, re
 	}
 	switch {
 	case len(next.GetTarget()) > 0 && !sameReplicas(old.GetTarget(), next.GetTarget()):
-		emit(tx, PartitionMoves, "", &p, "%s moves from %s to %s: %s", group, names(next.GetReplicas()), names(next.GetTarget()), reason)
+		emit(tx, PartitionMoves, "", &g, "%s moves from %s to %s: %s", what, names(next.GetReplicas()), names(next.GetTarget()), reason)
 	case len(next.GetTarget()) == 0 && len(old.GetTarget()) > 0:
-		emit(tx, PartitionStays, "", &p, "%s stays on %s: %s", group, names(next.GetReplicas()), reason)
+		emit(tx, PartitionStays, "", &g, "%s stays on %s: %s", what, names(next.GetReplicas()), reason)
 	default:
 		node := ring.NameOf(tx.State, next.GetReplicas()[0].GetNodeId())
-		emit(tx, MasterPreferred, node, &p, "%s is the preferred master of %s: %s", node, group, reason)
+		emit(tx, MasterPreferred, node, &g, "%s is the preferred master of %s: %s", node, what, reason)
 	}
 }
 
@@ -165,7 +166,7 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 		}
 		took := tx.Now().UnixNano() - now.GetSince()
 		assign(table, &messages.Assignment{Partition: p, Replicas: now.GetTarget()})
-		emit(tx, PartitionThere, "", &p, "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
+		emit(tx, PartitionThere, "", new(group.Of(now)), "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
 		changed = true
 	}
 	if !changed {

@@ -28,8 +28,8 @@ func split(tx *actors.Tx[*messages.Table], m *messages.SplitRequest) (*messages.
 			a.Splitting = splitting
 		}
 	}
-	for _, group := range m.GetComplete() {
-		mark(group, false)
+	for _, first := range m.GetComplete() {
+		mark(first, false)
 	}
 	before := len(ring.Groups(table)) - 1
 	for _, p := range m.GetStarts() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,11 +30,11 @@ func moveCost(m master) int {
 	return min(moveWhole, 1+int(min(m.GetBytes(), moveBytes)*moveWhole/moveBytes))
 }
 
-func (o *owner) traffic(masters map[uint64]master) *traffic {
+func (o *owner) traffic(masters map[group.ID]master) *traffic {
 	t := &traffic{nodes: map[string]int{}, sending: map[string]int{}}
 	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
-			m := masters[a.GetPartition()]
+			m := masters[group.Of(a)]
 			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(m))
 			if moveCost(m) == moveWhole {
 				t.sending[m.node]++
@@ -45,8 +46,8 @@ func (o *owner) traffic(masters map[uint64]master) *traffic {
 
 // spread orders equally urgent steps so that large moves alternate between senders. The rate
 // limit for moves applies per sender, and neighboring groups usually have the same master.
-func (t *traffic) spread(steps []step, masters map[uint64]master) []step {
-	queued, ahead := map[string]int{}, map[uint64]int{}
+func (t *traffic) spread(steps []step, masters map[group.ID]master) []step {
+	queued, ahead := map[string]int{}, map[group.ID]int{}
 	for _, s := range steps {
 		if m := masters[s.group]; !s.reorder && moveCost(m) == moveWhole {
 			ahead[s.group] = t.sending[m.node] + queued[m.node]

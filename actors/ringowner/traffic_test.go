@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -13,24 +14,24 @@ func TestLargeMovesAlternateBetweenSenders(t *testing.T) {
 		bytes   uint64
 		sending map[string]int
 		dead    int // so many of the first steps repair a group
-		want    []uint64
+		want    []group.ID
 	}{
-		{name: "large", bytes: moveBytes, want: []uint64{0, 3, 5, 1, 4, 2}},
-		{name: "a sender is busy", bytes: moveBytes, sending: map[string]int{"a": 2}, want: []uint64{3, 5, 4, 0, 1, 2}},
-		{name: "repairs stay first", bytes: moveBytes, dead: 3, want: []uint64{0, 1, 2, 3, 5, 4}},
-		{name: "small", bytes: 1000, want: []uint64{0, 1, 2, 3, 4, 5}},
+		{name: "large", bytes: moveBytes, want: []group.ID{0, 3, 5, 1, 4, 2}},
+		{name: "a sender is busy", bytes: moveBytes, sending: map[string]int{"a": 2}, want: []group.ID{3, 5, 4, 0, 1, 2}},
+		{name: "repairs stay first", bytes: moveBytes, dead: 3, want: []group.ID{0, 1, 2, 3, 5, 4}},
+		{name: "small", bytes: 1000, want: []group.ID{0, 1, 2, 3, 4, 5}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			masters := map[uint64]master{}
+			masters := map[group.ID]master{}
 			var steps []step
 			for p, node := range []string{"a", "a", "a", "b", "b", "c"} {
-				masters[uint64(p)] = master{node, &messages.ReplicaReport{Bytes: tc.bytes}}
-				steps = append(steps, step{group: uint64(p), urgency: urgentBalance})
+				masters[group.ID(p)] = master{node, &messages.ReplicaReport{Bytes: tc.bytes}}
+				steps = append(steps, step{group: group.ID(p), urgency: urgentBalance})
 				if p < tc.dead {
 					steps[p].urgency = urgentDead
 				}
 			}
-			var got []uint64
+			var got []group.ID
 			for _, s := range (&traffic{sending: tc.sending}).spread(steps, masters) {
 				got = append(got, s.group)
 			}

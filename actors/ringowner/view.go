@@ -3,6 +3,7 @@ package ringowner
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,7 +33,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 	masters := o.masters()
 	for _, a := range o.groups {
 		if len(a.GetTarget()) > 0 {
-			o.addMove(v, o.viewMove(a, masters[a.GetPartition()]))
+			o.addMove(v, o.viewMove(a, masters[group.Of(a)]))
 		}
 	}
 	for _, s := range o.dueSteps() {
@@ -42,7 +43,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		}
 		wait := o.assignmentFor(a, s, &messages.MoveRequest{})
 		o.addMove(v, &messages.OwnerMove{
-			Partition: s.group, From: a.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
+			Partition: s.group.First(), From: a.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
 		})
 	}
 	o.viewMembers(v, masters)
@@ -86,7 +87,7 @@ func (o *owner) viewMove(a *messages.Assignment, m master) *messages.OwnerMove {
 	return move
 }
 
-func (o *owner) viewMembers(v *messages.OwnerView, masters map[uint64]master) {
+func (o *owner) viewMembers(v *messages.OwnerView, masters map[group.ID]master) {
 	mastered := map[string]uint32{}
 	for _, m := range masters {
 		mastered[m.node] += 1 + m.GetOthers()

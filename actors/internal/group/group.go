@@ -6,6 +6,10 @@ package group
 // log.
 type ID uint64
 
+// Of returns the group that a message is about: a replica's row or report, the first assignment of
+// a group, and the like. It must not be used for a message about a single partition.
+func Of(m interface{ GetPartition() uint64 }) ID { return ID(m.GetPartition()) }
+
 // First returns the number of the group's first partition.
 func (g ID) First() uint64 { return uint64(g) }
 
