@@ -10,18 +10,18 @@ import (
 
 // advice returns advice for placement rules that cannot be met. Nodes that were just
 // added count, because they will solve such a problem soon.
-func (o *owner) advice() []string {
-	all, eligible := slices.Clone(o.plan().problems), o.eligible(true)
-	if len(all) > 0 && len(eligible) > len(o.replicaHolders()) {
-		all = o.planFor(eligible).Problems
+func (p *planner) advice() []string {
+	all, eligible := slices.Clone(p.plan().problems), p.eligible(true)
+	if len(all) > 0 && len(eligible) > len(p.replicaHolders()) {
+		all = p.planFor(eligible).Problems
 	}
-	for _, s := range o.table.GetStandings() {
-		held := replicasOn(o.table, s.GetNodeId())
+	for _, s := range p.cluster.table.GetStandings() {
+		held := replicasOn(p.cluster.table, s.GetNodeId())
 		if held == 0 {
 			continue
 		}
-		holders, wanted := len(eligible), int(o.table.GetReplicationFactor())
-		name := o.name(s.GetNodeId())
+		holders, wanted := len(eligible), int(p.cluster.table.GetReplicationFactor())
+		name := p.cluster.name(s.GetNodeId())
 		switch s.GetState() {
 		case messages.StandingState_STANDING_STATE_LEAVING:
 			if holders < wanted {

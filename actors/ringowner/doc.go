@@ -39,7 +39,12 @@
 // a day without a downgrade. Each store is marked first, so that older programs refuse to open
 // it.
 //
-// The table's side is in table*.go, the owner actor in the other files. The actor has no clock,
-// timer or goroutine: time arrives as call.Tick, and its actions depend only on the order of its
-// messages.
+// The table's side is in table*.go, the owner actor in the other files. The actor keeps the table
+// and the reports in a clusterState, whose detector finds silent members. From this state, the
+// planner computes where groups belong, and membership, mover, loads and upgrade return the
+// commands that are due. The tableClient sends them. Transfers need no command: masterships asks
+// the masters directly.
+//
+// The actor has no clock, timer or goroutine: time arrives as call.Tick, and its actions depend
+// only on the order of its messages.
 package ringowner

@@ -5,12 +5,15 @@ import (
 	"math"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// loads has the recent rate of turns and queries per second of each group.
+// loads measures the load of each group, and changes preferred masters to even it out.
 type loads struct {
+	*env
+	cluster *clusterState
+	planner *planner
+	// rate has the recent turns and queries per second of each group.
 	rate map[group.ID]float64
 	seen map[group.ID]count
 	// exchanged is when masterships were last exchanged because of load.
@@ -28,11 +31,11 @@ type count struct {
 const smoothing = 0.2
 
 // update updates the rates from a master's report.
-func (l *loads) update(r *messages.ReplicaReport, now int64) {
+func (l *loads) update(r *messages.ReplicaReport) {
 	if r.GetMaster() == 0 || r.GetMaster() != r.GetReplicaId() {
 		return
 	}
-	g, c := group.Of(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), now}
+	g, c := group.Of(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
 	before, known := l.seen[g]
 	l.seen[g] = c
 	if !known || before.term != c.term || c.done < before.done || c.at <= before.at {
@@ -53,52 +56,51 @@ const (
 
 // exchangeMasters lets the busiest and the least busy node exchange two masterships, if that
 // reduces the higher load considerably. Both keep the same number of masterships.
-func (o *owner) exchangeMasters(request *messages.MoveRequest) bool {
-	if o.cfg.Manual || o.movesBlocked() != "" || !o.canReconfigure() || o.now-o.loads.exchanged < int64(o.cfg.Limits.LoadInterval) {
-		return false
+func (l *loads) exchangeMasters() *command {
+	if l.cfg.Manual || l.planner.movesBlocked() != "" || !l.cluster.canReconfigure() ||
+		l.now-l.exchanged < int64(l.cfg.Limits.LoadInterval) {
+		return nil
 	}
 	node := map[string]float64{}
-	for _, m := range o.table.GetMembers() {
-		if o.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED {
+	for _, m := range l.cluster.table.GetMembers() {
+		if l.cluster.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED {
 			node[m.GetNodeId()] = 0
 		}
 	}
-	for _, a := range o.groups {
+	for _, a := range l.cluster.groups {
 		if len(a.GetTarget()) > 0 {
-			return false
+			return nil
 		}
 		if _, counts := node[a.GetReplicas()[0].GetNodeId()]; counts {
-			node[a.GetReplicas()[0].GetNodeId()] += o.loads.rate[group.Of(a)]
+			node[a.GetReplicas()[0].GetNodeId()] += l.rate[group.Of(a)]
 		}
 	}
-	high, low := o.extremes(node)
+	high, low := l.extremes(node)
 	if high == low || node[high] < busyMin {
-		return false
+		return nil
 	}
-	give, take, top := o.bestExchange(node, high, low)
+	give, take, top := l.bestExchange(node, high, low)
 	if give == nil || top > (1-gainMin)*node[high] {
-		return false
+		return nil
 	}
-	reason := fmt.Sprintf("%s has %.0f turns and queries per second, %s %.0f", o.name(high), node[high], o.name(low), node[low])
-	request.Assignments = []*messages.Assignment{preferredOn(give, low, reason), preferredOn(take, high, reason)}
-	return o.command(Move.Name(), request, func() {
-		o.loads.exchanged = o.now
+	reason := fmt.Sprintf("%s has %.0f turns and queries per second, %s %.0f",
+		l.cluster.name(high), node[high], l.cluster.name(low), node[low])
+	request := &messages.MoveRequest{
+		Epoch: l.cluster.table.GetEpoch(), NextReplicaId: l.cluster.table.GetNextReplicaId(),
+		Assignments: []*messages.Assignment{preferredOn(give, low, reason), preferredOn(take, high, reason)},
+	}
+	return newCommand(Move.Name(), request, func() {
+		l.exchanged = l.now
 		for _, a := range request.GetAssignments() {
-			o.observe(Event{Kind: MasterChosen, Partition: a.GetPartition(), Node: a.GetReplicas()[0].GetNodeId(), Detail: reason})
-		}
-		if o.goal != nil { // the goal has to follow, or it would reverse the exchange
-			for _, a := range request.GetAssignments() {
-				for _, p := range ring.Group(o.table, a.GetPartition()) {
-					o.goal.nodes[p.GetPartition()] = nodesOf(a.GetReplicas())
-				}
-			}
+			l.observe(Event{Kind: MasterChosen, Partition: a.GetPartition(), Node: a.GetReplicas()[0].GetNodeId(), Detail: reason})
+			l.planner.keep(a)
 		}
 	})
 }
 
 // extremes returns the busiest and the least busy node.
-func (o *owner) extremes(node map[string]float64) (high, low string) {
-	for _, m := range o.table.GetMembers() {
+func (l *loads) extremes(node map[string]float64) (high, low string) {
+	for _, m := range l.cluster.table.GetMembers() {
 		id := m.GetNodeId()
 		if _, counts := node[id]; !counts {
 			continue
@@ -114,7 +116,7 @@ func (o *owner) extremes(node map[string]float64) (high, low string) {
 }
 
 // bestExchange returns the two groups whose exchange results in the lowest maximum load.
-func (o *owner) bestExchange(node map[string]float64, high, low string) (give, take *messages.Assignment, top float64) {
+func (l *loads) bestExchange(node map[string]float64, high, low string) (give, take *messages.Assignment, top float64) {
 	top = math.Inf(1)
 	holds := func(a *messages.Assignment, id string) bool {
 		for _, r := range a.GetReplicas() {
@@ -124,15 +126,15 @@ func (o *owner) bestExchange(node map[string]float64, high, low string) (give, t
 		}
 		return false
 	}
-	for _, p := range o.groups[1:] {
+	for _, p := range l.cluster.groups[1:] {
 		if p.GetReplicas()[0].GetNodeId() != high || !holds(p, low) {
 			continue
 		}
-		for _, q := range o.groups[1:] {
+		for _, q := range l.cluster.groups[1:] {
 			if q.GetReplicas()[0].GetNodeId() != low || !holds(q, high) {
 				continue
 			}
-			shift := o.loads.rate[group.Of(p)] - o.loads.rate[group.Of(q)]
+			shift := l.rate[group.Of(p)] - l.rate[group.Of(q)]
 			if t := max(node[high]-shift, node[low]+shift); t < top {
 				give, take, top = p, q, t
 			}

@@ -5,46 +5,64 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// owner is the actor. It has no state while it is not active.
-type owner struct {
+// env is what the owner shares with its parts.
+type env struct {
 	cfg Config
-	ctx actor.Context
+	// now is the time of the newest tick.
 	now int64
-	// nextCheck is when the owner next compares the reports with the table.
-	nextCheck int64
-
-	activity
-	latestTable
-	requests
-	membership
-
-	balance         balance
-	loads           loads
-	goal            *goal
-	knownTargets    map[group.ID]knownTarget
-	replicaShortage replicaShortage
-	// upgradeSeen is when the wait for the end of an upgrade was last recorded; 0: no
-	// upgrade is in progress.
-	upgradeSeen int64
 }
 
-// activity records whether, and since when, this node is the ring owner.
-type activity struct {
-	active bool
-	// activations counts the activations of all incarnations of the actor; activation is
-	// the current one. Replies to requests of an earlier one are ignored.
+func (e *env) observe(event Event) {
+	if e.cfg.Observe != nil {
+		e.cfg.Observe(event)
+	}
+}
+
+// owner is the actor. It passes messages to its parts, and sends the commands that they decide
+// on.
+type owner struct {
+	*env
+	// activations counts the activations of all incarnations of the actor. Replies to requests of
+	// an earlier activation are ignored.
 	activations *uint64
-	activation  uint64
-	// activeSince is when the node became the owner. justActive is set until the next
-	// tick.
-	activeSince int64
-	justActive  bool
+	// parts is nil while this node is not the ring owner, so no state outlives an activation.
+	*parts
+}
+
+// parts is the state of an active owner. None of the parts refers to the owner.
+type parts struct {
+	client      *tableClient
+	cluster     *clusterState
+	planner     *planner
+	membership  *membership
+	mover       *mover
+	loads       *loads
+	masterships *masterships
+	upgrade     *upgrade
+
+	// nextCheck is when the owner next compares the reports with the table. Until busyUntil, it
+	// does so more often.
+	nextCheck, busyUntil int64
+}
+
+func newParts(e *env, client *tableClient) *parts {
+	c := newClusterState(e)
+	p := &planner{env: e, cluster: c}
+	return &parts{
+		client: client, cluster: c, planner: p,
+		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}},
+		mover:       &mover{env: e, cluster: c, planner: p, knownTargets: map[group.ID]knownTarget{}},
+		loads:       &loads{env: e, cluster: c, planner: p, rate: map[group.ID]float64{}, seen: map[group.ID]count{}},
+		masterships: &masterships{env: e, cluster: c, transfers: map[group.ID]*masterTransfer{}},
+		upgrade:     &upgrade{env: e, cluster: c},
+	}
 }
 
 // Producer creates the actor. Its incarnations share only the count of activations.
@@ -54,86 +72,167 @@ func Producer(cfg Config) actor.Producer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	activations := new(uint64)
-	return func() actor.Actor { return &owner{cfg: cfg, activity: activity{activations: activations}} }
+	return func() actor.Actor { return &owner{env: &env{cfg: cfg}, activations: activations} }
 }
 
 // Receive implements actor.Actor.
 func (o *owner) Receive(ctx actor.Context) {
-	o.ctx = ctx
 	switch m := ctx.Message().(type) {
 	case *call.Tick:
-		o.onTick(m.Now)
+		o.onTick(ctx, m.Now)
 	case *call.MasterChanged:
-		o.onMaster(m)
+		o.onMaster(ctx, m)
 	case *messages.NodeReport:
-		o.onReport(m)
+		o.onReport(ctx, m)
 	case *messages.TableRequest:
-		o.onNewer(m)
+		if o.hasTable() && m.GetEpoch() > o.cluster.table.GetEpoch() {
+			o.client.reload()
+		}
 	case *messages.OwnerAsk:
-		o.onAsk(m)
+		if ctx.Sender() != nil {
+			ctx.Respond(o.view(m))
+		}
 	case *answer:
-		o.onAnswer(m)
+		o.onAnswer(ctx, m)
 	}
 }
 
+func (o *owner) active() bool { return o.parts != nil }
+
+func (o *owner) hasTable() bool { return o.active() && o.cluster.table != nil }
+
 // onMaster activates or deactivates the owner.
-func (o *owner) onMaster(m *call.MasterChanged) {
-	if m.Partition != ring.SystemPartition || o.active == (m.Node == o.cfg.Self) {
+func (o *owner) onMaster(ctx actor.Context, m *call.MasterChanged) {
+	if m.Partition != ring.SystemPartition || o.active() == (m.Node == o.cfg.Self) {
 		return
 	}
-	if o.active {
+	if o.active() {
 		o.observe(Event{Kind: Deactivated})
 		o.cfg.Logger.Info("no longer ring owner", "master", m.Node)
-		*o = owner{cfg: o.cfg, ctx: o.ctx, now: o.now, activity: activity{activations: o.activations}}
+		o.parts = nil
 		return
 	}
 	*o.activations++
-	o.active, o.activation = true, *o.activations
-	o.reports = map[string]*report{}
-	o.balance = newBalance()
-	o.activeSince, o.justActive = o.now, true
-	o.contacts, o.justReported, o.knownTargets = map[string]*contact{}, nil, map[group.ID]knownTarget{}
-	o.loads = loads{rate: map[group.ID]float64{}, seen: map[group.ID]count{}}
+	root, self := ctx.ActorSystem().Root, ctx.Self()
+	o.parts = newParts(o.env, &tableClient{
+		env: o.env, activation: *o.activations, deliver: func(a *answer) { root.Send(self, a) },
+	})
 	o.observe(Event{Kind: Activated})
 	o.cfg.Logger.Info("became ring owner", "term", m.Term)
-	o.load()
+	o.client.load()
 }
 
-func (o *owner) onTick(now int64) {
+func (o *owner) onTick(ctx actor.Context, now int64) {
 	o.now = now
-	o.refreshReportTimes()
-	if o.justActive {
-		o.activeSince, o.justActive = now, false // the previous tick may be long ago
+	if !o.active() {
+		return
 	}
-	if !o.active || now < o.nextCheck {
+	o.cluster.onTick()
+	if now < o.nextCheck {
 		return
 	}
 	o.nextCheck = now + int64(o.cfg.Limits.Interval)
 	if now < o.busyUntil {
 		o.nextCheck = now + int64(o.cfg.Limits.Interval)/4 // nodes report more often, too
 	}
-	// A reply that never arrived counts as an error. Twice the timeout leaves time for the reply to a timed-out call.
-	lost := now - int64(2*o.cfg.Limits.CallTimeout)
-	if o.loading != 0 && o.loading < lost {
-		o.loading = 0
+	o.client.expire()
+	if !o.hasTable() || o.client.stale || now-o.client.loadedAt >= int64(o.cfg.Limits.Reload) {
+		o.client.load()
 	}
-	if o.registering != 0 && o.registering < lost {
-		o.registering = 0
-	}
-	if o.pending != nil && o.pending.at < lost {
-		o.pending, o.stale = nil, true
-	}
-	if o.table == nil || o.stale || now-o.loadedAt >= int64(o.cfg.Limits.Reload) {
-		o.load()
-	}
-	if o.table != nil {
+	if o.hasTable() {
 		o.sendNextCommand()
-		o.balanceMasters()
+		o.masterships.balance(ctx)
 	}
 }
 
-func (o *owner) observe(e Event) {
-	if o.cfg.Observe != nil {
-		o.cfg.Observe(e)
+// sendNextCommand sends the most urgent command that is due, if any.
+func (o *owner) sendNextCommand() {
+	if !o.client.mayChange() || o.client.loading != 0 {
+		return
 	}
+	for _, due := range []func() *command{
+		o.mover.settleMoves, o.mover.settleSplits, o.mover.cancelMoves,
+		o.membership.forgetMembers, o.membership.updateStates,
+		o.upgrade.raiseLevel, o.upgrade.finalize,
+		o.mover.startMoves, o.loads.exchangeMasters, o.mover.startSplits, o.mover.endPlan,
+		o.membership.removeMembers,
+	} {
+		if c := due(); c != nil {
+			o.client.send(c)
+			return
+		}
+	}
+}
+
+// onReport handles a node's report. An inactive owner ignores it; the next report arrives
+// within a second.
+func (o *owner) onReport(ctx actor.Context, m *messages.NodeReport) {
+	id := m.GetMember().GetNodeId()
+	if !o.active() || id == "" || !o.cluster.addReport(m) {
+		return
+	}
+	for _, r := range m.GetReplicas() {
+		o.loads.update(r)
+	}
+	o.masterships.settle(m)
+	if !o.hasTable() {
+		return
+	}
+	switch epoch := o.cluster.table.GetEpoch(); {
+	case m.GetEpoch() < epoch:
+		o.sendTable(ctx, id)
+	case m.GetEpoch() > epoch:
+		o.client.stale = true
+	}
+	// One node registers at a time. The others follow with their next reports.
+	if o.client.mayChange() {
+		if request := o.membership.registration(m.GetMember()); request != nil {
+			o.client.register(request)
+		}
+	}
+}
+
+func (o *owner) onAnswer(ctx actor.Context, a *answer) {
+	switch {
+	case !o.active() || a.activation != o.client.activation:
+		fault.Reached(o.cfg.Faults, "the ring table answered a former ring owner")
+	case a.member != nil:
+		o.membership.onRegistered(a.member, a.reply)
+		o.client.onRegistered(a.reply)
+	case a.command != nil:
+		o.client.onCommand(a.command, a.reply)
+	default:
+		if table := o.client.onTable(a.reply, o.cluster.table.GetEpoch()); table != nil {
+			o.useTable(ctx, table)
+		}
+	}
+}
+
+// useTable makes a table the current one, and sends it to all members if it is new.
+func (o *owner) useTable(ctx actor.Context, table *messages.Table) {
+	newer := !o.hasTable() || table.GetEpoch() > o.cluster.table.GetEpoch()
+	o.cluster.setTable(table)
+	fault.Here(o.cfg.Faults, "ringowner.tableLoaded")
+	if !newer {
+		return
+	}
+	o.observe(Event{Kind: TableLoaded, Epoch: table.GetEpoch()})
+	o.membership.onNewTable()
+	if ring.SharesLogs(table) {
+		// Moves and splits take several steps, each with a new table. Shared logs mean few
+		// groups, so checking more often is cheap.
+		o.busyUntil = o.now + 3*int64(o.cfg.Limits.Interval)
+	}
+	// Consequences of the change need not wait for the next interval.
+	o.nextCheck = min(o.nextCheck, o.now+int64(o.cfg.Limits.Interval)/4)
+	for _, m := range table.GetMembers() {
+		if r := o.cluster.reports[m.GetNodeId()]; r == nil || r.GetEpoch() < table.GetEpoch() {
+			o.sendTable(ctx, m.GetNodeId())
+		}
+	}
+}
+
+// sendTable sends the newest table to a node.
+func (o *owner) sendTable(ctx actor.Context, nodeID string) {
+	ctx.Send(actor.NewPID(nodeID, NodeName), &messages.TableUpdate{Table: o.cluster.table})
 }

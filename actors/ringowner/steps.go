@@ -12,11 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// memberState returns the state of a member.
-func (o *owner) memberState(id string) messages.StandingState {
-	return ring.MemberState(o.table, id).GetState()
-}
-
 func nodesOf(list []*messages.ReplicaAddress) []string {
 	nodes := make([]string, 0, len(list))
 	for _, r := range list {
@@ -57,18 +52,18 @@ const (
 
 // steps returns all steps that are due, the most urgent first, without groups that
 // are moving, splitting or lost.
-func (o *owner) steps() []step {
-	g, lost := o.plan(), ring.Lost(o.table)
+func (p *planner) steps() []step {
+	g, lost := p.plan(), ring.Lost(p.cluster.table)
 	var all []step
-	for i, a := range o.table.GetAssignments() {
+	for i, a := range p.cluster.table.GetAssignments() {
 		if i >= len(g.nodes) || a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 || slices.Contains(lost, a.GetPartition()) {
 			continue
 		}
-		if s, ok := o.replaceFailed(a); ok {
+		if s, ok := p.replaceFailed(a); ok {
 			all = append(all, s)
 			continue
 		}
-		if s, ok := o.stepTowards(a, g.nodes[i]); ok {
+		if s, ok := p.stepTowards(a, g.nodes[i]); ok {
 			all = append(all, s)
 		}
 	}
@@ -79,13 +74,38 @@ func (o *owner) steps() []step {
 	return all
 }
 
+// dueSteps returns the steps that may be taken now. In manual mode these are repairs and the
+// steps of the approved plan.
+func (p *planner) dueSteps() []step {
+	all := p.steps()
+	if !p.cfg.Manual {
+		return all
+	}
+	approved := map[uint64]*messages.Assignment{} // by partition
+	for _, a := range p.cluster.table.GetApproved().GetAssignments() {
+		approved[a.GetPartition()] = a
+	}
+	all = slices.DeleteFunc(all, func(s step) bool { return !s.repair })
+	for _, a := range p.cluster.groups {
+		plan := approved[a.GetPartition()]
+		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() ||
+			slices.ContainsFunc(all, func(s step) bool { return s.group == group.Of(a) }) {
+			continue
+		}
+		if s, ok := p.stepTowards(a, nodesOf(plan.GetTarget())); ok {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
 // stepTowards returns the next step of a group towards the given nodes. It never reduces the
 // number of replicas below the replication factor: one on a dead or leaving node stays in the
 // table until there is a place for its successor.
-func (o *owner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
+func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
 	s := step{group: group.Of(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
-	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(o.table.GetReplicationFactor()) {
+	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(p.cluster.table.GetReplicationFactor()) {
 		return s, false
 	}
 	if slices.Equal(sorted(now), sorted(nodes)) {
@@ -100,83 +120,64 @@ func (o *owner) stepTowards(a *messages.Assignment, nodes []string) (step, bool)
 		if slices.Contains(nodes, id) {
 			continue
 		}
-		switch o.memberState(id) {
+		switch p.cluster.memberState(id) {
 		case messages.StandingState_STANDING_STATE_DEAD:
-			s.urgency, s.repair, s.reason = urgentDead, true, o.name(id)+" is dead"
+			s.urgency, s.repair, s.reason = urgentDead, true, p.cluster.name(id)+" is dead"
 		case messages.StandingState_STANDING_STATE_LEAVING:
 			if s.urgency == urgentBalance {
-				s.urgency, s.repair, s.reason = urgentLeaving, true, o.name(id)+" is being decommissioned"
+				s.urgency, s.repair, s.reason = urgentLeaving, true, p.cluster.name(id)+" is being decommissioned"
 			}
 		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED,
 			messages.StandingState_STANDING_STATE_QUARANTINED:
 		}
 	}
 	for _, id := range nodes {
-		if !slices.Contains(now, id) && !o.mayReceive(id) {
+		if !slices.Contains(now, id) && !p.cluster.mayReceive(id) {
 			return s, false
 		}
 	}
 	return s, true
 }
 
-// mayReceive reports whether a node may receive a replica now.
-func (o *owner) mayReceive(id string) bool {
-	return o.reporting(id) && o.stableIn(id) == 0 && o.memberState(id) != messages.StandingState_STANDING_STATE_QUARANTINED &&
-		!excluded(o.memberState(id))
-}
-
 // replaceFailed returns the step that replaces a permanently failed replica: on the node
 // with the fewest replicas, or on the same node under a new ID.
-func (o *owner) replaceFailed(a *messages.Assignment) (step, bool) {
+func (p *planner) replaceFailed(a *messages.Assignment) (step, bool) {
 	for i, r := range a.GetReplicas() {
-		why := o.failureOf(a, r)
+		why := p.cluster.failureOf(a, r)
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
 		s := step{group: group.Of(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
-		to := o.spareNode(a)
+		to := p.spareNode(a)
 		if to == "" {
 			to = r.GetNodeId()
-			if excluded(o.memberState(to)) {
+			if excluded(p.cluster.memberState(to)) {
 				continue // it would be canceled immediately; see cancelReason
 			}
 			s.renew[to] = true
 		}
 		s.nodes[i] = to
-		s.reason = fmt.Sprintf("its replica on %s failed: %s", o.name(r.GetNodeId()), why)
-		return s, !s.renew[to] || o.reporting(to)
+		s.reason = fmt.Sprintf("its replica on %s failed: %s", p.cluster.name(r.GetNodeId()), why)
+		return s, !s.renew[to] || p.cluster.reporting(to)
 	}
 	return step{}, false
 }
 
-// failureOf returns why a replica failed permanently; empty: it did not.
-func (o *owner) failureOf(a *messages.Assignment, r *messages.ReplicaAddress) string {
-	if !o.reporting(r.GetNodeId()) {
-		return ""
-	}
-	for _, rep := range o.reports[r.GetNodeId()].GetReplicas() {
-		if group.Of(rep) == group.Of(a) && rep.GetReplicaId() == r.GetReplicaId() {
-			return rep.GetFailure()
-		}
-	}
-	return ""
-}
-
 // spareNode returns the node with the fewest replicas for its weight that may receive one of a
 // group, preferably in a zone without one; empty: there is none.
-func (o *owner) spareNode(a *messages.Assignment) string {
+func (p *planner) spareNode(a *messages.Assignment) string {
 	taken, zones := map[string]bool{}, map[string]bool{}
 	for _, r := range a.GetReplicas() {
 		taken[r.GetNodeId()] = true
-		zones[ring.MemberByID(o.table, r.GetNodeId()).GetZone()] = true
+		zones[ring.MemberByID(p.cluster.table, r.GetNodeId()).GetZone()] = true
 	}
 	best, found := "", 0.0
-	for _, m := range o.table.GetMembers() {
+	for _, m := range p.cluster.table.GetMembers() {
 		id := m.GetNodeId()
-		if taken[id] || !o.mayReceive(id) {
+		if taken[id] || !p.cluster.mayReceive(id) {
 			continue
 		}
-		load := float64(replicasOn(o.table, id)) / float64(max(m.GetWeight(), 1))
+		load := float64(replicasOn(p.cluster.table, id)) / float64(max(m.GetWeight(), 1))
 		if zones[m.GetZone()] {
 			// Outweighs any load, so that a zone without a replica always wins.
 			load += 1e9
@@ -188,14 +189,12 @@ func (o *owner) spareNode(a *messages.Assignment) string {
 	return best
 }
 
-func (o *owner) name(id string) string { return ring.NameOf(o.table, id) }
-
 // planned returns the moves that would balance the cluster now, for approval. New
 // replicas have no ID yet.
-func (o *owner) planned() (id string, list []*messages.Assignment) {
+func (p *planner) planned() (id string, list []*messages.Assignment) {
 	digest := xxhash.New()
-	for _, s := range o.steps() {
-		a := o.table.GetAssignments()[s.group]
+	for _, s := range p.steps() {
+		a := p.cluster.table.GetAssignments()[s.group]
 		next := &messages.Assignment{Partition: s.group.First(), Replicas: a.GetReplicas(), Reason: s.reason}
 		fmt.Fprintf(digest, "%d", s.group)
 		for _, node := range s.nodes {
@@ -210,42 +209,10 @@ func (o *owner) planned() (id string, list []*messages.Assignment) {
 			next.Target = append(next.Target, r)
 			fmt.Fprintf(digest, " %s", node)
 		}
-		list = append(list, ring.Spread(o.table, next)...)
+		list = append(list, ring.Spread(p.cluster.table, next)...)
 	}
 	if len(list) == 0 {
 		return "", nil
 	}
 	return fmt.Sprintf("%016x", digest.Sum64()), list
-}
-
-// replicaShortage caches for one table whether partitions lack replicas.
-type replicaShortage struct {
-	table *messages.Table
-	any   bool
-}
-
-// lacksReplicas reports whether a partition has too few replicas on nodes that stay. Then
-// new members receive replicas earlier.
-func (o *owner) lacksReplicas() bool {
-	if o.replicaShortage.table == o.table {
-		return o.replicaShortage.any
-	}
-	o.replicaShortage = replicaShortage{table: o.table}
-	gone := map[string]bool{}
-	for _, s := range o.table.GetStandings() {
-		gone[s.GetNodeId()] = excluded(s.GetState())
-	}
-	for _, a := range o.table.GetAssignments() {
-		stay := 0
-		for _, r := range destination(a) {
-			if !gone[r.GetNodeId()] {
-				stay++
-			}
-		}
-		if stay < int(o.table.GetReplicationFactor()) {
-			o.replicaShortage.any = true
-			break
-		}
-	}
-	return o.replicaShortage.any
 }

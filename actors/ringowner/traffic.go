@@ -30,9 +30,9 @@ func moveCost(m master) int {
 	return min(moveWhole, 1+int(min(m.GetBytes(), moveBytes)*moveWhole/moveBytes))
 }
 
-func (o *owner) traffic(masters map[group.ID]master) *traffic {
+func newTraffic(groups []*messages.Assignment, masters map[group.ID]master) *traffic {
 	t := &traffic{nodes: map[string]int{}, sending: map[string]int{}}
-	for _, a := range o.groups {
+	for _, a := range groups {
 		if len(a.GetTarget()) > 0 {
 			m := masters[group.Of(a)]
 			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(m))

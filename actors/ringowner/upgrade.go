@@ -7,56 +7,58 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// raiseClusterLevel raises the feature level when every member supports a higher one.
-func (o *owner) raiseClusterLevel() bool {
-	if len(o.table.GetMembers()) == 0 {
-		return false
+// upgrade finalizes upgrades and raises the cluster's feature level.
+type upgrade struct {
+	*env
+	cluster *clusterState
+	// seen is when the wait for the end of an upgrade was last recorded; 0: no upgrade is in
+	// progress.
+	seen int64
+}
+
+// raiseLevel raises the feature level when every member supports a higher one.
+func (u *upgrade) raiseLevel() *command {
+	if len(u.cluster.table.GetMembers()) == 0 {
+		return nil
 	}
-	least := o.table.GetMembers()[0].GetLevel()
-	for _, m := range o.table.GetMembers() {
+	least := u.cluster.table.GetMembers()[0].GetLevel()
+	for _, m := range u.cluster.table.GetMembers() {
 		least = min(least, m.GetLevel())
 	}
-	if least <= o.table.GetLevel() {
-		return false
+	if least <= u.cluster.table.GetLevel() {
+		return nil
 	}
-	return o.command(RaiseLevel.Name(), &messages.RaiseLevelRequest{Level: least}, func() { o.observe(Event{Kind: Level, Epoch: uint64(least)}) })
+	return newCommand(RaiseLevel.Name(), &messages.RaiseLevelRequest{Level: least}, func() {
+		u.observe(Event{Kind: Level, Epoch: uint64(least)})
+	})
 }
 
 // awaitSteps is how many times the owner records the time since an upgrade: hourly by default. A
 // new owner loses at most one of these steps.
 const awaitSteps = 24
 
-// finalizeUpgrade finalizes an upgrade after FinalizeAfter without a downgrade.
-func (o *owner) finalizeUpgrade() bool {
-	level, after := ring.CommonLevel(o.table.GetMembers()), int64(o.cfg.Limits.FinalizeAfter)
-	if level <= ring.Finalized(o.table) || after < 0 {
-		o.upgradeSeen = 0
-		return false
+// finalize finalizes an upgrade after FinalizeAfter without a downgrade.
+func (u *upgrade) finalize() *command {
+	level, after := ring.CommonLevel(u.cluster.table.GetMembers()), int64(u.cfg.Limits.FinalizeAfter)
+	if level <= ring.Finalized(u.cluster.table) || after < 0 {
+		u.seen = 0
+		return nil
 	}
-	if o.upgradeSeen == 0 {
-		o.upgradeSeen = max(o.now, 1)
+	if u.seen == 0 {
+		u.seen = max(u.now, 1)
 	}
-	passed := o.now - o.upgradeSeen
-	waited := o.table.GetUpgrade().GetWaited() + passed
+	passed := u.now - u.seen
+	waited := u.cluster.table.GetUpgrade().GetWaited() + passed
 	switch {
 	case waited >= after:
-		if !o.allReport() {
-			return false // a node that is down may be about to return to the older program
+		if !u.cluster.allReport() {
+			return nil // a node that is down may be about to return to the older program
 		}
 		reason := "every member has run a newer program for " + time.Duration(waited).Round(time.Second).String()
-		return o.command(Finalize.Name(), &messages.FinalizeUpgradeRequest{Level: level, Reason: reason}, func() { o.upgradeSeen = 0 })
+		return newCommand(Finalize.Name(), &messages.FinalizeUpgradeRequest{Level: level, Reason: reason}, func() { u.seen = 0 })
 	case passed >= max(after/awaitSteps, 1):
-		at := o.now
-		return o.command(AwaitUpgrade.Name(), &messages.AwaitUpgradeRequest{Waited: waited}, func() { o.upgradeSeen = at })
+		at := u.now
+		return newCommand(AwaitUpgrade.Name(), &messages.AwaitUpgradeRequest{Waited: waited}, func() { u.seen = at })
 	}
-	return false
-}
-
-func (o *owner) allReport() bool {
-	for _, m := range o.table.GetMembers() {
-		if !o.reporting(m.GetNodeId()) {
-			return false
-		}
-	}
-	return true
+	return nil
 }

@@ -8,20 +8,20 @@ import (
 
 // verdict assesses the cluster's health. It is nil while a new owner is still waiting for
 // reports.
-func (o *owner) verdict() *messages.ClusterHealth {
-	if o.awaitsReports() {
+func verdict(c *clusterState, p *planner) *messages.ClusterHealth {
+	if c.awaitsReports() {
 		return nil
 	}
 	in := &health.Input{
-		Table: o.table, Reports: map[string]*messages.NodeReport{}, Fresh: map[string]bool{},
-		TrustTable: fault.Planted(o.cfg.Faults, "verdict-by-table"),
+		Table: c.table, Reports: map[string]*messages.NodeReport{}, Fresh: map[string]bool{},
+		TrustTable: fault.Planted(c.cfg.Faults, "verdict-by-table"),
 	}
-	for _, m := range o.table.GetMembers() {
-		if id := m.GetNodeId(); o.reporting(id) {
-			in.Reports[id] = o.reports[id].NodeReport
-			in.Fresh[id] = replicasOn(o.table, id) == 0 && o.now-o.contactOf(id).since < int64(o.cfg.Limits.ReportAge)
+	for _, m := range c.table.GetMembers() {
+		if id := m.GetNodeId(); c.reporting(id) {
+			in.Reports[id] = c.reports[id].NodeReport
+			in.Fresh[id] = replicasOn(c.table, id) == 0 && c.now-c.contactOf(id).since < int64(c.cfg.Limits.ReportAge)
 		}
 	}
-	in.Plan = o.plan().nodes
+	in.Plan = p.plan().nodes
 	return health.Judge(in)
 }

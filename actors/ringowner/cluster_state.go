@@ -1,0 +1,217 @@
+package ringowner
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// clusterState is what an active owner knows: the newest table, the newest report of each node, and
+// which nodes are silent. The owner updates it, and the other parts base their decisions on it.
+type clusterState struct {
+	detector
+	// table is nil until it was read for the first time. groups is ring.Groups of it.
+	table  *messages.Table
+	groups []*messages.Assignment
+	// reports has the newest report of each node, by its ID.
+	reports         map[string]*report
+	replicaShortage replicaShortage
+}
+
+func newClusterState(e *env) *clusterState {
+	return &clusterState{detector: newDetector(e), reports: map[string]*report{}}
+}
+
+// report is a node's newest report, and when it arrived.
+type report struct {
+	*messages.NodeReport
+	at int64
+}
+
+// addReport stores a report. It returns false if the node has already reported a newer boot.
+func (c *clusterState) addReport(m *messages.NodeReport) bool {
+	id := m.GetMember().GetNodeId()
+	if r := c.reports[id]; r != nil && m.GetMember().GetBoot() < r.GetMember().GetBoot() {
+		return false
+	}
+	c.reports[id] = &report{m, c.now}
+	c.recordReport(id, m)
+	return true
+}
+
+func (c *clusterState) setTable(table *messages.Table) { c.table, c.groups = table, ring.Groups(table) }
+
+func (c *clusterState) name(id string) string { return ring.NameOf(c.table, id) }
+
+// memberState returns the state of a member.
+func (c *clusterState) memberState(id string) messages.StandingState {
+	return ring.MemberState(c.table, id).GetState()
+}
+
+// mayMaster reports whether a member in this state may have masterships.
+func mayMaster(state messages.StandingState) bool {
+	return state == messages.StandingState_STANDING_STATE_UNSPECIFIED || state == messages.StandingState_STANDING_STATE_QUARANTINED
+}
+
+// excluded reports whether a member must not have replicas: it is dead or leaves for good.
+func excluded(state messages.StandingState) bool {
+	return state == messages.StandingState_STANDING_STATE_DEAD || state == messages.StandingState_STANDING_STATE_LEAVING
+}
+
+// awaitsReports reports whether this owner is too new to know which members are silent.
+func (c *clusterState) awaitsReports() bool {
+	return c.now-c.activeSince <= int64(c.cfg.Limits.ReportAge) && slices.ContainsFunc(c.table.GetMembers(), func(m *messages.Member) bool {
+		return !c.reporting(m.GetNodeId()) && c.memberState(m.GetNodeId()) != messages.StandingState_STANDING_STATE_DEAD
+	})
+}
+
+// majorityReports reports whether more than half of the members report. An owner that
+// receives fewer reports makes no decision about silent members: it may be isolated
+// itself. Members that a recovery has removed do not count.
+func (c *clusterState) majorityReports() bool {
+	reporting, silent := 0, 0
+	for _, m := range c.table.GetMembers() {
+		switch id := m.GetNodeId(); {
+		case c.reporting(id):
+			reporting++
+		case !ring.IsFormer(c.table, id):
+			silent++
+		}
+	}
+	return reporting > silent
+}
+
+func (c *clusterState) allReport() bool {
+	for _, m := range c.table.GetMembers() {
+		if !c.reporting(m.GetNodeId()) {
+			return false
+		}
+	}
+	return true
+}
+
+// canReconfigure reports whether all members are steady.
+func (c *clusterState) canReconfigure() bool { return c.steady(func(string) bool { return false }) }
+
+// steady reports whether every member that is not ignored reports, has the newest table and is
+// not shutting down, and no replica failed. Dead members and silent ones without replicas do
+// not matter, nor do members that are drained or leaving.
+func (c *clusterState) steady(ignored func(id string) bool) bool {
+	for _, m := range c.table.GetMembers() {
+		state := c.memberState(m.GetNodeId())
+		if ignored(m.GetNodeId()) || state == messages.StandingState_STANDING_STATE_DEAD ||
+			!c.reporting(m.GetNodeId()) && replicasOn(c.table, m.GetNodeId()) == 0 {
+			continue
+		}
+		r := c.reports[m.GetNodeId()]
+		if r == nil || c.now-r.at > int64(c.cfg.Limits.ReportAge) || r.GetEpoch() != c.table.GetEpoch() {
+			return false
+		}
+		if r.GetDraining() && mayMaster(state) {
+			return false
+		}
+		for _, replica := range r.GetReplicas() {
+			if replica.GetFailure() != "" {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// stableIn is how long a member has to keep reporting before it receives replicas.
+func (c *clusterState) stableIn(id string) time.Duration { return c.untilStable(id, c.lacksReplicas()) }
+
+// mayReceive reports whether a node may receive a replica now.
+func (c *clusterState) mayReceive(id string) bool {
+	return c.reporting(id) && c.stableIn(id) == 0 && c.memberState(id) != messages.StandingState_STANDING_STATE_QUARANTINED &&
+		!excluded(c.memberState(id))
+}
+
+// replicaShortage caches for one table whether partitions lack replicas.
+type replicaShortage struct {
+	table *messages.Table
+	any   bool
+}
+
+// lacksReplicas reports whether a partition has too few replicas on nodes that stay. Then
+// new members receive replicas earlier.
+func (c *clusterState) lacksReplicas() bool {
+	if c.replicaShortage.table == c.table {
+		return c.replicaShortage.any
+	}
+	c.replicaShortage = replicaShortage{table: c.table}
+	gone := map[string]bool{}
+	for _, s := range c.table.GetStandings() {
+		gone[s.GetNodeId()] = excluded(s.GetState())
+	}
+	for _, a := range c.table.GetAssignments() {
+		stay := 0
+		for _, r := range destination(a) {
+			if !gone[r.GetNodeId()] {
+				stay++
+			}
+		}
+		if stay < int(c.table.GetReplicationFactor()) {
+			c.replicaShortage.any = true
+			break
+		}
+	}
+	return c.replicaShortage.any
+}
+
+// failureOf returns why a replica failed permanently; empty: it did not.
+func (c *clusterState) failureOf(a *messages.Assignment, r *messages.ReplicaAddress) string {
+	if !c.reporting(r.GetNodeId()) {
+		return ""
+	}
+	for _, rep := range c.reports[r.GetNodeId()].GetReplicas() {
+		if group.Of(rep) == group.Of(a) && rep.GetReplicaId() == r.GetReplicaId() {
+			return rep.GetFailure()
+		}
+	}
+	return ""
+}
+
+// master is a replica that reports to be the master.
+type master struct {
+	node string
+	*messages.ReplicaReport
+}
+
+// has reports whether a group consists of exactly these voters.
+func (m master) has(voters []*messages.ReplicaAddress) bool {
+	if len(m.GetOutgoing()) > 0 || len(m.GetLearners()) > 0 {
+		return false
+	}
+	var want []uint64
+	for _, r := range voters {
+		want = append(want, r.GetReplicaId())
+	}
+	slices.Sort(want)
+	have := slices.Clone(m.GetVoters())
+	slices.Sort(have)
+	return slices.Equal(want, have)
+}
+
+// masters returns each group's master by the reports. If several replicas claim it,
+// the newest term wins.
+func (c *clusterState) masters() map[group.ID]master {
+	found := map[group.ID]master{}
+	for _, m := range c.table.GetMembers() {
+		report := c.reports[m.GetNodeId()]
+		if report == nil {
+			continue
+		}
+		for _, r := range report.GetReplicas() {
+			claims := r.GetMaster() != 0 && r.GetMaster() == r.GetReplicaId()
+			if claims && r.GetTerm() >= found[group.Of(r)].GetTerm() {
+				found[group.Of(r)] = master{m.GetNodeId(), r}
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,146 @@
+package ringowner
+
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// detector is the failure detector. It judges nodes only by when their reports arrived at this
+// owner, and knows nothing of the table.
+type detector struct {
+	*env
+	contacts map[string]*contact
+	// justReported are the members that reported since the last tick.
+	justReported []*contact
+	// activeSince is when the node became the owner. justActive is set until the next tick.
+	activeSince int64
+	justActive  bool
+}
+
+func newDetector(e *env) detector {
+	return detector{env: e, contacts: map[string]*contact{}, activeSince: e.now, justActive: true}
+}
+
+// contact records how regularly a member has reported to this owner.
+type contact struct {
+	// reportedAt is when the newest report arrived; 0: none yet. since is when the current series
+	// of reports started.
+	reportedAt, since int64
+	boot              uint64
+	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each
+	// JoinStableMax without another.
+	interruptions int
+	forgiveAt     int64
+	// failed has the replicas that failed permanently, and when each was first reported.
+	failed map[failure]int64
+}
+
+// failure is a replica that its supervisor stopped restarting.
+type failure struct {
+	group   group.ID
+	replica uint64
+}
+
+// recordReport records a report.
+func (d *detector) recordReport(id string, m *messages.NodeReport) {
+	c := d.contactOf(id)
+	gap := c.reportedAt == 0 || d.now-c.reportedAt > int64(d.cfg.Limits.ReportAge)
+	restarted := c.boot != 0 && c.boot != m.GetMember().GetBoot()
+	if gap || restarted {
+		if c.reportedAt != 0 {
+			c.interruptions++
+			c.forgiveAt = d.now + int64(d.cfg.Limits.JoinStableMax)
+		}
+		c.since = d.now
+	}
+	c.reportedAt, c.boot = max(d.now, 1), m.GetMember().GetBoot()
+	d.justReported = append(d.justReported, c)
+	for _, r := range m.GetReplicas() {
+		f := failure{group.Of(r), r.GetReplicaId()}
+		if _, known := c.failed[f]; r.GetFailure() != "" && !known {
+			c.failed[f] = d.now
+		}
+	}
+}
+
+// onTick gives everything since the last tick the time of this one. If this node was suspended,
+// the last tick is long ago, and members that reported all the time would seem silent.
+func (d *detector) onTick() {
+	if d.justActive {
+		d.activeSince, d.justActive = d.now, false
+	}
+	for _, c := range d.justReported {
+		c.reportedAt = max(d.now, 1)
+	}
+	clear(d.justReported)
+	d.justReported = d.justReported[:0]
+}
+
+func (d *detector) contactOf(id string) *contact {
+	c := d.contacts[id]
+	if c == nil {
+		c = &contact{failed: map[failure]int64{}}
+		d.contacts[id] = c
+	}
+	return c
+}
+
+// reporting reports whether a member's newest report is recent.
+func (d *detector) reporting(id string) bool {
+	c := d.contacts[id]
+	return c != nil && c.reportedAt != 0 && d.now-c.reportedAt <= int64(d.cfg.Limits.ReportAge)
+}
+
+// silentFor is how long a member has not reported, at most since this node became owner.
+func (d *detector) silentFor(id string) time.Duration {
+	if c := d.contacts[id]; c != nil && c.reportedAt != 0 {
+		return time.Duration(d.now - c.reportedAt)
+	}
+	return time.Duration(d.now - d.activeSince)
+}
+
+// awayAfter is how long masterships wait for a silent member before they are balanced without
+// it. Most restarts take less.
+const awayAfter = 10 * time.Second
+
+// away reports whether a member has been silent for longer than a restart takes.
+func (d *detector) away(id string) bool { return !d.reporting(id) && d.silentFor(id) > awayAfter }
+
+// untilStable is how long a member has to keep reporting before it counts as stable. The wait is
+// shorter if it is urgent.
+func (d *detector) untilStable(id string, urgent bool) time.Duration {
+	l, c := d.cfg.Limits, d.contactOf(id)
+	if c.interruptions > 0 && d.now >= c.forgiveAt {
+		c.interruptions--
+		c.forgiveAt = d.now + int64(l.JoinStableMax)
+	}
+	// The shift is capped so that it cannot overflow.
+	needed := min(l.JoinStable<<min(c.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
+	if urgent {
+		// Missing replicas are a greater risk than an unnecessary move.
+		needed /= 4
+	}
+	if c.interruptions > 16 {
+		needed = max(l.JoinStableMax, l.JoinStable)
+	}
+	if !d.reporting(id) {
+		return needed
+	}
+	return max(0, needed-time.Duration(d.now-c.since))
+}
+
+// failures counts the replicas that failed permanently on a node within FailurePeriod.
+func (d *detector) failures(id string) int {
+	n, from := 0, d.now-int64(d.cfg.Limits.FailurePeriod)
+	c := d.contactOf(id)
+	for f, at := range c.failed {
+		if at < from {
+			delete(c.failed, f)
+			continue
+		}
+		n++
+	}
+	return n
+}

@@ -1,0 +1,190 @@
+package ringowner
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/fault"
+	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// membership decides who is a member, and in which state.
+type membership struct {
+	*env
+	cluster *clusterState
+	// attempts has the newest attempt to register each node, by its ID.
+	attempts map[string]attempt
+}
+
+// attempt is an attempt to register a node.
+type attempt struct {
+	// replaces is the member whose name the node takes, if any.
+	replaces string
+	// refused is the entry that the table rejected. It is not retried on the same table, unless it
+	// may replace another member.
+	refused *messages.Member
+}
+
+// registration returns the request that updates a node's entry in the table; nil: none is due.
+func (ms *membership) registration(member *messages.Member) *messages.RegisterMemberRequest {
+	id := member.GetNodeId()
+	if entry := ring.MemberByID(ms.cluster.table, id); proto.Equal(entry, member) || isOutdated(member, entry) {
+		return nil
+	}
+	last, replaces := ms.attempts[id], ms.replaced(member)
+	if last.refused != nil && proto.Equal(last.refused, member) && last.replaces == replaces {
+		return nil
+	}
+	ms.attempts[id] = attempt{replaces, last.refused}
+	return &messages.RegisterMemberRequest{Member: member, Replaces: replaces}
+}
+
+// replaced returns the silent member whose name a new node has taken. Empty: the name is
+// free, or its owner is alive.
+func (ms *membership) replaced(member *messages.Member) string {
+	other := ring.MemberByName(ms.cluster.table, member.GetName())
+	if other == nil || other.GetNodeId() == member.GetNodeId() || ms.cluster.reporting(other.GetNodeId()) {
+		return ""
+	}
+	if ms.cluster.silentFor(other.GetNodeId()) <= 2*ms.cfg.Limits.ReportAge {
+		return "" // it may not have reported to the new owner yet
+	}
+	return other.GetNodeId()
+}
+
+// onRegistered handles the table's reply to a node's entry. Without a definite reply, the node's
+// next report causes another attempt.
+func (ms *membership) onRegistered(member *messages.Member, reply *messages.Reply) {
+	switch reply.GetCode() {
+	case messages.Code_CODE_OK:
+		ms.observe(Event{Kind: Registered, Node: member.GetNodeId()})
+		ms.cfg.Logger.Info("member registered", "peer", member.GetNodeId(), "name", member.GetName(), "boot", member.GetBoot())
+	case messages.Code_CODE_REJECTED:
+		ms.attempts[member.GetNodeId()] = attempt{ms.attempts[member.GetNodeId()].replaces, member}
+		ms.observe(Event{Kind: RegisterRefused, Node: member.GetNodeId(), Detail: reply.GetRejection().GetCode()})
+		ms.cfg.Logger.Warn("member registration rejected", "peer", member.GetNodeId(), "name", member.GetName(),
+			"code", reply.GetRejection().GetCode(), "reason", reply.GetRejection().GetMessage())
+	}
+}
+
+// onNewTable allows rejected entries to be tried again.
+func (ms *membership) onNewTable() {
+	for id, a := range ms.attempts {
+		ms.attempts[id] = attempt{replaces: a.replaces}
+	}
+}
+
+// forgetMembers forgets silent members that never had a replica. This needs no majority of
+// the members: many short-lived members would prevent one.
+func (ms *membership) forgetMembers() *command {
+	for _, id := range ms.cluster.table.GetBlank() {
+		silent := ms.cluster.silentFor(id)
+		if ms.cluster.reporting(id) || silent < ms.cfg.Limits.ForgetAfter || replicasOn(ms.cluster.table, id) > 0 ||
+			ms.cluster.memberState(id) != messages.StandingState_STANDING_STATE_UNSPECIFIED {
+			continue
+		}
+		reason := fmt.Sprintf("it had no replicas and has not reported for %v", silent.Round(time.Second))
+		return newCommand(Forget.Name(), &messages.RemoveRequest{Node: id, Reason: reason}, func() {
+			ms.observe(Event{Kind: Removed, Node: id, Detail: reason})
+			ms.cfg.Logger.Info("member without replicas removed", "peer", id, "reason", reason)
+		})
+	}
+	return nil
+}
+
+// updateStates updates the members' states: one that is silent for too long is dead,
+// one that returned is in service, one with too many failures is quarantined.
+func (ms *membership) updateStates() *command {
+	if !ms.cluster.majorityReports() {
+		return nil
+	}
+	for _, m := range ms.cluster.table.GetMembers() {
+		id := m.GetNodeId()
+		state, reason, decided := ms.nextState(id)
+		if !decided {
+			continue
+		}
+		return newCommand(Stand.Name(), &messages.StandRequest{Node: id, State: state, Reason: reason}, func() {
+			ms.observe(Event{Kind: Stood, Node: id, Detail: state.String()})
+			ms.cfg.Logger.Warn("member state changed", "peer", id, "name", m.GetName(), "state", stateNames[state], "reason", reason)
+		})
+	}
+	return nil
+}
+
+// nextState returns the new state of a member, if it should change.
+func (ms *membership) nextState(id string) (state messages.StandingState, reason string, decided bool) {
+	now, limits := ms.cluster.memberState(id), ms.cfg.Limits
+	silent, after := ms.cluster.silentFor(id), limits.ReplaceAfter
+	if fault.Planted(ms.cfg.Faults, "dead-at-once") {
+		after = 0
+	}
+	switch {
+	case now == messages.StandingState_STANDING_STATE_DEAD && ring.IsFormer(ms.cluster.table, id):
+		// A recovery removed it. It stays dead, even if it reports.
+	case now == messages.StandingState_STANDING_STATE_DEAD:
+		if ms.cluster.reporting(id) && ms.cluster.stableIn(id) == 0 {
+			return messages.StandingState_STANDING_STATE_UNSPECIFIED, "it reports again", true
+		}
+	case now == messages.StandingState_STANDING_STATE_LEAVING:
+	case !ms.cluster.reporting(id) && silent >= after:
+		return messages.StandingState_STANDING_STATE_DEAD, fmt.Sprintf("it has not reported for %v", silent.Round(time.Second)), true
+	case now == messages.StandingState_STANDING_STATE_UNSPECIFIED && ms.cluster.failures(id) >= limits.FailuresMax:
+		return messages.StandingState_STANDING_STATE_QUARANTINED,
+			fmt.Sprintf("%d of its replicas failed within %v", ms.cluster.failures(id), limits.FailurePeriod), true
+	}
+	return 0, "", false
+}
+
+// removeMembers removes members that are leaving or dead and have no replicas.
+func (ms *membership) removeMembers() *command {
+	for _, s := range ms.cluster.table.GetStandings() {
+		leaves := s.GetState() == messages.StandingState_STANDING_STATE_LEAVING
+		dead := s.GetState() == messages.StandingState_STANDING_STATE_DEAD && !ms.cluster.reporting(s.GetNodeId())
+		if !leaves && !dead || replicasOn(ms.cluster.table, s.GetNodeId()) > 0 ||
+			len(ms.cluster.table.GetMembers()) == 1 || !ms.isUnused(s.GetNodeId()) {
+			continue
+		}
+		id, reason := s.GetNodeId(), "it was decommissioned"
+		if dead {
+			reason = "it was dead, and its replicas were rebuilt elsewhere: " + s.GetReason()
+		}
+		return newCommand(Remove.Name(), &messages.RemoveRequest{Node: id, Reason: reason}, func() {
+			ms.observe(Event{Kind: Removed, Node: id, Detail: reason})
+			ms.cfg.Logger.Info("member removed", "peer", id, "reason", reason)
+		})
+	}
+	return nil
+}
+
+// isUnused reports whether a member can be removed without data loss. Groups follow the
+// table with a delay, so one may still have votes on a node for which the table lists no
+// replica. A live member therefore has to report that it has none. For a silent one, the
+// masters have to report that every group that is not lost matches the table.
+func (ms *membership) isUnused(id string) bool {
+	if ms.cluster.reporting(id) {
+		r := ms.cluster.reports[id]
+		return r.GetEpoch() >= ms.cluster.table.GetEpoch() && len(r.GetReplicas()) == 0
+	}
+	masters, lost := ms.cluster.masters(), ring.Lost(ms.cluster.table)
+	for _, a := range ms.cluster.groups {
+		if slices.Contains(lost, a.GetPartition()) {
+			continue
+		}
+		m := masters[group.Of(a)]
+		if !ms.cluster.reporting(m.node) || m.GetTableEpoch() < ms.cluster.table.GetEpoch() {
+			return false
+		}
+		for _, vote := range slices.Concat(m.GetVoters(), m.GetOutgoing()) {
+			if !slices.ContainsFunc(slices.Concat(a.GetReplicas(), a.GetTarget()), func(r *messages.ReplicaAddress) bool { return r.GetReplicaId() == vote }) {
+				return false
+			}
+		}
+	}
+	return true
+}

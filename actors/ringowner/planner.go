@@ -1,0 +1,166 @@
+package ringowner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// planner computes where the groups should be, and which steps lead there. It sends no commands.
+type planner struct {
+	*env
+	cluster *clusterState
+	// goal is nil until the first plan.
+	goal *goal
+}
+
+// goal is the final placement of all groups. It is computed once per set of members
+// and followed until it is reached. A new plan after every step could move more
+// groups than necessary.
+type goal struct {
+	// basis identifies the inputs of the plan.
+	basis string
+	// nodes lists the nodes of each partition, the preferred master first.
+	nodes [][]string
+	// problems are the placement rules that cannot be met with these members.
+	problems []string
+	// splits are the partitions that must start new groups first.
+	splits  []uint64
+	reached bool
+}
+
+// replicaHolders returns the members that may have replicas. Dead and leaving members may not,
+// nor may new members that are not stable yet. Silent members keep what they have.
+func (p *planner) replicaHolders() []*messages.Member { return p.eligible(false) }
+
+// eligible returns the holders and, if newcomers is set, new members that will soon be.
+func (p *planner) eligible(newcomers bool) []*messages.Member {
+	var all []*messages.Member
+	for _, m := range p.cluster.table.GetMembers() {
+		id := m.GetNodeId()
+		switch p.cluster.memberState(id) {
+		case messages.StandingState_STANDING_STATE_DEAD, messages.StandingState_STANDING_STATE_LEAVING:
+			continue
+		case messages.StandingState_STANDING_STATE_QUARANTINED:
+			if replicasOn(p.cluster.table, id) == 0 {
+				continue
+			}
+		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED:
+		}
+		if replicasOn(p.cluster.table, id) == 0 && p.cluster.stableIn(id) > 0 && !(newcomers && p.cluster.reporting(id)) {
+			continue
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// destination returns a group's target, or its current replicas if it is not moving.
+func destination(a *messages.Assignment) []*messages.ReplicaAddress {
+	if len(a.GetTarget()) > 0 {
+		return a.GetTarget()
+	}
+	return a.GetReplicas()
+}
+
+// plan returns the goal. It is computed again if its inputs have changed.
+func (p *planner) plan() *goal {
+	holders := p.replicaHolders()
+	var basis strings.Builder
+	for _, m := range holders {
+		fmt.Fprintf(&basis, "%s %q %d;", m.GetNodeId(), m.GetZone(), m.GetWeight())
+	}
+	fmt.Fprintf(&basis, "%d %d", p.cluster.table.GetReplicationFactor(), len(p.cluster.groups))
+	if p.goal != nil && p.goal.basis == basis.String() && (!p.goal.reached || p.reaches(p.goal)) {
+		return p.goal
+	}
+	result := p.planFor(holders)
+	g := &goal{basis: basis.String(), problems: result.Problems, splits: ring.Splits(p.cluster.table, holders), nodes: make([][]string, len(result.Assignments))}
+	for i, a := range result.Assignments {
+		for _, r := range a.GetReplicas() {
+			g.nodes[i] = append(g.nodes[i], r.GetNodeId())
+		}
+	}
+	g.reached = p.reaches(g)
+	p.goal = g
+	return g
+}
+
+// planFor places the groups on members, starting from their current targets.
+func (p *planner) planFor(members []*messages.Member) ring.PlanResult {
+	return ring.PlanFrom(p.cluster.table, members, destination)
+}
+
+// reaches reports whether every group is at the goal.
+func (p *planner) reaches(g *goal) bool {
+	for i, a := range p.cluster.table.GetAssignments() {
+		if i >= len(g.nodes) || !a.GetShared() && !slices.Equal(g.nodes[i], nodesOf(destination(a))) {
+			return false
+		}
+	}
+	return true
+}
+
+// keep makes the goal follow a change of a group's preferred master, which it would otherwise
+// reverse.
+func (p *planner) keep(a *messages.Assignment) {
+	if p.goal == nil {
+		return
+	}
+	for _, part := range ring.Group(p.cluster.table, a.GetPartition()) {
+		p.goal.nodes[part.GetPartition()] = nodesOf(a.GetReplicas())
+	}
+}
+
+// dueSplits returns the partitions that must start new groups to balance the members. An
+// approved plan is applied first, and members that are dead or leaving are removed first: others
+// may take their place.
+func (p *planner) dueSplits() []uint64 {
+	if p.cluster.table.GetApproved() != nil ||
+		slices.ContainsFunc(p.cluster.table.GetStandings(), func(s *messages.Standing) bool { return excluded(s.GetState()) }) {
+		return nil
+	}
+	return p.plan().splits
+}
+
+// splitting reports whether a split is due or in progress. Balancing moves wait for it: they
+// would copy partitions that are to stay.
+func (p *planner) splitting() bool {
+	return len(p.dueSplits()) > 0 || slices.ContainsFunc(p.cluster.groups, (*messages.Assignment).GetSplitting)
+}
+
+// movesLevel is the feature level that moves require: every node must be able to create
+// and remove replicas.
+const movesLevel = 1
+
+// movesBlocked returns the reason why no balancing moves start; empty: there is none.
+func (p *planner) movesBlocked() string {
+	if p.cluster.table.GetLevel() < movesLevel {
+		return fmt.Sprintf("moves need feature level %[2]d, and the cluster is at level %[1]d; upgrade all nodes",
+			p.cluster.table.GetLevel(), movesLevel)
+	}
+	if p.cluster.table.GetRestoring() != 0 {
+		return "a backup is being restored"
+	}
+	if !p.cluster.majorityReports() {
+		return "no majority of members is reporting to the ring owner"
+	}
+	for _, m := range p.cluster.table.GetMembers() {
+		id := m.GetNodeId()
+		if !p.cluster.reporting(id) && p.cluster.memberState(id) != messages.StandingState_STANDING_STATE_DEAD &&
+			replicasOn(p.cluster.table, id) > 0 {
+			return fmt.Sprintf("%s has not reported for %v", m.GetName(), p.cluster.silentFor(id).Round(time.Second))
+		}
+	}
+	if p.splitting() {
+		return "the groups of partitions split first"
+	}
+	if p.cfg.Manual && p.cluster.table.GetApproved() == nil {
+		return "moves wait for approval: ringmaster rebalance plan"
+	}
+	return ""
+}
