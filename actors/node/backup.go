@@ -32,7 +32,7 @@ const noReplica = "this node has no replica of it"
 func (n *Node) Hold(partition uint64, h *replica.Hold) {
 	own := *h
 	own.Partition = partition
-	n.root.Send(n.pid, &directed{partition, &own, func() {
+	n.send(&directed{partition, &own, func() {
 		h.Reply(&messages.HeldPartition{Partition: partition, Problem: noReplica}, nil)
 	}})
 }
@@ -41,7 +41,7 @@ func (n *Node) Hold(partition uint64, h *replica.Hold) {
 func (n *Node) Release(partition uint64, u *replica.Release) {
 	own := *u
 	own.Partition = partition
-	n.root.Send(n.pid, &directed{partition, &own, func() {
+	n.send(&directed{partition, &own, func() {
 		u.Reply(&messages.HeldPartition{Partition: partition, Problem: noReplica})
 	}})
 }
@@ -51,7 +51,7 @@ func (n *Node) Release(partition uint64, u *replica.Release) {
 func (n *Node) Restore(partition uint64, s *replica.Restore) {
 	own := *s
 	own.Partition = partition
-	n.root.Send(n.pid, &directed{partition, &own, func() {
+	n.send(&directed{partition, &own, func() {
 		s.Reply(&messages.RestoreState{Partition: partition, Elsewhere: true})
 	}})
 }
@@ -59,5 +59,5 @@ func (n *Node) Restore(partition uint64, s *replica.Restore) {
 // Learn gives the node a table of the ring that may be new to it. The node passes it on
 // with its next report.
 func (n *Node) Learn(table *messages.Table) {
-	n.root.Send(n.pid, &messages.TableUpdate{Table: table})
+	n.send(&messages.TableUpdate{Table: table})
 }

@@ -10,7 +10,7 @@ import (
 
 // calls serves requests that the coordinators of other nodes forward.
 type calls struct {
-	node     *Node
+	gateway  *gateway
 	view     *view
 	local    *localReplicas
 	children *children
@@ -24,9 +24,9 @@ func (c *calls) Receive(ctx actor.Context) {
 	if !ok || from == nil {
 		return
 	}
-	c.node.noteCall()
-	c.node.setIdle(false)
-	root := c.node.root
+	c.gateway.noteCall()
+	c.gateway.setIdle(false)
+	root := c.gateway.root
 	req := &call.Request{Call: m, Done: func(reply *messages.Reply) { root.Send(from, reply) }}
 	p, problem := partitionFor(m, c.view.table.GetPartitionCount())
 	if problem != nil && c.view.table != nil {
@@ -35,7 +35,7 @@ func (c *calls) Receive(ctx actor.Context) {
 	}
 	if m.GetRelay() && c.view.reaches(p) {
 		fault.Reached(c.faults, "a call was relayed to a master that its node cannot reach")
-		c.node.Submit(m, req.Done)
+		c.gateway.submit(m, req.Done)
 		return
 	}
 	if pid, ok := c.children.PID(replicaName(c.local.groupOf(p))); ok && c.view.table != nil {

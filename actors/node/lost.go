@@ -10,22 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// refuseLost returns the reply to a call to a partition that lost all its replicas; nil for
-// other partitions.
-func (n *Node) refuseLost(partition uint64) *messages.Reply {
-	lost := n.lost.Load()
-	if lost == nil {
-		return nil
-	}
-	if _, found := slices.BinarySearch(*lost, partition); !found {
-		return nil
-	}
-	return &messages.Reply{
-		Code: messages.Code_CODE_UNAVAILABLE, RetryAfterMs: 1000, Partition: partition,
-		Message: fmt.Sprintf("partition %d has lost all its replicas; see 'ringmaster recover plan'", partition),
-	}
-}
-
 // createEmpty creates the first replica of a lost group, on an operator's request.
 func (r *root) createEmpty(m *recoverRequest) {
 	g, id := group.Of(m.ask), m.ask.GetReplicaId()
@@ -46,7 +30,7 @@ func (r *root) createEmpty(m *recoverRequest) {
 		r.local.creating[g] = row
 		w := replica.CreateEmpty(row, m.ask.GetEmpty(), m.ask.GetEpoch())
 		w.Done = func(error) { // a failed write ends the node
-			r.cfg.System.Root.Send(r.n.pid, &replicaCreated{row})
+			r.gateway.send(&replicaCreated{row})
 			m.reply(nil)
 		}
 		r.host.Submit(w)

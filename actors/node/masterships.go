@@ -97,5 +97,5 @@ func (r *root) publish() {
 	for _, m := range r.masters {
 		route.Masters = append(route.Masters, m.node)
 	}
-	r.n.route.Store(route)
+	r.gateway.route.Store(route)
 }

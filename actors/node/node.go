@@ -4,11 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -24,26 +22,12 @@ import (
 
 // Node is a running node. Its methods may be called from any goroutine.
 type Node struct {
-	cfg  Config
-	pid  *actor.PID
-	root *actor.RootContext
-
-	// route and coordinators are used by Submit. The root actor replaces them as a whole.
-	route        atomic.Pointer[messages.Route]
-	table        atomic.Pointer[messages.Table]
-	coordinators atomic.Pointer[[]*actor.PID]
-	// lost is ring.Lost of table.
-	lost atomic.Pointer[[]uint64]
-
-	// ticks counts the elapsed intervals. While idle is set, only each idleTicks-th one
-	// wakes the loop.
-	ticks     atomic.Uint64
-	idle      atomic.Bool
+	*gateway
+	cfg Config
+	// While the node is idle, only each idleTicks-th tick wakes the loop.
 	idleTicks uint64
 	// costs are the measured times of the handlers.
 	costs *turns.Costs
-	// called is set by each call, until the next tick.
-	called atomic.Bool
 }
 
 // Start spawns the node's actors. They start working when the caller runs the loop.
@@ -65,12 +49,10 @@ func Start(cfg Config) (*Node, error) {
 	behaviors[ring.SystemKind] = ringowner.Behavior()
 	behaviors[actors.SubscriptionKind] = subscription.Behavior()
 
-	n := &Node{cfg: cfg, root: cfg.System.Root}
-	n.route.Store(&messages.Route{NodeId: cfg.Self.GetNodeId()})
-	n.coordinators.Store(&[]*actor.PID{})
+	n := &Node{cfg: cfg, gateway: newGateway(cfg)}
 	// The second seed is "node" in ASCII. It separates this stream from others with the same
 	// Config.Seed.
-	r := newRoot(n, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
+	r := newRoot(cfg, n.gateway, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
 	n.idleTicks, n.costs = r.host.RestTicks(), r.host.Costs()
 	cfg.Loop.AtPassEnd(r.host.EndOfPass)
 	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return r }, call.OnLoop(cfg.Loop)), ringowner.NodeName)
@@ -92,73 +74,12 @@ func (n *Node) HandlerTimes(visit func(kind, method string, turns int64, total t
 
 // Submit runs a call on its partition's master, wherever that is. done is called once,
 // from any goroutine; it must not block.
-func (n *Node) Submit(c *messages.Call, done func(*messages.Reply)) {
-	if c.GetKind() == ring.SystemKind && c.GetQuestion() == nil && !c.GetQuery() {
-		done = n.reportingChange(done)
-	}
-	req := &call.Request{Call: c, Done: done}
-	route := n.route.Load()
-	if route.GetPartitionCount() == 0 {
-		req.Finish(&messages.Reply{
-			Code: messages.Code_CODE_UNAVAILABLE, RetryAfterMs: 500,
-			Message: "this node does not belong to a cluster yet: it is waiting for --expect or --join nodes; see /readyz",
-		})
-		return
-	}
-	p, problem := partitionFor(c, route.GetPartitionCount())
-	if problem == nil {
-		problem = n.refuseLost(p)
-	}
-	if problem != nil {
-		req.Finish(problem)
-		return
-	}
-	if why := replica.WhileRestoring(n.Table()); why != "" && p != ring.SystemPartition {
-		req.Finish(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, RetryAfterMs: 1000, Message: why})
-		return
-	}
-	n.noteCall()
-	// A coordinator on an idle node has an old time, so the root actor updates it first.
-	if pids := *n.coordinators.Load(); p < uint64(len(pids)) && pids[p] != nil && !n.idle.Load() {
-		n.root.Send(pids[p], req)
-		return
-	}
-	n.root.Send(n.pid, &routedCall{partition: p, req: req})
-}
-
-// reportingChange passes on a reply, and informs the ring owner of changes made by others.
-func (n *Node) reportingChange(done func(*messages.Reply)) func(*messages.Reply) {
-	return func(r *messages.Reply) {
-		change := &messages.RingChange{}
-		if r.GetCode() == messages.Code_CODE_OK && proto.Unmarshal(r.GetPayload(), change) == nil {
-			n.root.Send(n.pid, &ringChanged{change.GetEpoch()})
-		}
-		done(r)
-	}
-}
-
-// partitionFor returns the partition of a call: that of its actor, or the one that a
-// question names.
-func partitionFor(c *messages.Call, partitions uint32) (uint64, *messages.Reply) {
-	if c.GetQuestion() == nil {
-		return ring.Partition(c.GetKind(), c.GetKey(), partitions), nil
-	}
-	var why string
-	switch {
-	case c.GetPartition() > uint64(partitions):
-		why = fmt.Sprintf("partition %d does not exist; the highest is %d", c.GetPartition(), partitions)
-	case c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete():
-		why = "a call cannot have both a question to a partition and an actor or method; send two calls"
-	default:
-		return c.GetPartition(), nil
-	}
-	return 0, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: why}
-}
+func (n *Node) Submit(c *messages.Call, done func(*messages.Reply)) { n.submit(c, done) }
 
 // Tick reports that a tick interval has passed.
 func (n *Node) Tick() {
 	if passed := n.ticks.Add(1); !n.idle.Load() || passed%n.idleTicks == 0 {
-		n.root.Send(n.pid, &tick{})
+		n.send(&tick{})
 	}
 }
 
@@ -169,24 +90,6 @@ func (n *Node) TicksTogether() int {
 		return int(n.idleTicks)
 	}
 	return 1
-}
-
-// setIdle sets, on the loop, whether the node is idle.
-func (n *Node) setIdle(is bool) {
-	if n.idle.Load() == is {
-		return // avoid a write, since other goroutines read it at each call
-	}
-	n.idle.Store(is)
-	if !is && n.cfg.Awake != nil {
-		n.cfg.Awake()
-	}
-}
-
-// noteCall ends idle mode for a while.
-func (n *Node) noteCall() {
-	if !n.called.Load() {
-		n.called.Store(true)
-	}
 }
 
 // Gossip is what gossip reports about one member. It is only a hint.
@@ -200,17 +103,17 @@ type Gossip struct {
 }
 
 // MemberEvent passes on gossip, also about this node.
-func (n *Node) MemberEvent(g Gossip) { n.root.Send(n.pid, &g) }
+func (n *Node) MemberEvent(g Gossip) { n.send(&g) }
 
 // PeerEvent reports that the link to a node is up or down.
 func (n *Node) PeerEvent(nodeID string, up bool) {
-	n.root.Send(n.pid, &call.PeerChanged{Node: nodeID, Up: up})
+	n.send(&call.PeerChanged{Node: nodeID, Up: up})
 }
 
 // Drain transfers every mastership to another node. done is called once, on the loop,
 // when no other node can take any of the remaining ones. That may never happen, so the
 // caller limits its wait.
-func (n *Node) Drain(done func()) { n.root.Send(n.pid, &drain{done}) }
+func (n *Node) Drain(done func()) { n.send(&drain{done}) }
 
 // Route returns where the masters are. The pointer stays the same until something
 // changes. PartitionCount is 0 until the node belongs to a cluster.
@@ -250,14 +153,14 @@ type Status struct {
 }
 
 // Status calls reply once, on the loop.
-func (n *Node) Status(reply func(*Status)) { n.root.Send(n.pid, &statusRequest{reply}) }
+func (n *Node) Status(reply func(*Status)) { n.send(&statusRequest{reply}) }
 
 // Stop ends the actors, coordinators first, so that every request is answered. done is
 // called once, on the loop.
-func (n *Node) Stop(done func()) { n.root.Send(n.pid, &stop{done}) }
+func (n *Node) Stop(done func()) { n.send(&stop{done}) }
 
 // Flush makes every replica write its committed rows now.
-func (n *Node) Flush() { n.root.Send(n.pid, &replica.Flush{}) }
+func (n *Node) Flush() { n.send(&replica.Flush{}) }
 
 // FormWrite returns the rows that make a node a member of a new cluster: the initial
 // state of each replica that the plan assigns to it.

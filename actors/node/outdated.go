@@ -45,9 +45,8 @@ func (r *root) rejectIdentity(why *OldCopyError) {
 	r.identityRejected = true
 	r.host.Silence()
 	why.Boot, why.Synced = r.cfg.Self.GetBoot(), r.cfg.SyncedAtStart
-	system, self := r.cfg.System, r.n.pid
 	r.cfg.Identities.SubmitIdentity(func(id *messages.Identity) { id.Condemned = why.Error() }, func(error) {
-		system.Root.Send(self, &identityRejection{why})
+		r.gateway.send(&identityRejection{why})
 	})
 }
 

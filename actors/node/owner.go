@@ -45,7 +45,7 @@ type ownerQuestions struct {
 // also returns the moves that would balance everything. reply is called once, on the loop, with
 // an error if there is no answer within a few seconds.
 func (n *Node) Owner(plan bool, reply func(*messages.OwnerView, error)) {
-	n.root.Send(n.pid, &ownerRequest{plan, reply})
+	n.send(&ownerRequest{plan, reply})
 }
 
 func (q *ownerQuestions) ask(ctx actor.Context, m *ownerRequest) {

@@ -43,13 +43,13 @@ type (
 // on the loop, with the reports of the replicas that answer. A replica that is just restarting
 // may prevent the call, so the caller limits its wait.
 func (n *Node) Copies(reply func([]*messages.CopyReport, error)) {
-	n.root.Send(n.pid, &recoveryReportsRequest{reply})
+	n.send(&recoveryReportsRequest{reply})
 }
 
 // Recover makes a replica of this node the only voter of its group. reply is called once, on the
 // loop: without an error when this is durable and the replica runs.
 func (n *Node) Recover(m *messages.RecoverCopy, reply func(error)) {
-	n.root.Send(n.pid, &recoverRequest{m, reply})
+	n.send(&recoverRequest{m, reply})
 }
 
 // onRecoveryReports asks the running replicas, and reads the state of the others from the store.
@@ -158,7 +158,7 @@ func (r *root) rewrite(g group.ID) {
 	r.cfg.Logger.Warn("recovering the group from this replica only; writes that only other replicas had are lost",
 		"group", g.First(), "replica", rec.ask.GetReplicaId(), "entry", rec.ask.GetLastIndex(), "term", rec.ask.GetTerm())
 	r.host.Recover(r.local.rows[g], rec.ask, func(row *messages.ReplicaRow, err error) {
-		r.cfg.System.Root.Send(r.n.pid, &recovered{g, row, err})
+		r.gateway.send(&recovered{g, row, err})
 	})
 }
 

@@ -308,7 +308,7 @@ func TestFramesOfOutdatedDiskAreDropped(t *testing.T) {
 	w := newWorld(t, 3, replica.Limits{})
 	w.until("a formed cluster with a master for each partition", w.mastered)
 	n := w.nodes["N2"].node
-	r := newRoot(n, nil, rand.New(rand.NewPCG(1, 1)))
+	r := newRoot(n.cfg, n.gateway, nil, rand.New(rand.NewPCG(1, 1)))
 	r.table = n.Table()
 	for i, frame := range []struct {
 		about                   string

@@ -88,7 +88,7 @@ func (r *root) createReplica(a *messages.Assignment, id uint64) {
 			r.cfg.Fatal(err)
 			return
 		}
-		r.cfg.System.Root.Send(r.n.pid, &replicaCreated{row})
+		r.gateway.send(&replicaCreated{row})
 	}
 	r.host.Submit(w)
 }

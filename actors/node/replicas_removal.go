@@ -39,7 +39,7 @@ func (r *root) continueRemoval(name string) {
 func (r *root) removeRows(g group.ID) {
 	row := r.local.rows[g]
 	fault.Here(r.cfg.Faults, "node.buryCopy")
-	if err := r.host.Remove(row, func() { r.cfg.System.Root.Send(r.n.pid, &replicaRemoved{row}) }); err != nil {
+	if err := r.host.Remove(row, func() { r.gateway.send(&replicaRemoved{row}) }); err != nil {
 		r.cfg.Fatal(err)
 	}
 }

@@ -33,10 +33,10 @@ type root struct {
 	// The embedded children also make the root their supervisor strategy.
 	children
 	*view
-	n    *Node
-	cfg  Config
-	host *replica.Host
-	rng  *rand.Rand
+	gateway *gateway
+	cfg     Config
+	host    *replica.Host
+	rng     *rand.Rand
 
 	// The root passes messages and ticks to its parts. None of them refers to the root.
 	clock        *clock
@@ -68,8 +68,8 @@ type root struct {
 	marked            uint32   // level for which the store was last marked; see prepare
 }
 
-func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
-	cfg, processID := n.cfg, rng.Uint64()
+func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
+	processID := rng.Uint64()
 	cfg.Self = atLevel(cfg.Self, cfg.Identities.Identity().GetLevel())
 	if cfg.Self.GetBoot() > 1 { // no older copy of the disk can return as the first boot
 		cfg.Self.Life = processID
@@ -77,7 +77,7 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 	v, clock, local := newView(cfg.Self.GetNodeId()), newClock(cfg.TickInterval), newLocalReplicas()
 	r := &root{
 		children: children{loop: cfg.Loop, logger: cfg.Logger},
-		view:     v, n: n, cfg: cfg, rng: rng, clock: clock, local: local, processID: processID,
+		view:     v, gateway: gateway, cfg: cfg, rng: rng, clock: clock, local: local, processID: processID,
 		health:    clusterHealth{view: v, clock: clock},
 		questions: ownerQuestions{view: v, clock: clock, pending: map[uint64]ownerAsk{}},
 		records: peerRecords{
@@ -87,7 +87,7 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 	}
 	r.reports = reportCollector{view: v, clock: clock, local: local, children: &r.children}
 	r.coordinators = coordinators{
-		pids: &n.coordinators, view: v, children: &r.children, rng: rng,
+		pids: &gateway.coordinators, view: v, children: &r.children, rng: rng,
 		template: coordinator.Config{
 			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing,
 			GroupOf: func(partition uint64) uint64 { return local.groupOf(partition).First() },
@@ -97,7 +97,7 @@ func newRoot(n *Node, behaviors map[string]*actors.Behavior, rng *rand.Rand) *ro
 
 	r.host = replica.NewHost(replica.Config{
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
-		PartitionOf: r.partitionOf, Submit: n.Submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: n.Table,
+		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
@@ -210,10 +210,10 @@ func (r *root) start(ctx actor.Context) {
 	})
 	r.spawn(ctx, replica.InboxName, r.host.Inbox())
 	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor {
-		return &calls{node: r.n, view: r.view, local: r.local, children: &r.children, faults: r.cfg.Faults}
+		return &calls{gateway: r.gateway, view: r.view, local: r.local, children: &r.children, faults: r.cfg.Faults}
 	}))
 	r.spawn(ctx, ringowner.Name, r.props(ringowner.Producer(ringowner.Config{
-		Self: r.nodeID, Submit: r.n.Submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
+		Self: r.nodeID, Submit: r.gateway.submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
 		Limits: r.cfg.OwnerLimits, Manual: r.cfg.Manual, Faults: r.cfg.Faults,
 	})))
 	identity := r.cfg.Identities.Identity()
@@ -223,7 +223,7 @@ func (r *root) start(ctx actor.Context) {
 	if !r.checking() {
 		r.cfg.Checked()
 	}
-	system, self := r.n.root, ctx.Self()
+	system, self := r.cfg.System.Root, ctx.Self()
 	r.spawn(ctx, bootstrap.Name, r.props(bootstrap.Producer(bootstrap.Config{
 		Self: r.cfg.Self, Ports: ports{nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) }}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
 		Replication: r.cfg.Replication, SharedLogs: r.cfg.SharedLogs, Faults: r.cfg.Faults, Observe: r.cfg.Observer.Bootstrap, Logger: r.cfg.Logger,

@@ -18,7 +18,7 @@ type replicasRequest struct {
 // Replicas is Status for a caller that needs only Status.Replicas. It does not ask the ring
 // owner for the health of the cluster.
 func (n *Node) Replicas(reply func([]*messages.ReplicaReport)) {
-	n.root.Send(n.pid, &replicasRequest{reply})
+	n.send(&replicasRequest{reply})
 }
 
 func (r *root) onReplicas(ctx actor.Context, m *replicasRequest) {

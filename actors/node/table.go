@@ -66,8 +66,8 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 		r.busyUntil = r.clock.number + 2*r.clock.perSecond
 	}
 	r.prepare(ctx)
-	r.n.lost.Store(new(ring.Lost(table)))
-	r.n.table.Store(table)
+	r.gateway.lost.Store(new(ring.Lost(table)))
+	r.gateway.table.Store(table)
 	partitions := int(table.GetPartitionCount()) + 1
 	r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
 	r.coordinators.grow(partitions)

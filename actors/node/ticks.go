@@ -37,7 +37,7 @@ const idleAnnounceSeconds = 10
 // catchUp ends idle mode for messages that may need the next tick, so that no actor uses
 // an old time.
 func (r *root) catchUp(ctx actor.Context) {
-	if !r.n.idle.Load() {
+	if !r.gateway.idle.Load() {
 		return
 	}
 	switch ctx.Message().(type) {
@@ -51,7 +51,7 @@ func (r *root) catchUp(ctx actor.Context) {
 // onTick processes the elapsed ticks. Replicas and coordinators receive only the newest
 // one.
 func (r *root) onTick(ctx actor.Context) {
-	passed := r.n.ticks.Load()
+	passed := r.gateway.ticks.Load()
 	for r.clock.number < passed {
 		r.clock.number++
 		r.clock.now = r.cfg.Steady()
@@ -81,13 +81,13 @@ func (r *root) onTick(ctx actor.Context) {
 
 func (r *root) setIdle(is bool) {
 	r.host.Rest(is)
-	r.n.setIdle(is)
+	r.gateway.setIdle(is)
 }
 
 // isIdle reports whether the node is idle: nothing on it waits for the next tick, and
 // there was no call for a second.
 func (r *root) isIdle() bool {
-	if r.n.called.Swap(false) {
+	if r.gateway.called.Swap(false) {
 		r.calledAt = r.clock.number
 	}
 	return r.table != nil && r.clock.number-r.calledAt > r.clock.perSecond && !r.draining && !r.ended && r.health.asked == 0 && !r.checking() && !r.local.changing() &&
@@ -98,7 +98,7 @@ func (r *root) onSecond(ctx actor.Context) {
 	if r.clock.number%r.clock.perSecond != 0 || r.clusterID == "" {
 		return
 	}
-	if !r.n.idle.Load() || r.clock.number < r.busyUntil || r.clock.number/r.clock.perSecond%idleAnnounceSeconds == 0 {
+	if !r.gateway.idle.Load() || r.clock.number < r.busyUntil || r.clock.number/r.clock.perSecond%idleAnnounceSeconds == 0 {
 		r.announceAll(ctx)
 	}
 	if !r.checking() {
