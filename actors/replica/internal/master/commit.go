@@ -23,6 +23,10 @@ func (m *Master) Propose() {
 		p.closeOpen()
 	}
 	for len(p.queue) > 0 && !p.full() {
+		// The batch stays in the queue until then, so that the end of the term answers its requests.
+		if !m.advance() {
+			return
+		}
 		b := p.queue[0]
 		p.queue = p.queue[1:]
 		if !m.proposeBatch(b) {
@@ -59,13 +63,10 @@ func (m *Master) advance() bool {
 	return !m.mode.Is(mode.Ended)
 }
 
-// proposeBatch proposes one entry. After a refusal nothing that was computed later may be
-// proposed: all speculation is dropped, and turns wait until everything proposed before is
-// applied.
+// proposeBatch proposes one entry, right after advance. After a refusal, nothing that was computed
+// later may be proposed: all speculation is dropped, and turns wait until everything proposed
+// before is applied.
 func (m *Master) proposeBatch(b *batch) bool {
-	if !m.advance() {
-		return false
-	}
 	m.outbox.ReportDelivered(b.entry)
 	m.clock.Stamp(b.entry)
 	b.began = m.env.Cfg.Steady()
@@ -102,7 +103,7 @@ func (m *Master) ProposeSplit(starts []uint64) (index uint64, ok bool) {
 		m.resetUntil(m.log.LastIndex() + 1)
 	}
 	b := &batch{entry: &messages.Entry{Term: m.ledger.term, Split: starts}}
-	ok = m.proposeBatch(b)
+	ok = m.advance() && m.proposeBatch(b)
 	return b.index, ok
 }
 

@@ -66,6 +66,52 @@ func TestEndOfTermDropsSpeculation(t *testing.T) {
 	}
 }
 
+func TestEndOfTermJustBeforeAProposalAnswersItsRequests(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	got := f.send(command("x", "Add", 1, 1))
+	var onAdvance func()
+	onAdvance = func() {
+		if f.active.live.changed == nil {
+			f.log.onAdvance = onAdvance // the turn has not run yet
+			return
+		}
+		f.End()
+	}
+	f.log.onAdvance = onAdvance
+	if f.passes(); got.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
+		t.Errorf("got %v, with %d pending requests; want a redirect and none", got.Reply, f.Pending())
+	}
+}
+
+// The replica restarts after a panic, and still gets the results of its former master.
+func TestResultsAfterAPanicInEndRunNoTurn(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.send(command("x", "Add", 1, 1))
+	f.env.Cfg.Observe = func(shared.Event) { panic("injected") }
+	func() {
+		defer func() { _ = recover() }()
+		f.End()
+	}()
+	f.env.Cfg.Observe = nil
+	if f.passes(); !f.pipeline.empty() {
+		t.Error("an ended master recorded a turn")
+	}
+}
+
+// Loading twice would queue each pending send twice.
+func TestRestoredMasterLoadsOnceAfterAReset(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.call(command("x", "Pass", 1, 1))
+	f.flush()
+	f.mode.Set(mode.Restoring, true)
+	f.resetUntil(f.state.Applied + 1)
+	f.ticks(1)
+	f.log.entries = append(f.log.entries, nil)
+	if f.passes(); f.outbox.Count() != 1 || !f.mode.Allows(mode.Serve) {
+		t.Errorf("%d sends are pending, want 1; the master serves: %v", f.outbox.Count(), f.mode.Allows(mode.Serve))
+	}
+}
+
 func TestRefusedProposalWaitsForEarlierOnes(t *testing.T) {
 	f := newFixture(t, shared.Limits{})
 	f.log.holdEntries = true

@@ -40,9 +40,10 @@ type fakeLog struct {
 	entries                         [][]byte
 	checks                          [][]byte
 	holdEntries, holdChecks, refuse bool
+	// onAdvance, if set, is called by the next Advance.
+	onAdvance func()
 }
 
-func (l *fakeLog) Advance()                 {}
 func (l *fakeLog) Announce()                {}
 func (l *fakeLog) HasMaster() bool          { return true }
 func (l *fakeLog) MasterNode() string       { return "A" }
@@ -50,6 +51,13 @@ func (l *fakeLog) NoSpace() string          { return "" }
 func (l *fakeLog) RowsLoaded() bool         { return true }
 func (l *fakeLog) LastIndex() uint64        { return uint64(len(l.entries)) }
 func (l *fakeLog) ReadIndex(context []byte) { l.checks = append(l.checks, context) }
+
+func (l *fakeLog) Advance() {
+	if f := l.onAdvance; f != nil {
+		l.onAdvance = nil
+		f()
+	}
+}
 
 func (l *fakeLog) Propose(data []byte) (uint64, error) {
 	if l.refuse {

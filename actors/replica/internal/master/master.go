@@ -82,6 +82,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reade
 // End ends the term, and redirects all waiting callers.
 func (m *Master) End() {
 	m.mode.Set(mode.Ended, true)
+	m.ignoreResults() // first: after a panic below, they would reach the restarted replica
 	m.noteEnded()
 	m.env.At("replica.stepDown")
 	m.env.ObserveEach(0, m.state.Count(), shared.EventSlave, m.state.Applied, "")

@@ -27,7 +27,8 @@ import (
 
 // openIfRestored makes a restored group serve again.
 func (m *Master) openIfRestored() {
-	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.state.WaitsForRestore() == "" {
+	// A master that is loading or resetting will load by itself, and must not do that twice.
+	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.mode.Allows(mode.Load) && m.state.WaitsForRestore() == "" {
 		m.load()
 		m.env.Wake()
 	}

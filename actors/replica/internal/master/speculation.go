@@ -61,8 +61,7 @@ func (m *Master) speculate() {
 // reset drops all speculation. Requests whose effects were never proposed did not run; only
 // the log shows the outcome of the others.
 func (m *Master) reset() {
-	m.runner.closed = true
-	m.outbox.Close()
+	m.ignoreResults()
 	m.backups.drop()
 	m.active.dropAll()
 	for _, b := range m.pipeline.all() {
@@ -83,6 +82,12 @@ func (m *Master) reset() {
 	if m.speculate(); m.env.Planted("keep-speculation") {
 		m.active.live = live
 	}
+}
+
+// ignoreResults makes every Result of the current speculation do nothing.
+func (m *Master) ignoreResults() {
+	m.runner.closed = true
+	m.outbox.Close()
 }
 
 // resetUntil drops all speculation, and lets no turn run until an entry is applied.
