@@ -15,7 +15,7 @@ type Hold struct {
 	Partition uint64
 	// ID names the attempt.
 	ID string
-	// Most limits the pause besides Limits.HoldTicks; 0: only that does.
+	// Most shortens the pause if it is below Limits.HoldTicks. Zero sets no further limit.
 	Most time.Duration
 	// Reply is called once, on the loop; the view is nil if the answer has a problem. The
 	// receiver closes the view.
@@ -42,7 +42,8 @@ type Restore struct {
 	Reply func(*messages.RestoreState)
 }
 
-// WhileRestoring returns why a cluster with this table serves no client now; empty: it does.
+// WhileRestoring returns why a cluster with this table serves no clients now, or an empty string if
+// it does.
 func WhileRestoring(table *messages.Table) string { return apply.WhileRestoring(table) }
 
 func (r *Replica) hold(h *Hold) {

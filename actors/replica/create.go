@@ -9,9 +9,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// The first replicas of a group start after this entry.
+const (
+	originIndex = 10
+	originTerm  = 1
+)
+
 // Create returns the write that creates a replica at the start of a cluster: an empty log
 // that begins after one synthetic entry, which every first replica shares. state is the
-// partition's initial state.
+// initial state of the group's first partition.
 func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 	p := row.GetPartition()
 	voters := make([]uint64, 0, len(row.GetPeers()))
@@ -26,16 +32,10 @@ func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 	return w
 }
 
-// The first replicas of a partition start after this entry.
-const (
-	originIndex = 10
-	originTerm  = 1
-)
-
 // CreateLearner returns the write that creates an empty replica. It has no configuration,
 // so it has no vote and does not stand for election, and waits until the group's master
-// adds it. row.Peers are the addresses of the partition's replicas in the table. A replica
-// with an id up to the store's Tombstone must not be created.
+// adds it. row.Peers are the addresses of the group's replicas in the table. A replica with an ID
+// up to the store's Tombstone must not be created.
 func CreateLearner(row *messages.ReplicaRow) *rows.Write {
 	return &rows.Write{Sync: true, Ops: raftlog.Creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
 }

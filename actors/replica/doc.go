@@ -1,4 +1,4 @@
-// Package replica is part of the engine: it runs one replica of one group, which is some consecutive
+// Package replica is part of the engine: it runs one replica of one group, a range of consecutive
 // partitions that share a log.
 //
 // As the master, a replica runs the turns of the group's actors and ships their effects to the slaves.
@@ -27,7 +27,8 @@
 // # Parts
 //
 // This package has the actors, and the operations on replicas that don't run: creation, removal,
-// recovery and audits. It connects four internal packages, none of which knows it:
+// recovery and audits. It connects four internal packages and their helpers, none of which imports
+// it:
 //
 //   - consensus replicates the log, and is the only one that drives raft.
 //   - apply turns committed entries into rows, and reads the committed state.
@@ -38,5 +39,6 @@
 //
 // A message only queues work and wakes the replica. One wake-up then handles all of it, in this order:
 // raft's messages and finished writes, stale reads, the master's proposals, a write of rows, a
-// transfer, a pause for a backup, a split. What that sends leaves at the end of the pass.
+// transfer, a pause for a backup, a split. The resulting messages and writes leave at the end of
+// the pass.
 package replica

@@ -20,7 +20,7 @@ import (
 // InboxName is the actor on each node that receives what the replicas of other nodes send.
 const InboxName = pass.InboxName
 
-// Host has the replicas of a node, and batches what they send out: one write to the store and one
+// Host runs the replicas of a node, and batches what they send out: one write to the store and one
 // frame for each peer at the end of each pass. It is used on the loop only.
 type Host struct {
 	node    *shared.Node
@@ -84,7 +84,7 @@ func (h *Host) receive(ctx actor.Context) {
 	case *messages.ReplicaGone:
 		if g := group.ID(m.GetPartition()); h.present[g] != nil {
 			h.toReplica(g, m)
-		} else { // the node had asked for it
+		} else { // no actor runs, so the node itself has asked
 			h.node.ToParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
 		}
 	default:
@@ -92,8 +92,8 @@ func (h *Host) receive(ctx actor.Context) {
 	}
 }
 
-// receiveFrame hands each message of a frame to its replica, unless the sender's disk is an older
-// copy of itself.
+// receiveFrame hands each message of a frame to its replica, unless the sender runs on an outdated
+// copy of its disk.
 func (h *Host) receiveFrame(from *actor.PID, frame *messages.RaftBatch) {
 	node := from.GetAddress()
 	if heard := h.node.Cfg.Heard; heard != nil && from != nil && heard(node, frame) {
@@ -142,7 +142,8 @@ func (h *Host) Resting() bool {
 func (h *Host) Rest(is bool) { h.members.Network.Tick(is) }
 
 // RestTicks is the number of ticks between two heartbeats of the masters on an idle node,
-// and the most that it gets at once: half an election timeout.
+// and the most ticks that the node gets at once. It is at most half an election timeout, unless
+// Limits.HeartbeatTicks is longer.
 func (h *Host) RestTicks() uint64 { return h.members.Network.IdleTicks() }
 
 // BlockingDisks names the nodes whose full disks make a master of this node reject writes.

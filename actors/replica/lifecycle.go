@@ -14,9 +14,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Tombstone returns the newest replica of a partition that was removed from a store; 0 if
-// none was. No replica with an id up to it may be created there again: others rely on its
-// promises not being forgotten.
+// Tombstone returns the newest replica of a group that was removed from a store; 0 if none was. No
+// replica with an ID up to it may be created there again: other replicas rely on the promises that
+// it made.
 func Tombstone(s rows.Store, partition uint64) (uint64, error) {
 	row := &messages.TombstoneRow{}
 	key := rows.MetaKey(partition, rows.MetaTombstone)
@@ -33,8 +33,8 @@ func Tombstone(s rows.Store, partition uint64) (uint64, error) {
 	return row.GetReplicaId(), nil
 }
 
-// CheckOf returns the question whether a replica may be removed, for one whose actor does
-// not run. node is its node, epoch that of the newest table there.
+// CheckOf returns the message that asks whether a replica may be removed, for a replica whose actor
+// does not run. node is its node, and epoch is that of the newest table there.
 func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) (*messages.ReplicaCheck, error) {
 	hs := &pb.HardState{}
 	if err := rows.ReadMeta(s, row.GetPartition(), rows.MetaHardState, hs); err != nil {
@@ -45,8 +45,8 @@ func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) 
 	}, nil
 }
 
-// Submit queues a write after those of this pass's replicas. Its Done is called on the
-// loop. On the loop only.
+// Submit queues a write after those of this pass's replicas. Submit must be called on the loop, and
+// the write's Done is called there too.
 func (h *Host) Submit(w *rows.Write) {
 	h.members.Disk.Add(w.Ops, w.Sync, pass.Then(func() {
 		if w.Done != nil {
@@ -57,7 +57,7 @@ func (h *Host) Submit(w *rows.Write) {
 
 // Remove deletes a replica whose actor has ended and whose removal a master confirmed: its
 // rows, its log and its own metadata. Only the tombstone stays. done is called on the loop
-// when that is durable. On the loop only.
+// when that is durable. Remove must be called on the loop.
 func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	p := row.GetPartition()
 	shared.Invariant(h.present[group.ID(p)] == nil, "group %d: cannot remove a running replica", p)
@@ -73,13 +73,13 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 		}
 	}
 	w := &rows.Write{Sync: true, Done: func(error) { done() }}
-	away := func(from, to []byte) {
+	deleteRange := func(from, to []byte) {
 		w.Ops = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to})
 	}
-	away(rows.GroupSpan(applied.GetGeneration(), p, rows.Count(applied)))
-	away(rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied)))
-	away(rows.LogSpan(p))
-	away(rows.MetaSpan(p))
+	deleteRange(rows.GroupSpan(applied.GetGeneration(), p, rows.Count(applied)))
+	deleteRange(rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied)))
+	deleteRange(rows.LogSpan(p))
+	deleteRange(rows.MetaSpan(p))
 	w.Ops = append(w.Ops, rows.PutMessage(rows.MetaKey(p, rows.MetaTombstone), &messages.TombstoneRow{ReplicaId: max(before, row.GetReplicaId())}))
 	if h.node.Planted("no-tombstone") {
 		w.Ops = w.Ops[:len(w.Ops)-1]

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -14,14 +15,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A partition that permanently lost its majority does not serve, and must not: the
-// remaining replicas may lack acknowledged writes. Only an operator can decide to continue
-// without them. Then one replica becomes the only voter of its group, by one synced write
-// while its actor is stopped: the configuration in the applied row names it alone, its term
-// is above every other, and unapplied changes of the configuration in its log are void. Its
-// own log stays, committed or not, because nothing else is left. The ring's table then adds
-// replicas again, under new replica ids. Until this replica gets a table of the epoch after
-// the recovery, it follows none: older tables still name the lost replicas.
+// A group that permanently lost its majority does not serve, and must not: the remaining replicas
+// may lack acknowledged writes. Only an operator can decide to continue without them. Then one
+// replica becomes the only voter of its group, by one synced write while its actor is stopped: the
+// configuration in the applied row names it alone, its term is above every other, and unapplied
+// changes of the configuration in its log are void. Its own log stays, committed or not, because
+// nothing else is left. The ring's table then adds replicas again, under new replica IDs. Until
+// this replica gets a table of the epoch after the recovery, it follows none: older tables still
+// name the lost replicas.
 //
 // The other remaining replicas are in no configuration, and are removed when a master
 // confirms that. The lost ones never return: the table counts their nodes among the former
@@ -41,7 +42,7 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 		LastTime: applied.GetTime(), Learners: applied.GetLearners(), TableEpoch: applied.GetTableEpoch(), Others: uint32(len(applied.GetOthers())),
 	}
 	nodes := map[uint64]string{}
-	for _, a := range append(append([]*messages.ReplicaAddress(nil), row.GetPeers()...), applied.GetPeers()...) {
+	for _, a := range slices.Concat(row.GetPeers(), applied.GetPeers()) {
 		nodes[a.GetReplicaId()] = a.GetNodeId()
 	}
 	for _, id := range applied.GetVoters() {
@@ -58,9 +59,9 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 	return c, err
 }
 
-// Recover makes a replica whose actor has ended the only voter of its partition. done is
-// called on the loop, once: with the replica's new row when that is durable, or with the
-// error. On the loop only.
+// Recover makes a replica whose actor has ended the only voter of its group. done is called on the
+// loop, once: with the replica's new row when that is durable, or with the error. Recover must be
+// called on the loop.
 func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done func(*messages.ReplicaRow, error)) {
 	p := row.GetPartition()
 	shared.Invariant(h.present[group.ID(p)] == nil, "group %d: cannot recover a running replica", p)

@@ -16,7 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Replica is the actor. Its zero value is not usable; see Host.Props.
+// Replica is the actor that runs one replica of a group. Its zero value is not usable; see
+// Host.Props.
 type Replica struct {
 	host   *Host
 	env    *shared.Env
@@ -45,7 +46,7 @@ func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
 	return &Replica{host: h, env: env, state: state, member: member, reader: query.New(env, state, member, &h.masters.Turns)}
 }
 
-// master returns the master; nil unless this replica is it.
+// master returns the master of the current term, or nil if this replica does not lead.
 func (r *Replica) master() *master.Master {
 	m, _ := r.member.Master().(*master.Master)
 	return m
@@ -95,8 +96,8 @@ func (r *Replica) handle(message any) {
 		r.member.SetLeaving(!m.Off)
 		r.env.Wake()
 	case *Campaign:
-		r.member.Campaign()
-		r.member.Stand()
+		r.member.BeginCampaign()
+		r.member.StandIfCampaigning()
 		r.env.Wake()
 	case *Flush:
 		r.member.Flush()
@@ -158,7 +159,7 @@ func (r *Replica) answerUnready(message any, state string) {
 	case *AskCopy:
 		m.Reply(nil)
 	case *Campaign:
-		r.member.Campaign()
+		r.member.BeginCampaign()
 	default:
 		r.member.Note(m)
 	}
@@ -176,7 +177,7 @@ func (r *Replica) tryLoad() {
 	if r.member.Loaded() || r.env.Stopped {
 		return
 	}
-	if !r.host.members.Disk.Reached(r.loadAfter) {
+	if !r.host.members.Disk.IsDone(r.loadAfter) {
 		r.env.Reached("a restarted replica waited for its earlier writes")
 		r.host.waiting = append(r.host.waiting, r)
 		return
@@ -189,7 +190,7 @@ func (r *Replica) tryLoad() {
 	}
 	r.host.replicas[r.env.Group] = r
 	r.env.At("replica.loaded")
-	r.member.Stand()
+	r.member.StandIfCampaigning()
 	r.env.Wake()
 }
 

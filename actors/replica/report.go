@@ -43,7 +43,8 @@ func (r *Replica) unservedKinds() []string {
 	return kinds
 }
 
-// stores reports whether the store has an actor of a kind. A store that fails reports that itself.
+// stores reports whether the store has an actor of a kind. It ignores errors, which the store
+// reports by itself.
 func (r *Replica) stores(kind string) bool {
 	return slices.ContainsFunc(r.state.Partitions(), func(pt *apply.Partition) (found bool) {
 		_ = pt.ScanActors(&messages.ListActors{Kind: kind}, func(string, []byte) error {

@@ -36,7 +36,7 @@ type Shelved struct {
 // ShelvedEntry is one entry of such a log.
 type ShelvedEntry struct {
 	Index, Term uint64
-	// Digest is of the entry's type and data.
+	// Digest is a hash of the entry's type and data.
 	Digest uint64
 	// Effects are nil for raft's own entries and for void ones.
 	Effects *messages.Entry
@@ -111,9 +111,9 @@ func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) er
 	return c.GroupRows(entries, 1, func(_ uint64, key, value []byte) error { return visit(key, value) })
 }
 
-// GroupRows visits the rows of the first count partitions in the order of their keys, as they are after the
-// given entries, those after Applied: the state in which its node would serve. The keys
-// lack the prefix that names the partition. It returns the matching applied row.
+// GroupRows visits the rows of the first count partitions in the order of their keys. It first
+// applies entries, which must follow Applied, so it shows the state that the node would serve. The
+// keys lack the prefix that names the partition. It returns the matching applied row.
 func (c *Shelved) GroupRows(entries []*ShelvedEntry, count int, visit func(partition uint64, key, value []byte) error) (applied *messages.AppliedRow, err error) {
 	over, applied, err := c.advance(entries, count)
 	if err != nil {

@@ -23,16 +23,16 @@ type changes struct {
 	space uint64
 	// next is the partition's future part of the applied row.
 	next *messages.AppliedRow
-	// states are the actors' rows; ranges are the deletions of actors, which come before
-	// the operations in ops, by key.
+	// states and sessions are the changed rows of actors and sessions, and ops has all other
+	// operations by key. The range deletions in ranges are written before all of them.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
 	ranges   []rows.Op
 	ops      map[string]rows.Op
 	sends    map[uint64]uint64
 	emitted  []emitted
-	// of is the session of the newest turn: the next one often has the same client.
-	of *Session
+	// lastSession is the session of the newest turn: the next one often has the same client.
+	lastSession *Session
 }
 
 // stateRow is an actor's future row.
@@ -63,28 +63,10 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	if t.GetRequest() != nil {
 		c.session(t, c.group.sessionTime(), index)
 	}
-	if HasMore(t) {
-		c.more(id, t)
+	if HasOtherEffects(t) {
+		c.otherEffects(id, t)
 		c.events(t, time, index)
 	}
-}
-
-// delivered removes the rows of delivered sends, one by one: many range deletions are
-// expensive in Pebble's memory. Most of the rows were not written yet, and never will be.
-func (c *changes) delivered(d *messages.Delivered) {
-	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
-		key := rows.SendKey(c.space, d.GetPartition(), n)
-		if o, known := c.ops[string(key)]; known && o.Kind == rows.Put {
-			delete(c.ops, string(key))
-			continue
-		}
-		c.op(rows.Op{Kind: rows.Delete, Key: key})
-	}
-}
-
-// HasMore reports whether a turn has effects besides state and answer; most have none.
-func HasMore(t *messages.Turn) bool {
-	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil
 }
 
 func (c *changes) state(id actors.ActorID, t *messages.Turn) {
@@ -100,7 +82,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		c.states[id] = stateRow{gone: true}
 		from := rows.BucketPrefix(c.space, id)
 		if !c.env.Planted("buckets-left") {
-			c.forget(from, rows.PrefixEnd(from))
+			c.deleteRange(from, rows.PrefixEnd(from))
 		}
 		return
 	}
@@ -125,17 +107,9 @@ func (c *changes) before(id actors.ActorID) *messages.ActorRow {
 	return row
 }
 
-// Patch applies a delta; the version proves that it belongs to this state.
-func Patch(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
-	shared.Invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
-	state, err := rows.ApplyDelta(before.GetState(), d)
-	shared.Invariant(err == nil, "%s: %v", id, err)
-	return state
-}
-
 func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 	limit := c.env.Cfg.Limits.StoredReplyBytes
-	if s := c.of; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.old(&c.env.Cfg.Limits, time) {
+	if s := c.lastSession; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.expired(&c.env.Cfg.Limits, time) {
 		s.Add(t, time, index, limit)
 		return
 	}
@@ -146,19 +120,14 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 	}
 	// Another replica may have written its rows after this session expired and before it
 	// was used again, and removed the session's row then.
-	if s == nil || s.old(&c.env.Cfg.Limits, time) {
+	if s == nil || s.expired(&c.env.Cfg.Limits, time) {
 		s = NewSession(client)
 	}
-	c.sessions[client], c.of = s, s
+	c.sessions[client], c.lastSession = s, s
 	s.Add(t, time, index, limit)
 }
 
-// old reports whether the row of a session may have been removed by now.
-func (s *Session) old(l *shared.Limits, time int64) bool {
-	return !rows.IsSendSession(s.Client) && s.Touched < sessionEnd(l, time)
-}
-
-func (c *changes) more(id actors.ActorID, t *messages.Turn) {
+func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 	for _, w := range t.GetBuckets() {
 		key := rows.BucketKey(c.space, id, w.GetBucket(), w.GetKey())
 		if w.GetDeleted() {
@@ -211,11 +180,24 @@ func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 	}
 }
 
+// delivered removes the rows of delivered sends, one by one: many range deletions are
+// expensive in Pebble's memory. Most of the rows were not written yet, and never will be.
+func (c *changes) delivered(d *messages.Delivered) {
+	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
+		key := rows.SendKey(c.space, d.GetPartition(), n)
+		if o, known := c.ops[string(key)]; known && o.Kind == rows.Put {
+			delete(c.ops, string(key))
+			continue
+		}
+		c.op(rows.Op{Kind: rows.Delete, Key: key})
+	}
+}
+
 // op replaces the operation on a key.
 func (c *changes) op(o rows.Op) { c.ops[string(o.Key)] = o }
 
-// forget removes everything from one key up to another.
-func (c *changes) forget(from, to []byte) {
+// deleteRange removes everything from one key up to another.
+func (c *changes) deleteRange(from, to []byte) {
 	maps.DeleteFunc(c.ops, func(_ string, o rows.Op) bool {
 		return bytes.Compare(o.Key, from) >= 0 && bytes.Compare(o.Key, to) < 0
 	})
@@ -246,6 +228,19 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 		c.next.LastSends = append(c.next.LastSends, &messages.Delivered{Partition: p, Sequence: c.sends[p]})
 	}
 	return ops
+}
+
+// HasOtherEffects reports whether a turn has effects besides state and answer; most have none.
+func HasOtherEffects(t *messages.Turn) bool {
+	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil
+}
+
+// Patch applies a delta; the version proves that it belongs to this state.
+func Patch(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
+	shared.Invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
+	state, err := rows.ApplyDelta(before.GetState(), d)
+	shared.Invariant(err == nil, "%s: %v", id, err)
+	return state
 }
 
 // SendOf is a send with its sender, as it is stored.

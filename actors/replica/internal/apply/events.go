@@ -16,6 +16,9 @@ type Position struct {
 	Number uint32
 }
 
+// positionBytes is the size of a position at the end of an event's key.
+const positionBytes = 8 + 4
+
 // PositionOf converts the message of a position.
 func PositionOf(p *messages.EventPosition) Position {
 	return Position{p.GetIndex(), p.GetNumber()}
@@ -26,8 +29,8 @@ func (p Position) Message() *messages.EventPosition {
 	return &messages.EventPosition{Index: p.Index, Number: p.Number}
 }
 
-// Behind reports whether p comes after q.
-func (p Position) Behind(q Position) bool {
+// After reports whether p comes after q.
+func (p Position) After(q Position) bool {
 	return p.Index > q.Index || p.Index == q.Index && p.Number > q.Number
 }
 
@@ -53,7 +56,7 @@ func (pt *Partition) ScanEvents(after Position, visit func(p Position, value []b
 		return nil
 	}
 	return pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		at := key[len(key)-12:]
+		at := key[len(key)-positionBytes:]
 		return visit(Position{binary.BigEndian.Uint64(at), binary.BigEndian.Uint32(at[8:])}, value)
 	})
 }
@@ -113,12 +116,12 @@ func (c *changes) expireEvents() {
 	next.EventsCutIndex, next.EventsCutNumber = cut.Index, cut.Number
 	first := cut.next()
 	from, _ := rows.EventSpan(c.space)
-	c.forget(from, rows.EventKey(c.space, first.Index, first.Number))
+	c.deleteRange(from, rows.EventKey(c.space, first.Index, first.Number))
 }
 
-// expiredEvents finds the newest event to remove: over events in total, and those that are too
-// old, up to a limit. It runs while no write is pending, so the rows end where the new
-// events begin.
+// expiredEvents returns the newest event to remove, and how many are removed with it: at least over
+// events, and all that are too old, but no more than limit. It runs while no write is pending, so
+// the rows end where the new events begin.
 func (pt *Partition) expiredEvents(added []emitted, over uint64, before eventBounds, limit uint64) (cut Position, gone uint64) {
 	cut = EventsCut(pt.Base)
 	next := func(p Position, time, measured int64) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// flushProgress is how far the unwritten entries are on their way into the store.
+// flushProgress tracks the unwritten entries on their way into the store.
 type flushProgress struct {
 	// writing counts the first entries, which are in a pending write.
 	writing int

@@ -26,7 +26,7 @@ func (c *changes) index(change *messages.IndexChange) {
 	case IndexDelete:
 		c.op(rows.Op{Kind: rows.Delete, Key: key})
 	case IndexDeletePrefix:
-		c.forget(key, rows.PrefixEnd(key))
+		c.deleteRange(key, rows.PrefixEnd(key))
 	}
 }
 
@@ -79,8 +79,8 @@ func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) er
 	return visitWaiting(to)
 }
 
-// waitingIndexChanges returns the newest unwritten change of each key in a range. dropped: the
-// index was dropped before these changes, so the store's rows do not count.
+// waitingIndexChanges returns the newest unwritten change of each key in a range. dropped reports
+// that the index was dropped before these changes, so the store's rows do not count.
 func (pt *Partition) waitingIndexChanges(from, to []byte) (waiting map[string]*messages.IndexChange, dropped bool) {
 	waiting = map[string]*messages.IndexChange{}
 	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {

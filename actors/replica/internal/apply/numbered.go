@@ -13,6 +13,7 @@ type Numbered[T any] struct {
 	}
 }
 
+// nearNumbers is the size of near. A client rarely has more requests pending in one partition.
 const nearNumbers = 8
 
 // Get returns the value of a number; nil if there is none.

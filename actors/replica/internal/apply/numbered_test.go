@@ -13,14 +13,14 @@ func TestNumberedBehavesLikeAMap(t *testing.T) {
 	for step := range 5000 {
 		number := rng.Uint64N(3 * nearNumbers)
 		if got.Get(number) != want[number] {
-			t.Fatalf("step %d: get(%d) returns the wrong value", step, number)
+			t.Fatalf("step %d: Get(%d) returns the wrong value", step, number)
 		}
 		if want[number] == nil && rng.IntN(2) == 0 {
 			want[number] = new(step)
 			got.Add(number, want[number])
 		} else {
 			if got.Remove(number) != want[number] {
-				t.Fatalf("step %d: remove(%d) returns the wrong value", step, number)
+				t.Fatalf("step %d: Remove(%d) returns the wrong value", step, number)
 			}
 			delete(want, number)
 		}

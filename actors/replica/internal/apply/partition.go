@@ -163,8 +163,9 @@ func (pt *Partition) ScanActors(ask *messages.ListActors, visit func(key string,
 	})
 }
 
-// Anything names something in the partition; empty: there is nothing.
-func (pt *Partition) Anything() (what string, err error) {
+// DescribeContent names one thing that the partition holds, for an error message. It returns an
+// empty string if the partition is empty.
+func (pt *Partition) DescribeContent() (what string, err error) {
 	from, to := rows.SpaceSpan(pt.Space)
 	err = pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		p, err := rows.Parse(&messages.Row{Key: rows.RelativeKey(key), Value: value})

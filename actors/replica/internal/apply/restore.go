@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// WaitsForRestore returns why the group serves no requests now; empty: it does.
+// WaitsForRestore returns why a restore keeps the group from serving, or an empty string.
 func (s *State) WaitsForRestore() string {
 	if s.env.Group == 0 || s.env.Cfg.Table == nil {
 		return ""
@@ -39,7 +39,8 @@ func (s *State) WaitsForRestore() string {
 	return ""
 }
 
-// WhileRestoring returns why a cluster with this table serves no client now; empty: it does.
+// WhileRestoring returns why a cluster with this table serves no clients now, or an empty string if
+// it does.
 func WhileRestoring(table *messages.Table) string {
 	if table.GetRestoring() == 0 {
 		return ""
@@ -47,15 +48,14 @@ func WhileRestoring(table *messages.Table) string {
 	return fmt.Sprintf("the backup %s is being restored; the cluster serves requests afterwards. If the restore was interrupted, repeat it, or end it with 'ringmaster restore --abort'", table.GetRestoredBackup())
 }
 
-// Discards reports whether a step deletes a partition's restored state. It is the same on
-// every replica. An incomplete partition has served no client. A complete one serves
-// clients once the ring's table allows it, which cannot happen after the epoch in which the
-// restore was aborted.
+// Discards reports whether a step deletes a partition's restored state. The result is the same on
+// every replica. An incomplete partition has served no client. A complete one serves clients once
+// the ring's table allows it, which cannot happen after the epoch in which the restore was aborted.
 func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 	return s.GetDiscard() && p != nil && p.GetBackup() == s.GetBackup() && (!p.GetComplete() || p.GetEpoch() < s.GetEpoch())
 }
 
-// AdvanceRestore returns the progress after a step, and its chunk. It is the same on every
+// AdvanceRestore returns the progress after a step, and its chunk. The result is the same on every
 // replica.
 func AdvanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64) (*messages.RestoreProgress, *messages.BackupChunk, error) {
 	if s.GetNumber() != p.GetNext() || p.GetComplete() || p != nil && p.GetBackup() != s.GetBackup() {
@@ -149,7 +149,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		case *messages.ActorRow:
 			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = stateRow{state: v.GetState(), behaviorVersion: v.GetBehaviorVersion(), version: v.GetVersion()}
 		case *messages.SessionRow:
-			c.of = nil
+			c.lastSession = nil
 			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)
 		case *messages.EventRow:
 			v.Measured = 0 // measured in another log
@@ -172,8 +172,8 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	}
 	clear(c.states)
 	clear(c.sessions)
-	c.forget(rows.SpaceSpan(c.space))
-	c.of, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
+	c.deleteRange(rows.SpaceSpan(c.space))
+	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
 }
 
 // restoredSession adapts a session of a backup: it did not age since, and its answers name

@@ -18,13 +18,23 @@ import (
 // one entry, and forgotten once the client's own low-water mark confirms that it arrived.
 // Numbers count per client and partition, so a gap always means a pending request.
 type Session struct {
-	Client   string
-	Touched  int64
+	Client string
+	// Touched is the session time of its newest use.
+	Touched int64
+	// LowWater is the oldest request whose answer the client has not confirmed.
 	LowWater uint64
 	Answers  Numbered[Answer]
 	// replyBytes is the size of the replies and rejections in answers.
 	replyBytes int
 }
+
+// sessionBytesMax limits the stored replies of one session. A session is one row, which has to fit into
+// a piece of a snapshot even if its client never confirms an answer.
+const sessionBytesMax = 8 << 20
+
+// SessionAnswersMax limits the answers of a session, each of which takes about 50 bytes besides its
+// reply. The clients of this module start a new session long before.
+const SessionAnswersMax = 50_000
 
 // Answer is one stored answer.
 type Answer struct {
@@ -32,10 +42,12 @@ type Answer struct {
 	Index     uint64
 	Reply     []byte
 	Rejection *messages.Rejection
-	// Digest is of the request's bytes, content of its message where that differs.
+	// Digest identifies the request's bytes. Content identifies its canonical encoding, and is 0 if
+	// that is the same.
 	Digest, Content uint64
-	Dropped         bool
-	// Fenced: the request did not run and never will.
+	// Dropped is set if the reply was too large to be stored.
+	Dropped bool
+	// Fenced is set if the request did not run and never will.
 	Fenced bool
 	// Method is the command that used an idempotency key, which any caller can guess.
 	Method string
@@ -68,7 +80,7 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 // Add stores the answer in a turn's effects.
 func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
 	s.Touched = max(s.Touched, time)
-	s.Raise(t.GetRequest().GetLowWater())
+	s.RaiseLowWater(t.GetRequest().GetLowWater())
 	a := &Answer{
 		Sequence: t.GetRequest().GetSequence(), Index: index, Reply: t.GetReply(),
 		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(),
@@ -79,7 +91,7 @@ func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) 
 	s.forget(a.Sequence)
 	if rows.IsSendSession(s.Client) {
 		a.Reply = nil // never requested
-	} else if len(a.Reply) > replyMax || s.replyBytes+a.bytes() > sessionBytes {
+	} else if len(a.Reply) > replyMax || s.replyBytes+a.bytes() > sessionBytesMax {
 		a.Reply, a.Dropped = nil, true
 		if a.Rejection != nil { // programs need the code
 			a.Rejection = &messages.Rejection{Code: a.Rejection.GetCode()}
@@ -99,8 +111,8 @@ func (s *Session) forget(sequence uint64) {
 	}
 }
 
-// Raise forgets the answers that the client has confirmed.
-func (s *Session) Raise(lowWater uint64) {
+// RaiseLowWater forgets the answers that the client has confirmed.
+func (s *Session) RaiseLowWater(lowWater uint64) {
 	if lowWater <= s.LowWater {
 		return
 	}
@@ -130,14 +142,6 @@ func (s *Session) row() *messages.SessionRow {
 	return row
 }
 
-// sessionBytes limits the stored replies of one session. A session is one row, which has to fit into
-// a piece of a snapshot even if its client never confirms an answer.
-const sessionBytes = 8 << 20
-
-// SessionAnswers limits the answers of a session, each of which takes about 50 bytes besides its
-// reply. The clients of this module start a new session long before.
-const SessionAnswers = 50_000
-
 // StoredSession reads a session's row; nil if there is none.
 func (pt *Partition) StoredSession(client string) *Session {
 	key := rows.SessionKey(pt.Space, client)
@@ -155,8 +159,8 @@ func (pt *Partition) StoredSession(client string) *Session {
 	return sessionOf(client, row)
 }
 
-// sessionSweep is the interval, by the log's clock, at which the rows of old sessions are
-// removed.
+// sessionSweep is the interval, by the log's clock, at which the rows of old sessions are removed.
+// A sweep reads all sessions, so it runs only every ten minutes.
 const sessionSweep = int64(600e9)
 
 // sessionEnd returns the time, by the log's clock, before which a session must have been
@@ -165,8 +169,13 @@ func sessionEnd(l *shared.Limits, now int64) int64 {
 	return now/sessionSweep*sessionSweep - 2*l.SessionTTL
 }
 
-// expireSessions removes the rows of old sessions. A session that was used again has
-// started again; see changes.session.
+// expired reports whether the row of a session may have been removed by now.
+func (s *Session) expired(l *shared.Limits, time int64) bool {
+	return !rows.IsSendSession(s.Client) && s.Touched < sessionEnd(l, time)
+}
+
+// expireSessions removes the rows of old sessions. A session that is used after it expired starts
+// empty; see changes.session.
 func (c *changes) expireSessions() {
 	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
 	from, to := rows.SessionSpan(c.space)

@@ -28,18 +28,18 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 		t.Errorf("a row of %d bytes with %d answers, want all of them and at most 9 MiB", size, s.Answers.Count)
 	}
 	if s.Answers.Get(1).Dropped || !s.Answers.Get(count).Dropped {
-		t.Error("the newest replies are to be left out, and the older ones kept")
+		t.Error("want the newest replies dropped and the older ones kept")
 	}
 	if a := add(count+1, count); a.Dropped || s.replyBytes != len(a.Reply) {
 		t.Errorf("after the client had its answers: dropped %v, %d bytes", a.Dropped, s.replyBytes)
 	}
-	for q := range uint64(SessionAnswers) {
+	for q := range uint64(SessionAnswersMax) {
 		s.Add(&messages.Turn{
 			Request:   &messages.RequestID{Client: []byte(s.Client), Sequence: count + 2 + q, LowWater: count},
 			Rejection: &messages.Rejection{Code: "no", Message: strings.Repeat("x", 1024)}, Digest: math.MaxUint64, Content: math.MaxUint64,
 		}, 1, q, 4<<10)
 	}
-	last := s.Answers.Get(count + 1 + SessionAnswers)
+	last := s.Answers.Get(count + 1 + SessionAnswersMax)
 	if size := proto.Size(s.row()); size > actors.TurnBytesMax || last.Rejection.GetCode() != "no" || last.Rejection.GetMessage() != "" || !last.Dropped {
 		t.Errorf("a row of %d bytes that ends with %+v, want at most %d and a rejection without text", size, last, actors.TurnBytesMax)
 	}

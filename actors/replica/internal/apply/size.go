@@ -8,7 +8,7 @@ type sized interface {
 	EstimateBytes(from, to []byte) (uint64, error)
 }
 
-// sizeTicks is how long an estimate is used.
+// sizeTicks is how long an estimate is used: ten seconds by default, because it may read the disk.
 const sizeTicks = 200
 
 // Size estimates the bytes of the group's rows in the store. background runs its first function on

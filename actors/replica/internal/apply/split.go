@@ -13,7 +13,7 @@ type Split struct {
 	Index uint64
 	// Starts are the first partitions of the new groups, in order.
 	Starts []uint64
-	// Members gets the configuration at the entry from the caller of Add.
+	// Members is the configuration at the entry. The caller of State.Add fills it in.
 	Members *messages.AppliedRow
 }
 
@@ -23,6 +23,7 @@ type NewGroup struct {
 	Applied *messages.AppliedRow
 }
 
+// noteSplit records the split in an entry and returns it. It returns nil if no partition moves.
 func (s *State) noteSplit(e *Entry) *Split {
 	if s.served == 1 || !rows.HasSplit(e.data) {
 		return nil

@@ -33,8 +33,8 @@ type State struct {
 
 	// sizedAt is the tick at which the partitions' sizes were estimated.
 	sizedAt uint64
-	// restored: no partition waits for a restore. discarded is the entry that deleted a partial
-	// restore; 0: none since the replica started.
+	// restored is set once no partition is known to wait for a restore. discarded is the entry that
+	// deleted a partial restore; 0: none since the replica started.
 	restored  bool
 	discarded uint64
 }

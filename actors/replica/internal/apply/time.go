@@ -21,7 +21,7 @@ const slewShare = 10
 // clock was ahead, the partition's time runs a little slower until the cluster's has caught
 // up.
 type PartitionTime struct {
-	// Shown is the newest time, at the steady clock's time then.
+	// Shown is the newest time that was read, and At is the steady clock's time of that read.
 	Shown, At int64
 }
 

@@ -50,7 +50,7 @@ func (e *Entry) effectsBy(decode func([]byte) (*messages.Entry, error)) *message
 	return e.decoded
 }
 
-// Waiting is the number of the entries.
+// Waiting is the number of unwritten entries.
 func (u *Unwritten) Waiting() int { return len(u.entries) }
 
 // WaitingFrom returns the entries from an index on, oldest first.

@@ -24,13 +24,16 @@ type Clock struct {
 
 // sessionClock measures the time by which sessions age.
 type sessionClock struct {
-	// time was that time when the steady clock showed at.
+	// time is the session time at the steady clock's time at.
 	time, at int64
 	// leaps is the sum of all leaps in the log.
 	leaps int64
 }
 
-// Now is the partition's time on its master.
+// New returns the clock of a new master, which must Load and Start it.
+func New(env *shared.Env, state *apply.State) *Clock { return &Clock{env: env, state: state} }
+
+// Now returns the time of the group's partitions.
 func (c *Clock) Now() int64 {
 	return max(c.last, c.partition.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
 }
@@ -44,15 +47,15 @@ func (c *Clock) Load() {
 	c.last, c.sessions = base.GetTime(), sessionClock{leaps: base.GetLeaps()}
 }
 
-// Pass advances to the time of the next entry of the log.
-func (c *Clock) Pass(e *messages.Entry) {
+// Advance moves the clock to the time of the next entry of the log.
+func (c *Clock) Advance(e *messages.Entry) {
 	c.last = max(c.last, e.GetTime())
 	c.sessions.leaps += e.GetLeap()
 }
 
-// Start measures from the newest entry on: it was created before it was applied here.
+// Start begins to measure time, from the moment at which the newest entry was applied here. That
+// entry was created earlier, so sessions never age too fast.
 func (c *Clock) Start() {
-
 	c.sessions.time, c.sessions.at = c.SessionTime(), c.state.EffectsAt
 	c.partition = apply.PartitionTime{Shown: c.last, At: c.state.EffectsAt}
 	if c.last == 0 { // the log has no entry yet: its time starts now
@@ -73,6 +76,3 @@ func (c *Clock) Stamp(e *messages.Entry) {
 		c.sessions.leaps += leap
 	}
 }
-
-// New returns the clock of a new master, which must Load and Start it.
-func New(env *shared.Env, state *apply.State) *Clock { return &Clock{env: env, state: state} }

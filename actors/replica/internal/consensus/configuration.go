@@ -26,13 +26,13 @@ func (mb *Member) applyConfChange(e *pb.Entry) {
 	mb.roster.conf.state = mb.raft.ApplyConfChange(cc)
 	mb.roster.conf.epoch = max(mb.roster.conf.epoch, context.GetEpoch())
 	mb.state.WriteSoon()
-	mb.configured()
+	mb.forgetFormerMembers()
 	mb.env.ObserveEach(0, mb.state.Count(), shared.EventConfiguration, e.GetIndex(), describe(mb.roster.conf.state))
 	mb.env.At("replica.configurationApplied")
 }
 
-// configured forgets the replicas that are no longer in the configuration.
-func (mb *Member) configured() {
+// forgetFormerMembers forgets the replicas that are no longer in the configuration.
+func (mb *Member) forgetFormerMembers() {
 	ids := members(mb.roster.conf.state)
 	for _, id := range sortedKeys(mb.sender.outgoing) {
 		if !slices.Contains(ids, id) {
@@ -52,14 +52,14 @@ func (mb *Member) configured() {
 	}
 }
 
-// committedChange writes the commit index once it passes a change of the configuration.
+// persistCommittedChange writes the commit index once it passes a change of the configuration.
 // Otherwise the index is not written: raft finds it again. But a configuration takes effect
 // when its replicas apply it, and only the commit index shows when. A replica that lost
 // it would restart in the earlier configuration, and others that lost it too could elect it
 // while a majority of the new configuration serves. Entries after the change arrive with a
 // newer commit index, in the same write or a later one: a replica that has them also knows
 // the change.
-func (mb *Member) committedChange(ops []rows.Op, commit uint64) []rows.Op {
+func (mb *Member) persistCommittedChange(ops []rows.Op, commit uint64) []rows.Op {
 	passed := 0
 	for passed < len(mb.roster.conf.changes) && mb.roster.conf.changes[passed] <= commit {
 		passed++
@@ -71,15 +71,15 @@ func (mb *Member) committedChange(ops []rows.Op, commit uint64) []rows.Op {
 	return append(ops, mb.raft.log.HardState(commit))
 }
 
-// mayKnow removes from a message what its receiver must not have yet; false: nothing is
-// left, and the message counts as lost.
+// trimForLearner removes the entries that a message's receiver must not have yet. It returns false
+// if none is left; the message then counts as lost.
 //
-// A learner that is about to get a vote must not have entries after that change before it
-// can know that the change is committed. It would have the longest log and reject all other
-// candidates, but consider itself a learner and not stand for election. If one more voter
-// fails, the group could elect no master. The removed entries follow a moment later, with
-// the commit index that covers the change.
-func (mb *Member) mayKnow(m *pb.Message) bool {
+// A learner that is about to get a vote must not have entries after that change before it can know
+// that the change is committed. It would have the longest log and reject all other candidates, but
+// consider itself a learner and not stand for election. If one more voter fails, the group could
+// elect no master. The removed entries follow a moment later, with the commit index that covers the
+// change.
+func (mb *Member) trimForLearner(m *pb.Message) bool {
 	if !slices.Contains(mb.roster.conf.state.GetLearners(), m.GetTo()) || len(m.GetEntries()) == 0 ||
 		mb.env.Planted("learner-ahead") {
 		return true

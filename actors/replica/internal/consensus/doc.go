@@ -1,6 +1,6 @@
 // Package consensus makes a replica a member of its group's raft: elections, replication, snapshots,
 // changes of the members, transfers of the mastership, and splits. It is the only package that touches
-// raft's RawNode. It does not know what entries mean.
+// raft's RawNode. It leaves the effects in entries to package apply.
 //
 // # Guarantees
 //

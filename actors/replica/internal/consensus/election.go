@@ -16,17 +16,18 @@ type election struct {
 	transfers *transfers
 	// heardAt is the tick of the newest message from a master.
 	heardAt uint64
-	// heardTime is the steady clock's time then, tickedTime at the newest tick.
+	// heardTime is the steady clock's time of that message, and tickedTime that of the newest tick.
 	heardTime, tickedTime int64
 	// standAt is the tick at which to stand for election; 0: not planned.
 	standAt uint64
-	// campaigns is how many more ticks a replica that a split created stands for election.
+	// campaigns counts the remaining ticks in which a replica that a split created stands for
+	// election.
 	campaigns int
 }
 
-// leavingSlowness is how much slower a replica stands for election that must not have
-// masterships: others are elected first. It still does, because there may be no other
-// candidate.
+// leavingSlowness slows down the election timer of a replica whose node must not have masterships,
+// so that others are elected first. The replica still stands in the end, because there may be no
+// other candidate.
 const leavingSlowness = 4
 
 // rankTicks separates the candidacies of the slaves after a master's link broke. It is time enough for
@@ -89,8 +90,7 @@ func (e *election) ticksArrived(t *call.Tick) {
 	e.tickedTime = t.Now
 }
 
-// plan makes the slaves that have a vote stand for election in the order of their replica
-// ids.
+// plan makes the slaves that have a vote stand for election in the order of their replica IDs.
 func (e *election) plan(dead uint64) {
 	if !e.roster.conf.isVoter(e.env.ID) {
 		return

@@ -20,17 +20,18 @@ func (ro *roster) diskFull(id uint64) bool {
 	return ro.host.Network.AnyDiskFull() && ro.host.Network.DiskFull(ro.peers.node[id])
 }
 
-// answers reports whether a replica works, as far as this master knows.
-func (ro *roster) answers(id uint64) bool { return id == ro.env.ID || ro.active(id) }
+// responsive reports whether a replica answers, as far as this master knows.
+func (ro *roster) responsive(id uint64) bool { return id == ro.env.ID || ro.active(id) }
 
 // majorityHasSpace reports whether entries can commit without a full disk.
 func (ro *roster) majorityHasSpace() bool {
-	takes := func(id uint64) bool { return ro.answers(id) && !ro.diskFull(id) }
-	return most(ro.conf.state.GetVoters(), takes) && most(ro.conf.state.GetVotersOutgoing(), takes)
+	takes := func(id uint64) bool { return ro.responsive(id) && !ro.diskFull(id) }
+	return majorityOf(ro.conf.state.GetVoters(), takes) && majorityOf(ro.conf.state.GetVotersOutgoing(), takes)
 }
 
-// spares reports whether this master keeps entries, snapshots and its mastership from a replica.
-func (ro *roster) spares(id uint64) bool {
+// skipsForSpace reports whether a replica's disk is full and the group can do without it. Such a
+// replica gets no entries, no snapshots and no mastership.
+func (ro *roster) skipsForSpace(id uint64) bool {
 	return ro.diskFull(id) && (!ro.conf.isVoter(id) || ro.majorityHasSpace())
 }
 
@@ -46,7 +47,7 @@ func (ro *roster) blockingDisks() []string {
 		if id == ro.env.ID {
 			node = ro.env.Cfg.NodeID
 		}
-		if ro.answers(id) && ro.diskFull(id) {
+		if ro.responsive(id) && ro.diskFull(id) {
 			names = append(names, ring.NameOf(table, node))
 		}
 	}
@@ -62,7 +63,7 @@ func (mb *Member) BlockingDisks() []string {
 	return mb.roster.blockingDisks()
 }
 
-// NoSpace returns why the group takes no more data; empty: it does.
+// NoSpace returns why the group takes no more data, or an empty string if it has space.
 func (mb *Member) NoSpace() string {
 	names := mb.BlockingDisks()
 	if len(names) == 0 {

@@ -13,7 +13,7 @@ type inbox struct {
 	written  []*write
 }
 
-// write is one replica's part of a write to the store, with what follows once it is done.
+// write is one replica's part of a write to the store, with the steps that wait for it.
 type write struct {
 	inbox *inbox
 	// responses are raft's messages that promise its durability.
@@ -88,14 +88,13 @@ func (mb *Member) step(m *pb.Message) {
 	if m.GetType() == pb.MsgTimeoutNow && mb.roster.nodes.stopping[mb.env.Cfg.NodeID] {
 		return // too late to take over
 	}
-	// Raft rejects stale and unknown messages; losing them is safe.
 	switch m.GetType() {
 	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
 		mb.election.heardAt, mb.election.heardTime = mb.env.Tick, mb.host.Network.HeardAt
 	case pb.MsgAppResp, pb.MsgHeartbeatResp, pb.MsgVoteResp:
 		mb.roster.peers.repliedAt[m.GetFrom()] = mb.env.Tick
 	}
-	if m.GetType() == pb.MsgHeartbeat && mb.forgot(m) {
+	if m.GetType() == pb.MsgHeartbeat && mb.lostEntries(m) {
 		return
 	}
 	if m.GetType() == pb.MsgReadIndex {
@@ -105,10 +104,10 @@ func (mb *Member) step(m *pb.Message) {
 	mb.raft.step(m)
 }
 
-// forgot reports whether a master counts on entries that are missing here. A heartbeat's
+// lostEntries reports whether a master counts on entries that are missing here. A heartbeat's
 // commit index covers only what this replica confirmed. A replica that lost such entries
 // must not confirm or vote again.
-func (mb *Member) forgot(m *pb.Message) bool {
+func (mb *Member) lostEntries(m *pb.Message) bool {
 	return m.GetCommit() > mb.raft.log.Last && mb.env.Cfg.Forgot != nil &&
 		mb.env.Cfg.Forgot(mb.env.Group.First(), mb.roster.peers.node[m.GetFrom()], mb.raft.log.Last, m.GetCommit())
 }

@@ -30,7 +30,7 @@ func (mb *Member) ReadIndex(context []byte) {
 }
 
 // RowsLoaded reports whether the store has the rows of the newest snapshot.
-func (mb *Member) RowsLoaded() bool { return mb.host.Disk.Reached(mb.loadedAt) }
+func (mb *Member) RowsLoaded() bool { return mb.host.Disk.IsDone(mb.loadedAt) }
 
 // Announce reports the master to the node.
 func (mb *Member) Announce() { mb.raft.announce() }
@@ -38,7 +38,7 @@ func (mb *Member) Announce() { mb.raft.announce() }
 // HasMaster reports whether a master is known.
 func (mb *Member) HasMaster() bool { return mb.raft.lead != 0 }
 
-// MasterNode is the node of that master, or empty.
+// MasterNode is the node of the newest known master, or empty.
 func (mb *Member) MasterNode() string { return mb.NodeOf(mb.raft.lead) }
 
 // NodeOf is the node of a replica; empty if it is unknown.
@@ -49,10 +49,10 @@ func (mb *Member) HasSuccessor(suits func(node string) bool) bool {
 	return mb.transfers.successor(suits) != 0
 }
 
-// HandOn starts a transfer to a node that suits one of some kinds, and returns both. It returns
-// empty strings if there is none, or if it tried a moment ago.
-func (mb *Member) HandOn(kinds []string, suits func(node, kind string) bool) (node, kind string) {
-	return mb.transfers.handOn(kinds, suits)
+// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node
+// and kind. It returns empty strings if there is no such node, or if it tried a moment ago.
+func (mb *Member) TransferForKind(kinds []string, suits func(node, kind string) bool) (node, kind string) {
+	return mb.transfers.startForKind(kinds, suits)
 }
 
 // Transfer starts a transfer for balance, unless a snapshot is in progress: the next master would

@@ -29,7 +29,7 @@ type machine struct {
 	// leading is nil unless this replica is the master.
 	leading *leadership
 	// appliedTerm is the term of the newest entry applied since the replica was loaded;
-	// unsettled are the questions that wait for one of the leader's own term.
+	// unsettled are the ReadIndex requests that wait for one of the leader's own term.
 	appliedTerm uint64
 	unsettled   []func()
 }
@@ -44,9 +44,10 @@ type leadership struct {
 	changeAt, commitBefore uint64
 	progress               moveProgress
 	// moveAt is the tick from which a move may transfer the mastership again. moveTries counts those
-	// attempts, and handOnTries the ones for a newer program, so that each asks another slave.
-	moveAt                 uint64
-	moveTries, handOnTries int
+	// attempts, and kindTries the transfers for a missing kind, so that each attempt asks another
+	// slave.
+	moveAt               uint64
+	moveTries, kindTries int
 	// drainUntil is the tick that ends mode.Draining.
 	drainUntil uint64
 	following  following
@@ -86,6 +87,7 @@ func (ma *machine) start(log *raftlog.Log) (err error) {
 	return nil
 }
 
+// step passes a message to raft. Raft rejects stale and unknown messages; losing them is safe.
 func (ma *machine) step(m *pb.Message) {
 	if err := ma.Step(m); err != nil {
 		ma.env.Logger.Debug("raft rejected a message", "type", m.GetType().String(), "error", err)
@@ -104,7 +106,7 @@ func (ma *machine) onceSettled(ask func()) {
 	ask()
 }
 
-// settled runs the questions that waited.
+// settled makes the ReadIndex requests that waited.
 func (ma *machine) settled() {
 	waiting := ma.unsettled
 	ma.unsettled = nil

@@ -28,9 +28,9 @@ type Master interface {
 	RowsWritten(index uint64)
 	// Gathering reports whether the master will soon propose an entry.
 	Gathering() bool
-	// Pending counts the unanswered requests, which a transfer or a split waits for. ReturnTurns
-	// redirects those of busy actors.
+	// Pending counts the unanswered requests, which a transfer or a split waits for.
 	Pending() int
+	// ReturnTurns redirects the requests of busy actors.
 	ReturnTurns()
 	// ProposeSplit proposes the entry that starts new groups at some partitions.
 	ProposeSplit(starts []uint64) (index uint64, ok bool)
@@ -42,11 +42,13 @@ type Master interface {
 type Reader interface {
 	// Confirmed is the answer to a ReadIndex. It reports whether the Reader had asked.
 	Confirmed(context []byte, index uint64) bool
-	// Applied follows new entries, RowsRestored a step of a restore, RowsReplaced a snapshot, and
-	// Shrunk a split.
+	// Applied is called after entries are applied.
 	Applied()
+	// RowsRestored is called after a step of a restore.
 	RowsRestored()
+	// RowsReplaced is called after a snapshot is installed.
 	RowsReplaced()
+	// Shrunk is called after a split.
 	Shrunk()
 	// Now is the time of the group's partitions.
 	Now() int64
@@ -88,7 +90,8 @@ type Member struct {
 	loadedAt uint64
 }
 
-// New returns a member that knows the addresses of some peers. Until Load it only takes Note.
+// New returns a member that knows the addresses of some peers. Until Load has succeeded, messages
+// go to Note instead of Receive.
 func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.ReplicaAddress) *Member {
 	mb := &Member{env: env, state: state, host: host, roster: newRoster(env, state, host)}
 	ro, ra := &mb.roster, &mb.raft
@@ -146,11 +149,12 @@ func (mb *Member) Load(reader Reader, newMaster func(*mode.Mode) Master) error {
 // Loaded reports whether Load has succeeded.
 func (mb *Member) Loaded() bool { return mb.raft.RawNode != nil }
 
-// Muted reports whether the node may remove the replica. It then promises nothing and only takes Note,
-// until it is stopped or a table names it again. Work of raft and the store stays queued meanwhile.
+// Muted reports whether the node may remove the replica. It then promises nothing, and messages go
+// to Note instead of Receive, until it is stopped or a table names it again. Work of raft and the
+// store stays queued meanwhile.
 func (mb *Member) Muted() bool { return mb.removal.muted }
 
-// Master returns the master; nil unless this replica is it.
+// Master returns the master of the current term, or nil if this replica does not lead.
 func (mb *Member) Master() Master {
 	if mb.raft.leading == nil {
 		return nil
@@ -225,7 +229,7 @@ func (mb *Member) peerChanged(p *call.PeerChanged) {
 	}
 }
 
-// Maintain takes the steps that follow each piece of work: a write of rows, a transfer.
+// Maintain writes rows and advances a transfer, if either is due. It follows each call of Work.
 func (mb *Member) Maintain() {
 	if mb.state.KeepUp() {
 		mb.Flush()
@@ -234,13 +238,14 @@ func (mb *Member) Maintain() {
 	mb.transfers.advance()
 }
 
-// TicksArrived is called before the ticks up to one are handled.
+// TicksArrived is called when ticks arrive, before the first of them is handled.
 func (mb *Member) TicksArrived(t *call.Tick) { mb.election.ticksArrived(t) }
 
 // TickElection passes a tick to raft, and stands for election if that is due.
 func (mb *Member) TickElection() { mb.election.ticked() }
 
-// TickMove takes the master's next step toward the members that the table wants.
+// TickMove takes the master's next step toward the members that the table wants. Only a master may
+// call it.
 func (mb *Member) TickMove() { mb.moves.ticked() }
 
 // TickRemoval asks whether a replica that the table no longer names may be removed.
@@ -255,12 +260,12 @@ func (mb *Member) TickStorage() {
 	}
 }
 
-// Campaign makes a replica of a new group stand for election at each tick, until the group has a
+// BeginCampaign makes a replica of a new group stand for election at each tick, until the group has a
 // master. The other replicas may not exist yet.
-func (mb *Member) Campaign() { mb.election.campaigns = mb.env.Cfg.Limits.ElectionTicks }
+func (mb *Member) BeginCampaign() { mb.election.campaigns = mb.env.Cfg.Limits.ElectionTicks }
 
-// Stand makes the first attempt of such a campaign, if there is one.
-func (mb *Member) Stand() { mb.election.campaign() }
+// StandIfCampaigning makes an attempt at once, if BeginCampaign was called.
+func (mb *Member) StandIfCampaigning() { mb.election.campaign() }
 
 // Idle reports whether the member has nothing to do besides heartbeats.
 func (mb *Member) Idle() bool {
@@ -272,7 +277,7 @@ func (mb *Member) Idle() bool {
 	case mb.state.Waiting() > 0, mb.sender.busy(), mb.receiver.incoming != nil:
 		return false
 	case mb.raft.role == raft.StateLeader:
-		return mb.moves.possible() && mb.raft.leading.progress.step.kind == stepNone
+		return mb.moves.allowed() && mb.raft.leading.progress.step.kind == stepNone
 	}
 	return mb.env.Tick-mb.election.heardAt <= mb.host.Network.IdleTicks()+uint64(mb.env.Cfg.Limits.HeartbeatTicks)
 }

@@ -13,10 +13,10 @@ type groupState struct {
 	want []uint64
 	// node is where each replica lives.
 	node map[uint64]string
-	// live are the replicas that answered recently and can be reached; caught those of them
+	// live are the replicas that answered recently and can be reached; caught are those of them
 	// that have almost the whole log.
 	live, caught map[uint64]bool
-	// reached are the nodes that can be reached.
+	// reached reports whether a node can be reached.
 	reached func(node string) bool
 }
 
@@ -73,7 +73,7 @@ func (s *groupState) next() step {
 	if st, missing := s.nextMissing(); missing {
 		return st
 	}
-	st := s.ready()
+	st := s.promotions()
 	if st.kind == stepWait {
 		return st
 	}
@@ -85,15 +85,15 @@ func (s *groupState) next() step {
 	if len(st.add)+len(st.remove) == 0 {
 		return step{kind: stepNone}
 	}
-	if !most(s.want, func(id uint64) bool { return s.live[id] }) {
+	if !majorityOf(s.want, func(id uint64) bool { return s.live[id] }) {
 		return step{kind: stepWait, why: "most of the remaining replicas are away"}
 	}
 	st.kind = stepJoin
 	return st
 }
 
-// ready returns the learners that get a vote, once all of them have caught up.
-func (s *groupState) ready() (st step) {
+// promotions returns the learners that get a vote, once all of them have caught up.
+func (s *groupState) promotions() (st step) {
 	for _, id := range s.learners {
 		if !s.caught[id] {
 			return step{kind: stepWait, id: id, why: "a replica is being created"}
@@ -153,13 +153,13 @@ func (s *groupState) nextMissing() (st step, missing bool) {
 		st.id = id
 	}
 	if before != 0 {
-		return s.giveWay(before), true
+		return s.removePredecessor(before), true
 	}
 	return st, missing
 }
 
 // predecessor is the voter that must leave the node where a replica is to be added: a node
-// has one replica of a partition at a time. 0: there is none.
+// has one replica of a group at a time. It returns 0 if there is none.
 func (s *groupState) predecessor(id uint64) uint64 {
 	for _, other := range s.incoming {
 		if s.node[other] == s.node[id] && !slices.Contains(s.want, other) {
@@ -169,12 +169,12 @@ func (s *groupState) predecessor(id uint64) uint64 {
 	return 0
 }
 
-// giveWay removes a voter before its successor exists. Until that one has caught up, the
+// removePredecessor removes a voter before its successor exists. Until that one has caught up, the
 // group has one voter less. So all other voters must be available, and learners get their
 // votes first: in place of voters that are away and no longer wanted.
-func (s *groupState) giveWay(id uint64) step {
+func (s *groupState) removePredecessor(id uint64) step {
 	if len(s.learners) > 0 {
-		st := s.ready()
+		st := s.promotions()
 		if st.kind == stepWait {
 			return st
 		}

@@ -41,15 +41,16 @@ type moveProgress struct {
 	// witness is an entry that was appended after the configuration was applied here: a
 	// replica that has it knows the configuration. 0: there is none yet.
 	witness uint64
-	// step is the newest step, for reports.
+	// step is the newest step. A group with one is not idle.
 	step step
 }
 
-// caughtUpTicks is for how many ticks in a row a learner must have caught up.
+// caughtUpTicks is how many ticks in a row a learner must keep up before it gets a vote. A single
+// tick could be a lull in the writes.
 const caughtUpTicks = 2
 
-// possible reports whether the configuration may be changed now.
-func (mv *moves) possible() bool {
+// allowed reports whether the configuration may be changed now.
+func (mv *moves) allowed() bool {
 	l := mv.raft.leading
 	return l != nil && l.mode.Allows(mode.Reconfigure) && mv.state.Applied >= l.changeAt
 }
@@ -60,7 +61,7 @@ func (mv *moves) ticked() {
 		mv.raft.leading.progress.step = step{}
 		return
 	}
-	if !mv.possible() {
+	if !mv.allowed() {
 		return
 	}
 	s := mv.groupState()
@@ -69,9 +70,9 @@ func (mv *moves) ticked() {
 	mv.raft.leading.progress.step = st
 	switch st.kind {
 	case stepLearner:
-		mv.change("learner", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{single(pb.ConfChangeAddLearnerNode, st.id)}}, st.id)
+		mv.change("learner", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{singleChange(pb.ConfChangeAddLearnerNode, st.id)}}, st.id)
 	case stepRemove:
-		mv.change("dismiss", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{single(pb.ConfChangeRemoveNode, st.id)}})
+		mv.change("dismiss", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{singleChange(pb.ConfChangeRemoveNode, st.id)}})
 	case stepJoin:
 		mv.join(st)
 	case stepTransfer:
@@ -83,7 +84,6 @@ func (mv *moves) ticked() {
 
 // done reports whether the group is where the table wants it.
 func (mv *moves) done() bool {
-
 	cs := mv.roster.conf.state
 	want := mv.roster.destination()
 	if mv.roster.conf.isJoint() || len(cs.GetLearners()) > 0 || len(want) != len(cs.GetVoters()) {
@@ -99,8 +99,9 @@ func (mv *moves) done() bool {
 
 // groupState collects what decides the next step.
 func (mv *moves) groupState() *groupState {
+	cs := mv.roster.conf.state
 	s := &groupState{
-		self: mv.env.ID, incoming: mv.roster.conf.state.GetVoters(), outgoing: mv.roster.conf.state.GetVotersOutgoing(), learners: mv.roster.conf.state.GetLearners(),
+		self: mv.env.ID, incoming: cs.GetVoters(), outgoing: cs.GetVotersOutgoing(), learners: cs.GetLearners(),
 		node: mv.roster.peers.node, live: map[uint64]bool{}, caught: map[uint64]bool{},
 		reached: func(node string) bool { return !mv.roster.nodes.down[node] },
 	}
@@ -125,7 +126,7 @@ func (mv *moves) caughtUp(p *tracker.Progress) bool {
 	return p.State == tracker.StateReplicate && p.Match+mv.env.Cfg.Limits.PromoteLag >= mv.raft.leading.commitBefore
 }
 
-func single(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
+func singleChange(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
 	return &pb.ConfChangeSingle{Type: t.Enum(), NodeId: &id}
 }
 
@@ -133,10 +134,10 @@ func single(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
 func (mv *moves) join(st step) {
 	var adds, removes []*pb.ConfChangeSingle
 	for _, id := range st.add {
-		adds = append(adds, single(pb.ConfChangeAddNode, id))
+		adds = append(adds, singleChange(pb.ConfChangeAddNode, id))
 	}
 	for _, id := range st.remove {
-		removes = append(removes, single(pb.ConfChangeRemoveNode, id))
+		removes = append(removes, singleChange(pb.ConfChangeRemoveNode, id))
 	}
 	if mv.env.Planted("single-step-change") {
 		for _, c := range slices.Concat(adds, removes) {
@@ -158,9 +159,9 @@ func (mv *moves) change(name string, cc *pb.ConfChangeV2, added ...uint64) {
 	b, err := proto.Marshal(context)
 	shared.Invariant(err == nil, "marshal the context of a change: %v", err)
 	cc.Context = b
-	term := mv.env.Term
-	mv.raft.advance() // lastIndex is exact only when raft has nothing pending
-	if mv.raft.leading == nil || mv.raft.leading.term != term {
+	l := mv.raft.leading
+	mv.raft.advance() // log.Last is exact only when raft has nothing pending
+	if l == nil || mv.raft.leading != l {
 		return
 	}
 	mv.env.At("replica.before-" + name)
@@ -168,8 +169,8 @@ func (mv *moves) change(name string, cc *pb.ConfChangeV2, added ...uint64) {
 		mv.env.Logger.Info("raft dropped a configuration change; retrying", "change", name, "error", err)
 		return
 	}
-	mv.raft.leading.changeAt = mv.raft.log.Last + 1
-	mv.env.Observe(shared.EventMove, mv.raft.leading.changeAt, "", name)
+	l.changeAt = mv.raft.log.Last + 1
+	mv.env.Observe(shared.EventMove, l.changeAt, "", name)
 	mv.raft.advance()
 	mv.env.At("replica.after-" + name)
 }
@@ -177,21 +178,22 @@ func (mv *moves) change(name string, cc *pb.ConfChangeV2, added ...uint64) {
 // transfer moves the mastership to one of the candidates. They must know that they have a
 // vote, or they would not stand for election.
 func (mv *moves) transfer(candidates []uint64) {
-	if mv.env.Tick < mv.raft.leading.moveAt {
+	l := mv.raft.leading
+	if mv.env.Tick < l.moveAt {
 		return
 	}
-	if mv.raft.leading.progress.witness == 0 {
+	if l.progress.witness == 0 {
 		mv.addWitness()
 		return
 	}
 	progress := mv.raft.Status().Progress
 	for range candidates {
-		id := candidates[mv.raft.leading.moveTries%len(candidates)]
-		mv.raft.leading.moveTries++
-		if progress[id].Match < mv.raft.leading.progress.witness {
+		id := candidates[l.moveTries%len(candidates)]
+		l.moveTries++
+		if progress[id].Match < l.progress.witness {
 			continue
 		}
-		mv.raft.leading.moveAt = mv.env.Tick + mv.env.Cfg.Limits.TransferPauseTicks
+		l.moveAt = mv.env.Tick + mv.env.Cfg.Limits.TransferPauseTicks
 		mv.env.At("replica.before-transfer")
 		if mv.transfers.start(id); mv.transfers.current != nil {
 			mv.env.Observe(shared.EventMove, mv.raft.log.Last, "", "transfer")
@@ -204,30 +206,28 @@ func (mv *moves) transfer(candidates []uint64) {
 // addWitness appends an empty entry, unless another one was appended since the
 // configuration was applied.
 func (mv *moves) addWitness() {
-	if mv.raft.leading.progress.witness != 0 || mv.transfers.current != nil {
+	l := mv.raft.leading
+	if l.progress.witness != 0 || mv.transfers.current != nil {
 		return
 	}
-	term := mv.env.Term
-	mv.raft.advance()
-	if mv.raft.leading == nil || mv.raft.leading.term != term {
+	if mv.raft.advance(); mv.raft.leading != l {
 		return
 	}
 	if err := mv.raft.Propose(nil); err != nil {
 		return // retried
 	}
-	mv.raft.leading.progress.witness = mv.raft.log.Last + 1
+	l.progress.witness = mv.raft.log.Last + 1
 	mv.raft.advance()
 }
 
-// known reports whether a majority of the voters has the applied configuration. Any group
+// majorityKnows reports whether a majority of the voters has the applied configuration. Any group
 // of voters that could elect a master then has one that will not return to an earlier
 // configuration, where votes would be missing.
-func (mv *moves) known() bool {
-
+func (mv *moves) majorityKnows() bool {
 	if mv.raft.leading.progress.witness == 0 {
 		return false
 	}
 	progress := mv.raft.Status().Progress
 	has := func(id uint64) bool { return progress[id].Match >= mv.raft.leading.progress.witness }
-	return most(mv.roster.conf.state.GetVoters(), has) && most(mv.roster.conf.state.GetVotersOutgoing(), has)
+	return majorityOf(mv.roster.conf.state.GetVoters(), has) && majorityOf(mv.roster.conf.state.GetVotersOutgoing(), has)
 }

@@ -82,6 +82,15 @@ func (mb *Member) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 	}
 }
 
+// beginTerm starts the master of the current term.
+func (mb *Member) beginTerm() {
+	mb.env.At("replica.elected")
+	l := &leadership{term: mb.env.Term, mode: mode.New(mb.roster.reachesMajority)}
+	l.mode.Set(mode.Leaving, mb.transfers.leaving)
+	l.master = mb.newMaster(l.mode)
+	mb.raft.leading, mb.election.standAt = l, 0
+}
+
 // send sends a message to the replica it is for.
 func (mb *Member) send(m *pb.Message) {
 	node, known := mb.roster.peers.node[m.GetTo()]
@@ -94,7 +103,7 @@ func (mb *Member) send(m *pb.Message) {
 			mb.Flush()
 		}
 		return
-	case m.GetType() == pb.MsgApp && (mb.roster.spares(m.GetTo()) || !mb.mayKnow(m)):
+	case m.GetType() == pb.MsgApp && (mb.roster.skipsForSpace(m.GetTo()) || !mb.trimForLearner(m)):
 		return
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next
@@ -105,6 +114,15 @@ func (mb *Member) send(m *pb.Message) {
 		mb.roster.peers.sentEmpty[m.GetTo()] = mb.env.Tick
 	}
 	mb.host.Network.Send(mb.env.Group, node, m)
+}
+
+// commitTicks is the interval of appends that carry only the commit index. They are rare while
+// turns wait for a round, because that round's entry will carry the index.
+func (mb *Member) commitTicks() uint64 {
+	if l := mb.raft.leading; l != nil && l.master.Gathering() {
+		return uint64(mb.env.Cfg.Limits.ElectionTicks)
+	}
+	return 1
 }
 
 // append writes entries, votes and snapshots, and records what to deliver when they are
@@ -129,7 +147,7 @@ func (mb *Member) append(m *pb.Message) {
 		done.entries = mb.raft.log.Last
 	}
 	if m.Term != nil {
-		ops = mb.committedChange(ops, m.GetCommit())
+		ops = mb.persistCommittedChange(ops, m.GetCommit())
 	}
 	mb.env.At("replica.append")
 	if mb.env.Planted("send-before-persist") {
@@ -211,22 +229,4 @@ func localOnly(ms []*pb.Message, self uint64) []*pb.Message {
 		}
 	}
 	return local
-}
-
-// beginTerm starts the master of the current term.
-func (mb *Member) beginTerm() {
-	mb.env.At("replica.elected")
-	l := &leadership{term: mb.env.Term, mode: mode.New(mb.roster.majority)}
-	l.mode.Set(mode.Leaving, mb.transfers.leaving)
-	l.master = mb.newMaster(l.mode)
-	mb.raft.leading, mb.election.standAt = l, 0
-}
-
-// commitTicks is the interval of appends that carry only the commit index. They are rare while
-// turns wait for a round, which will carry it.
-func (mb *Member) commitTicks() uint64 {
-	if l := mb.raft.leading; l != nil && l.master.Gathering() {
-		return uint64(mb.env.Cfg.Limits.ElectionTicks)
-	}
-	return 1
 }

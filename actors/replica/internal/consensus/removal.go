@@ -19,12 +19,12 @@ type Removable struct {
 	Partition, ReplicaID uint64
 }
 
+// removal finds out whether this replica may be removed.
+//
 // A replica that the table no longer names may still be needed: its group may still be
 // moving and count its vote. Only the group's master knows. So the replica asks, and is
-// removed when a master answers that no configuration has it, none that is in progress, and
-// that a majority knows this.
-
-// removal finds out whether this replica may be removed.
+// removed when a master answers that neither the current configuration nor a pending change
+// includes it, and that a majority knows this.
 type removal struct {
 	env       *shared.Env
 	state     *apply.State
@@ -44,8 +44,7 @@ func (rm *removal) due() bool {
 
 // ticked asks every Limits.CheckTicks whether this replica may be removed.
 func (rm *removal) ticked() {
-	every := rm.env.Cfg.Limits.CheckTicks
-	if !rm.due() || !rm.env.Every(every) {
+	if !rm.due() || !rm.env.Every(rm.env.Cfg.Limits.CheckTicks) {
 		return
 	}
 	if rm.muted || rm.env.Planted("remove-unasked") {
@@ -77,7 +76,7 @@ func (rm *removal) announce() {
 	rm.env.At("replica.mayGo")
 }
 
-// answered handles a master's answer. One of an earlier term does not cover what this
+// answered handles a master's answer. An answer from an earlier term does not cover what this
 // replica did since.
 func (rm *removal) answered(m *messages.ReplicaGone) {
 	if m.GetReplicaId() == rm.env.ID && rm.due() && rm.raft.leading == nil && m.GetTerm() >= rm.env.Term {
@@ -91,7 +90,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 	if rm.roster.placement.assignment == nil || rm.roster.placement.epoch < rm.roster.conf.epoch {
 		return
 	}
-	if rm.roster.placement.wanted(id) || slices.Contains(members(rm.roster.conf.state), id) || !rm.moves.possible() {
+	if rm.roster.placement.wanted(id) || slices.Contains(members(rm.roster.conf.state), id) || !rm.moves.allowed() {
 		return
 	}
 	if c.GetTableEpoch() > rm.roster.placement.epoch && !rm.env.Planted("gone-by-old-table") {
@@ -101,7 +100,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 		rm.catchUpWith(c)
 		return
 	}
-	if !rm.moves.known() {
+	if !rm.moves.majorityKnows() {
 		rm.moves.addWitness()
 		return
 	}

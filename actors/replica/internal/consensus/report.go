@@ -42,7 +42,8 @@ func (mb *Member) size() uint64 {
 // reportMembers adds what a master knows about its group to a report.
 func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 	sorted := func(ids []uint64) []uint64 { return slices.Sorted(slices.Values(ids)) }
-	rep.Voters, rep.Outgoing, rep.Learners = sorted(mb.roster.conf.state.GetVoters()), sorted(mb.roster.conf.state.GetVotersOutgoing()), sorted(mb.roster.conf.state.GetLearners())
+	cs := mb.roster.conf.state
+	rep.Voters, rep.Outgoing, rep.Learners = sorted(cs.GetVoters()), sorted(cs.GetVotersOutgoing()), sorted(cs.GetLearners())
 	rep.TableEpoch = mb.roster.placement.epoch
 	rep.Recovered = mb.roster.conf.epoch > mb.roster.placement.epoch && len(mb.roster.conf.voters()) == 1
 	progress := mb.raft.Status().Progress
@@ -51,7 +52,7 @@ func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 		if id == mb.env.ID || mb.roster.active(id) && p.Match+mb.env.Cfg.Limits.PromoteLag >= mb.raft.log.Last {
 			rep.CaughtUp = append(rep.CaughtUp, id)
 		}
-		if id == mb.env.ID || mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.Cfg.Limits.PromoteLag >= mb.followed() {
+		if id == mb.env.ID || mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.Cfg.Limits.PromoteLag >= mb.expectedIndex() {
 			rep.Current = append(rep.Current, id)
 		}
 	}
@@ -61,9 +62,15 @@ func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 	}
 }
 
-// followed is the index that every voter should have by now: what was committed at least an
+// following tracks the entry that slaves are measured by. due is that entry now. next was committed
+// at the tick at, and becomes due an election timeout later.
+type following struct {
+	at, due, next uint64
+}
+
+// expectedIndex is the index that every voter should have by now: what was committed at least an
 // election timeout ago. Right after the election it is the whole log.
-func (mb *Member) followed() uint64 {
+func (mb *Member) expectedIndex() uint64 {
 	f := &mb.raft.leading.following
 	if f.at == 0 {
 		*f = following{at: mb.env.Tick, due: mb.raft.log.Last, next: mb.raft.log.Last}
@@ -72,12 +79,6 @@ func (mb *Member) followed() uint64 {
 		*f = following{at: mb.env.Tick, due: f.next, next: mb.raft.BasicStatus().GetCommit()}
 	}
 	return f.due
-}
-
-// following is the entry that slaves are measured by: due is the current one, next that of
-// the next period, which was committed at the tick at.
-type following struct {
-	at, due, next uint64
 }
 
 // learnerProgress reports the progress of a new replica.

@@ -17,14 +17,13 @@ import (
 // roster is what a replica knows about the members of its group and their nodes.
 //
 // Raft's configuration, as far as it is applied here, decides which replicas belong to a
-// group. The table only says where the group should move, and a message's
-// sender proves nothing.
+// group. The table only says where the group should move, and a message's sender proves nothing.
 //
-// A replica never moves: its id is given once, to one node. So its address may be learned
-// from any source — the row that created this replica, the table, the change that added the
-// replica, the applied row, a snapshot, or a message — and is never wrong. A new member
-// needs that: its master sends to it before it has any configuration. So does a slave that
-// lags: an unknown member may ask for its vote.
+// A replica never moves: its ID is given once, to one node. So its address may be learned from any
+// source — the row that created this replica, the table, the change that added the replica, the
+// applied row, a snapshot, or a message — and is never wrong. A new member needs that: its master
+// sends to it before it has any configuration. So does a slave that lags: an unknown member may ask
+// for its vote.
 type roster struct {
 	env       *shared.Env
 	state     *apply.State
@@ -44,7 +43,7 @@ func newRoster(env *shared.Env, state *apply.State, host *Host) roster {
 	}
 }
 
-// peers is what a replica knows about the others of its group, by replica id.
+// peers is what a replica knows about the others of its group, by replica ID.
 type peers struct {
 	node map[uint64]string
 	// repliedAt is the tick of the newest answer. Raft's own mark is reset at each check
@@ -66,8 +65,8 @@ type configuration struct {
 	state *pb.ConfState
 	// epoch is that of the table which the configuration follows.
 	epoch uint64
-	// changes are the entries in the log that change the configuration and are not known
-	// to be committed by what is written.
+	// changes are the entries in the log that change the configuration and that the stored commit
+	// index does not cover yet.
 	changes []uint64
 }
 
@@ -93,12 +92,6 @@ func (p *peers) learnAll(addresses []*messages.ReplicaAddress) {
 	}
 }
 
-// unreachable reports whether the links do not reach a replica's node.
-func (ro *roster) unreachable(id uint64) bool {
-	node := ro.peers.node[id]
-	return node == "" || ro.nodes.down[node]
-}
-
 func (n *nodeStates) linkChanged(p *call.PeerChanged) {
 	delete(n.stopping, p.Node)
 	if p.Up {
@@ -106,13 +99,6 @@ func (n *nodeStates) linkChanged(p *call.PeerChanged) {
 	} else {
 		n.down[p.Node] = true
 	}
-}
-
-// active reports whether another replica answered recently and its node can be reached. An
-// idle node answers less often.
-func (ro *roster) active(id uint64) bool {
-	at, ever := ro.peers.repliedAt[id]
-	return ever && ro.env.Tick-at < uint64(ro.env.Cfg.Limits.ElectionTicks)+ro.host.Network.IdleTicks() && !ro.unreachable(id)
 }
 
 // members are all replicas of a configuration, sorted.
@@ -135,17 +121,58 @@ func (c *configuration) isVoter(id uint64) bool { return slices.Contains(c.voter
 // to everything.
 func (c *configuration) isJoint() bool { return len(c.state.GetVotersOutgoing()) > 0 }
 
-// majority reports whether the links reach a majority of the voters, of both halves if
-// there are two. The links notice a failure sooner than raft. A master without a majority
-// takes no requests, so that callers learn at once that theirs did not run.
-func (ro *roster) majority() bool {
-	reached := func(id uint64) bool { return id == ro.env.ID || !ro.unreachable(id) }
-	return most(ro.conf.state.GetVoters(), reached) && most(ro.conf.state.GetVotersOutgoing(), reached)
+// noteChanges tracks the changes of the configuration that are in the log and not yet
+// committed according to the store.
+func (c *configuration) noteChanges(entries []*pb.Entry) {
+	first := entries[0].GetIndex()
+	c.changes = slices.DeleteFunc(c.changes, func(index uint64) bool { return index >= first })
+	for _, e := range entries {
+		if t := e.GetType(); t == pb.EntryConfChange || t == pb.EntryConfChangeV2 {
+			c.changes = append(c.changes, e.GetIndex())
+		}
+	}
 }
 
-// most reports whether holds is true for a majority of one half of a configuration. An
+// wanted reports whether the table names a replica.
+func (p *placement) wanted(id uint64) bool { return Wanted(p.assignment, id) }
+
+// Wanted reports whether an assignment names a replica, as a current or as a future one. A
+// replica that is to be replaced on its own node does not count: a node has one at a time.
+func Wanted(a *messages.Assignment, id uint64) bool {
+	is := func(a *messages.ReplicaAddress) bool { return a.GetReplicaId() == id }
+	if slices.ContainsFunc(a.GetTarget(), is) {
+		return true
+	}
+	i := slices.IndexFunc(a.GetReplicas(), is)
+	return i >= 0 && !slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool {
+		return t.GetNodeId() == a.GetReplicas()[i].GetNodeId()
+	})
+}
+
+// unreachable reports whether the links do not reach a replica's node.
+func (ro *roster) unreachable(id uint64) bool {
+	node := ro.peers.node[id]
+	return node == "" || ro.nodes.down[node]
+}
+
+// active reports whether another replica answered recently and its node can be reached. An
+// idle node answers less often.
+func (ro *roster) active(id uint64) bool {
+	at, ever := ro.peers.repliedAt[id]
+	return ever && ro.env.Tick-at < uint64(ro.env.Cfg.Limits.ElectionTicks)+ro.host.Network.IdleTicks() && !ro.unreachable(id)
+}
+
+// reachesMajority reports whether the links reach a majority of the voters, of both halves if
+// there are two. The links notice a failure sooner than raft. A master without a majority
+// takes no requests, so that callers learn at once that theirs did not run.
+func (ro *roster) reachesMajority() bool {
+	reached := func(id uint64) bool { return id == ro.env.ID || !ro.unreachable(id) }
+	return majorityOf(ro.conf.state.GetVoters(), reached) && majorityOf(ro.conf.state.GetVotersOutgoing(), reached)
+}
+
+// majorityOf reports whether holds is true for a majority of one half of a configuration. An
 // empty half always agrees.
-func most(half []uint64, holds func(id uint64) bool) bool {
+func majorityOf(half []uint64, holds func(id uint64) bool) bool {
 	n := 0
 	for _, id := range half {
 		if holds(id) {
@@ -174,8 +201,8 @@ func (ro *roster) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
 	ro.peers.learnAll(a.GetPeers())
 }
 
-// tableChanged takes the newest table, which says where the group should be. It reports whether
-// the table was news.
+// tableChanged takes the newest table, which says where the group should be. It reports whether the
+// table is newer than the last one.
 func (ro *roster) tableChanged(t *messages.Table) bool {
 	a := ring.AssignmentOf(t, ro.env.Group.First())
 	if a == nil || a.GetShared() || t.GetEpoch() <= ro.placement.epoch {
@@ -194,9 +221,6 @@ func (ro *roster) tableChanged(t *messages.Table) bool {
 	return true
 }
 
-// wanted reports whether the table names a replica.
-func (p *placement) wanted(id uint64) bool { return Wanted(p.assignment, id) }
-
 // destination is where the table wants the replicas, the preferred master first. A single
 // replica cannot be replaced on its own node. If a move was canceled too late and left the
 // group in that state, it first moves back.
@@ -211,31 +235,6 @@ func (ro *roster) destination() []*messages.ReplicaAddress {
 		return before
 	}
 	return target
-}
-
-// noteChanges tracks the changes of the configuration that are in the log and not yet
-// committed according to the store.
-func (c *configuration) noteChanges(entries []*pb.Entry) {
-	first := entries[0].GetIndex()
-	c.changes = slices.DeleteFunc(c.changes, func(index uint64) bool { return index >= first })
-	for _, e := range entries {
-		if t := e.GetType(); t == pb.EntryConfChange || t == pb.EntryConfChangeV2 {
-			c.changes = append(c.changes, e.GetIndex())
-		}
-	}
-}
-
-// Wanted reports whether an assignment names a replica, as a current or as a future one. A
-// replica that is to be replaced on its own node does not count: a node has one at a time.
-func Wanted(a *messages.Assignment, id uint64) bool {
-	is := func(a *messages.ReplicaAddress) bool { return a.GetReplicaId() == id }
-	if slices.ContainsFunc(a.GetTarget(), is) {
-		return true
-	}
-	i := slices.IndexFunc(a.GetReplicas(), is)
-	return i >= 0 && !slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool {
-		return t.GetNodeId() == a.GetReplicas()[i].GetNodeId()
-	})
 }
 
 // splitDue reports whether the table has fewer partitions in this group than its log.

@@ -53,20 +53,6 @@ func (mb *Member) rowsWritten(index uint64) {
 // logSharesMax limits how many partitions of a group add their Limits.LogBytesMax to its log.
 const logSharesMax = 16
 
-// memberLacks reports whether another replica may lack an entry. A slave knows only which
-// nodes are unreachable; it may be the master when they return.
-func (mb *Member) memberLacks(index uint64) bool {
-	if mb.raft.role != raft.StateLeader {
-		return slices.ContainsFunc(mb.roster.conf.voters(), mb.roster.unreachable)
-	}
-	for id, p := range mb.raft.Status().Progress {
-		if id != mb.env.ID && p.Match < index {
-			return true
-		}
-	}
-	return false
-}
-
 // historyShare of Limits.LogBytes stays on disk for each partition after the first, so that the history
 // of an actor in a shared log reaches about as far back as in a log of its own.
 const historyShare = 8
@@ -84,11 +70,25 @@ func (mb *Member) cutLog() {
 		keep = max(keep, min(partitions, logSharesMax)*limits.LogBytesMax)
 	}
 	// Any replica may be the master when a learner needs the entries after its snapshot.
-	if mb.sender.need(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
+	if mb.sender.needs(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
 	ops, deleted := mb.raft.log.Cut(cut, keep)
 	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted), "a log was cut that a slave still needed")
 	mb.host.Disk.Add(ops, false, nil)
 	mb.env.At("replica.logCut")
+}
+
+// memberLacks reports whether another replica may lack an entry. A slave knows only which
+// nodes are unreachable; it may be the master when they return.
+func (mb *Member) memberLacks(index uint64) bool {
+	if mb.raft.role != raft.StateLeader {
+		return slices.ContainsFunc(mb.roster.conf.voters(), mb.roster.unreachable)
+	}
+	for id, p := range mb.raft.Status().Progress {
+		if id != mb.env.ID && p.Match < index {
+			return true
+		}
+	}
+	return false
 }

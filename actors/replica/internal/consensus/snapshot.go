@@ -13,13 +13,13 @@ import (
 // A snapshot brings a slave that lags too far behind the log up to date. Neither side holds
 // it in memory.
 //
-// The master reads the rows of the partition from an unchanging view of its store and sends
-// them in pieces: a few at a time, within its node's rate. The slave writes each piece into
-// the next generation of rows (see package rows) and acknowledges it once it is written. Most
-// pieces of a large snapshot go through a rows.Bulk, so that they do not delay other writes.
-// The last piece carries raft's message. If raft accepts it, one synced write makes the new
-// generation live and drops the old one together with the log. A crash before that leaves
-// the old state complete, and rows in the next generation that the next start removes.
+// The master reads the rows of the group from an unchanging view of its store and sends them in
+// pieces: a few at a time, within its node's rate. The slave writes each piece into the next
+// generation of rows (see package rows) and acknowledges it once it is written. Most pieces of a
+// large snapshot go through a rows.Bulk, so that they do not delay other writes. The last piece
+// carries raft's message. If raft accepts it, one synced write makes the new generation live and
+// drops the old one together with the log. A crash before that leaves the old state complete, and
+// rows in the next generation that the next start removes.
 //
 // A lost piece is sent again with all pieces after it: they are taken in order. A stream
 // survives broken links and restarts of the slave: its progress is written after its rows,
@@ -34,14 +34,14 @@ import (
 // what may still be sent in this tick.
 type streams struct {
 	sending, receiving int
-	// left is how many bytes may still be sent in the tick refilled; negative if it was
-	// exceeded.
+	// left is how many bytes may still be sent in the tick refilled. It is negative after a piece
+	// exceeded the budget.
 	left     int
 	refilled uint64
 }
 
-// attempt orders the snapshots to a replica: a term has one master, which counts. So a late
-// piece never passes for a new one.
+// attempt orders the snapshots to a replica: a term has one master, and that master numbers its
+// attempts. So a late piece is never mistaken for a new one.
 type attempt struct{ term, number uint64 }
 
 func (a attempt) before(b attempt) bool {
@@ -93,7 +93,7 @@ func (mb *Member) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	mb.state.Reset(base)
 	mb.roster.configureFrom(base, meta.GetConfState())
 	mb.roster.conf.changes = nil
-	mb.configured()
+	mb.forgetFormerMembers()
 	in.installed = true
 	mb.env.Observe(shared.EventSnapshot, meta.GetIndex(), "", "")
 	mb.env.At("replica.snapshotInstall")

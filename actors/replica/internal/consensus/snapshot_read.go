@@ -20,7 +20,7 @@ type pieceReader struct {
 	// ahead has the pieces from the number first on.
 	ahead []pieceRows
 	first uint64
-	// busy: the background is using the view. closed: it is no longer needed.
+	// busy is set while the background uses the view, and closed once the view is no longer needed.
 	busy, closed bool
 }
 
@@ -36,7 +36,7 @@ type pieceRows struct {
 // piecesRead tells a replica that its snapshots can continue.
 type piecesRead struct{}
 
-// piecesAhead is how many pieces are read ahead.
+// piecesAhead is how many pieces are read ahead: half of the default Limits.SnapshotWindow.
 const piecesAhead = 4
 
 func newPieceReader(env *shared.Env, disk *pass.Disk, view rows.Snapshot, applied *messages.AppliedRow) *pieceReader {

@@ -39,15 +39,15 @@ type incoming struct {
 	lastKey []byte
 	// bulk has the newest pieces, which a restart loses; nil: there are none.
 	bulk rows.Bulk
-	// parked: no piece arrived for a while, or none since a restart. It waits for its
-	// master and does not count toward the limit of the node.
+	// parked is set if no piece arrived for a while, or none since a restart. The snapshot then
+	// waits for its master and does not count toward the limit of the node.
 	parked bool
 	asked  uint64 // tick in which the master was asked to resume
-	// applied is the applied row of the snapshot, once all pieces are here; installed: raft
-	// accepted it.
+	// applied is the applied row of the snapshot, once all pieces are here. installed is set if
+	// raft accepted it.
 	applied   *messages.AppliedRow
 	installed bool
-	// dropped: the stream ended before raft got it.
+	// dropped is set if the stream ended before raft got it.
 	dropped bool
 }
 
@@ -67,7 +67,7 @@ func (sn *snapshotReceiver) receive(c *messages.SnapshotChunk) *pb.Message {
 		sn.host.streams.receiving++
 	}
 	if c.GetNumber() != in.next {
-		sn.otherChunk(c, in)
+		sn.answerOutOfOrder(c, in)
 		return nil
 	}
 	m, err := in.take(c, sn.env.ID)
@@ -82,10 +82,10 @@ func (sn *snapshotReceiver) receive(c *messages.SnapshotChunk) *pb.Message {
 	return m
 }
 
-// otherChunk answers a piece that is not the next one. For an earlier piece, the answer may
+// answerOutOfOrder answers a piece that is not the next one. For an earlier piece, the answer may
 // have been lost. A later piece means that some are missing here: lost with a link, or with
 // writes before a restart that had not reached the disk.
-func (sn *snapshotReceiver) otherChunk(c *messages.SnapshotChunk, in *incoming) {
+func (sn *snapshotReceiver) answerOutOfOrder(c *messages.SnapshotChunk, in *incoming) {
 	switch {
 	case c.GetNumber() < in.written:
 		sn.acknowledge(c, in.written-1, false)
@@ -109,8 +109,9 @@ func (sn *snapshotReceiver) beginIncoming(c *messages.SnapshotChunk) bool {
 	}
 	sn.host.streams.receiving++
 	if sn.newest != (attempt{}) {
-		// Never mix in the remains of another stream. Before the first one, sweep has removed
-		// them; a needless deletion would keep the store from placing bulks in its last level.
+		// Never mix in the remains of another stream. Before the first one, removeLeftovers has
+		// removed them; a needless deletion would keep the store from placing bulks in its last
+		// level.
 		sn.host.Disk.Add(sn.clearStaging(), false, nil)
 	}
 	sn.newest = attemptOf(c)
@@ -184,6 +185,20 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 	return m, nil
 }
 
+// completed ends a stream whose message raft has handled.
+func (sn *snapshotReceiver) completed(in *incoming) {
+	if in.dropped {
+		return // raft had the entries, and one of them was a split
+	}
+	sn.incoming = nil
+	sn.host.streams.receiving--
+	if !in.installed {
+		sn.env.Reached("a received snapshot was not needed")
+		// Raft has all of it already, or follows another master.
+		sn.host.Disk.Add(sn.clearStaging(), false, nil)
+	}
+}
+
 // dropIncoming ends a stream before raft gets it.
 func (sn *snapshotReceiver) dropIncoming() {
 	in := sn.incoming
@@ -229,11 +244,11 @@ func (sn *snapshotReceiver) resumeIncoming() error {
 			return nil
 		}
 	}
-	return sn.sweep(found)
+	return sn.removeLeftovers(found)
 }
 
-// sweep removes the remains of a snapshot that was never installed.
-func (sn *snapshotReceiver) sweep(left bool) error {
+// removeLeftovers removes the remains of a snapshot that was never installed.
+func (sn *snapshotReceiver) removeLeftovers(left bool) error {
 	from, to := sn.state.Span(sn.state.Staging())
 	err := sn.env.Cfg.Store.Scan(from, to, func([]byte, []byte) error {
 		left = true
@@ -247,20 +262,6 @@ func (sn *snapshotReceiver) sweep(left bool) error {
 		return fmt.Errorf("group %d: look for rows of an unfinished snapshot: %w", sn.env.Group, err)
 	}
 	return nil
-}
-
-// completed ends a stream whose message raft has handled.
-func (sn *snapshotReceiver) completed(in *incoming) {
-	if in.dropped {
-		return // raft had the entries, and one of them was a split
-	}
-	sn.incoming = nil
-	sn.host.streams.receiving--
-	if !in.installed {
-		sn.env.Reached("a received snapshot was not needed")
-		// Raft has all of it already, or follows another master.
-		sn.host.Disk.Add(sn.clearStaging(), false, nil)
-	}
 }
 
 // stop frees what a stream holds on the node. Its rows stay, so that a restart can continue it.

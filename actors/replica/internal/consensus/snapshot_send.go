@@ -30,16 +30,6 @@ type snapshotSender struct {
 	attempts uint64
 }
 
-// busy reports whether a slave is getting a snapshot, or catching up after one.
-func (sn *snapshotSender) busy() bool { return len(sn.outgoing)+len(sn.trailing) > 0 }
-
-func (sn *snapshotSender) stop() {
-	for _, id := range sortedKeys(sn.outgoing) {
-		sn.dropOutgoing(id)
-	}
-	clear(sn.trailing)
-}
-
 // outgoing is a snapshot on its way to a slave.
 type outgoing struct {
 	to      uint64
@@ -47,8 +37,8 @@ type outgoing struct {
 	message *pb.Message
 	applied *messages.AppliedRow
 	attempt uint64
-	// marks are where each piece starts that was read, and where the next one does: about
-	// 60 bytes each, so that a slave whose store lost some can get them again.
+	// marks has the start of each piece that was read, and of the next one, so that a slave whose
+	// store lost some pieces can get them again. A mark takes about 60 bytes.
 	marks []mark
 	acked uint64 // number of acknowledged pieces
 	next  uint64 // number of the piece that is sent next
@@ -59,7 +49,8 @@ type outgoing struct {
 	sent    uint64 // tick of the last piece
 	spent   int    // bytes sent within the tick sent
 	bytes   uint64 // sent, for reports; repeated pieces count again
-	// away: the link to the slave is broken. The stream waits for it, and others may run.
+	// away is set while the link to the slave is broken. The stream waits for it, and others may
+	// run.
 	away bool
 }
 
@@ -76,20 +67,29 @@ func (o *outgoing) index() uint64 { return o.message.GetSnapshot().GetMetadata()
 // read is the number of pieces that were read.
 func (o *outgoing) read() uint64 { return uint64(len(o.marks)) - 1 }
 
-// done says that the last piece was sent.
+// done reports whether the last piece was sent.
 func (o *outgoing) done() bool { return o.pieces > 0 && o.next == o.pieces }
 
 // rewind returns to the newest acknowledged piece.
 func (o *outgoing) rewind() { o.next = o.acked }
 
+// trailing is a slave that got a snapshot and now catches up with what was written in the
+// meantime. The log is kept for it: otherwise a busy group would cut those entries off, and the
+// slave would need snapshot after snapshot.
+type trailing struct {
+	match   uint64 // what it has
+	until   uint64 // it has caught up when it has this
+	touched uint64 // tick of the last progress
+}
+
 // start begins to send what raft wants to send as one message. The index, term and
-// configuration are those of the rows as they are read. needsRows: the slave is not a member in
-// those rows, so newer ones must be written first.
+// configuration are those of the rows as they are read. needsRows reports that the slave is not a
+// member in those rows, so newer ones must be written first.
 func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return false // already in progress
 	}
-	if sn.roster.unreachable(m.GetTo()) || sn.roster.spares(m.GetTo()) || sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
+	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) || sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
 		sn.env.Reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
@@ -190,7 +190,7 @@ func (sn *snapshotSender) sendPieces(o *outgoing) {
 		o.spent = 0
 	}
 	for range piecesAtOnce {
-		if o.away || o.done() || sn.roster.spares(o.to) || o.next >= o.acked+window || !sn.maySpend(o) {
+		if o.away || o.done() || sn.roster.skipsForSpace(o.to) || o.next >= o.acked+window || !sn.maySpend(o) {
 			return
 		}
 		read, ready := o.reader.take(o.next, o.marks[o.next].from)
@@ -224,7 +224,7 @@ func (sn *snapshotSender) sendAll() {
 // some of its rate left, and the snapshot some of its share. A piece may exceed both; the
 // excess counts for the next ticks.
 func (sn *snapshotSender) maySpend(o *outgoing) bool {
-	s, limits := &sn.host.streams, sn.env.Cfg.Limits
+	s, limits := &sn.host.streams, &sn.env.Cfg.Limits
 	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
 	if s.refilled < sn.env.Tick {
 		s.refilled = sn.env.Tick
@@ -298,17 +298,8 @@ func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 	sn.sendPieces(o)
 }
 
-// trailing is a slave that got a snapshot and now catches up with what was written in the
-// meantime. The log is kept for it: otherwise a busy partition would cut it off, and it
-// would need snapshot after snapshot.
-type trailing struct {
-	match   uint64 // what it has
-	until   uint64 // it has caught up when it has this
-	touched uint64 // tick of the last progress
-}
-
-// trailed checks the progress of a trailing slave.
-func (sn *snapshotSender) trailed(id uint64) {
+// checkTrailing checks the progress of a trailing slave.
+func (sn *snapshotSender) checkTrailing(id uint64) {
 	t := sn.trailing[id]
 	match := sn.raft.Status().Progress[id].Match
 	if match > t.match {
@@ -319,8 +310,8 @@ func (sn *snapshotSender) trailed(id uint64) {
 	}
 }
 
-// need reports whether a slave that is getting a snapshot, or just got one, needs an entry.
-func (sn *snapshotSender) need(index uint64) bool {
+// needs reports whether a slave that is getting a snapshot, or just got one, needs an entry.
+func (sn *snapshotSender) needs(index uint64) bool {
 	for _, o := range sn.outgoing {
 		if o.index() < index {
 			return true
@@ -337,7 +328,7 @@ func (sn *snapshotSender) need(index uint64) bool {
 // ticked sends what exceeded the last tick's budget, repeats what was not answered, and
 // ends snapshots without progress.
 func (sn *snapshotSender) ticked() {
-	limits := sn.env.Cfg.Limits
+	limits := &sn.env.Cfg.Limits
 	for _, id := range sortedKeys(sn.outgoing) {
 		o := sn.outgoing[id]
 		idle := sn.env.Tick - o.touched
@@ -353,6 +344,16 @@ func (sn *snapshotSender) ticked() {
 		}
 	}
 	for _, id := range sortedKeys(sn.trailing) {
-		sn.trailed(id)
+		sn.checkTrailing(id)
 	}
+}
+
+// busy reports whether a slave is getting a snapshot, or catching up after one.
+func (sn *snapshotSender) busy() bool { return len(sn.outgoing)+len(sn.trailing) > 0 }
+
+func (sn *snapshotSender) stop() {
+	for _, id := range sortedKeys(sn.outgoing) {
+		sn.dropOutgoing(id)
+	}
+	clear(sn.trailing)
 }

@@ -11,6 +11,10 @@ type stagedPiece struct {
 	number uint64
 }
 
+// plainShare divides Limits.SnapshotBulkPieces into the number of pieces that a snapshot starts with
+// as ordinary writes, so that a small snapshot needs no table file.
+const plainShare = 8
+
 // stage writes a piece into the next generation. The progress of the stream is written after
 // the rows that it covers.
 func (sn *snapshotReceiver) stage(c *messages.SnapshotChunk, in *incoming) {
@@ -21,7 +25,7 @@ func (sn *snapshotReceiver) stage(c *messages.SnapshotChunk, in *incoming) {
 		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.Buffers.Arena.Key(rows.Space(sn.state.Staging(), p), key), Value: row.GetValue()})
 	}
 	done := &write{inbox: sn.inbox, staged: &stagedPiece{of: in, number: c.GetNumber()}}
-	if most := uint64(sn.env.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/8 {
+	if most := uint64(sn.env.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/plainShare {
 		if in.bulk == nil {
 			in.bulk = rows.NewBulk(sn.env.Cfg.Store)
 		}

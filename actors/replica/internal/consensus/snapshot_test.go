@@ -39,8 +39,8 @@ func row(key, value string) *messages.Row {
 	return &messages.Row{Key: []byte(key), Value: []byte(value)}
 }
 
-// TestIncomingRefusesDamage changes a stream on its way. Whatever is not what was
-// sent must not come to raft.
+// TestIncomingRefusesDamage damages a stream on its way. Raft must get only a snapshot that arrived
+// intact.
 func TestIncomingRefusesDamage(t *testing.T) {
 	tests := []struct {
 		name   string

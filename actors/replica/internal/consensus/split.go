@@ -39,13 +39,13 @@ type Resized struct {
 	Row *messages.ReplicaRow
 	// Created are the replicas that have the other partitions; none after a snapshot.
 	Created []*messages.ReplicaRow
-	// Master: the replica was the master.
+	// Master is set if the replica was the master.
 	Master bool
 }
 
-// SplitTerms is what the first term of a new group is a multiple of. Routes compare terms, so the old
-// group must never overtake the new one, even on a replica that has missed the split. It would need
-// up to a million elections to do that.
+// SplitTerms separates the terms of a new group from those of the old one: its first term is the
+// next multiple. Routes compare terms, so the old group must never overtake the new one, even on a
+// replica that has missed the split.
 const SplitTerms = 1_000_000
 
 // AdvanceSplit takes the master's next step.
@@ -69,7 +69,7 @@ func (mb *Member) AdvanceSplit() {
 	if l.master.Pending() > 0 && mb.env.Tick < l.drainUntil && !undrained {
 		return
 	}
-	if mb.Advance(); mb.raft.leading != l { // lastIndex is exact only when raft has nothing pending
+	if mb.Advance(); mb.raft.leading != l { // log.Last is exact only when raft has nothing pending
 		return
 	}
 	var starts []uint64

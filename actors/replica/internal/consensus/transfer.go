@@ -21,19 +21,26 @@ type transfers struct {
 	// leaving is set while the node must not have masterships: the replica transfers its
 	// own, and stands for election after all others.
 	leaving bool
-	// retryAt is the tick from which a failed transfer of a leaving replica may be retried,
-	// handOnAt that from which a master that cannot serve may transfer.
-	retryAt, handOnAt uint64
+	// retryAt is the tick from which a failed transfer of a leaving replica may be retried.
+	// unfitRetryAt is the same for a master that lacks a kind or disk space.
+	retryAt, unfitRetryAt uint64
 }
 
 // transfer is a transfer of the mastership in progress. The master takes no more requests,
-// finishes or returns the pending ones, and only then lets raft transfer: until then, raft refuses
-// proposals, and a refused proposal costs all speculation.
+// finishes or returns the pending ones, and only then lets raft transfer. Raft refuses proposals
+// during its transfer, and a refused proposal costs all speculation.
 type transfer struct {
-	to      uint64 // replica id
-	began   uint64 // tick
-	handing bool
+	to           uint64 // replica ID
+	began        uint64 // tick
+	handedToRaft bool   // raft was asked to transfer
 }
+
+// drainTicks is how long a transfer or a split waits for handlers. All other actors of the
+// group wait with it.
+const drainTicks = 3
+
+// kindRetryTicks is how long a master that lacks a kind waits before it asks another slave to take over.
+const kindRetryTicks = 20
 
 // start begins a transfer to a replica; 0 selects the most caught-up one.
 func (tr *transfers) start(to uint64) {
@@ -47,11 +54,17 @@ func (tr *transfers) start(to uint64) {
 	if to == 0 {
 		to = tr.mostCaughtUp(progress)
 	}
-	if p, ok := progress[to]; !ok || p.IsLearner || !tr.roster.active(to) || tr.roster.spares(to) || tr.roster.nodes.stopping[tr.roster.peers.node[to]] {
+	if p, ok := progress[to]; !ok || p.IsLearner || !tr.canTakeOver(to) {
 		return
 	}
 	tr.current = &transfer{to: to, began: tr.env.Tick}
 	tr.raft.leading.mode.Set(mode.Transferring, true)
+}
+
+// canTakeOver reports whether another replica answers, has space, and runs on a node that stays.
+func (tr *transfers) canTakeOver(id uint64) bool {
+	ro := tr.roster
+	return ro.active(id) && !ro.skipsForSpace(id) && !ro.nodes.stopping[ro.peers.node[id]]
 }
 
 // mostCaughtUp is the voter with the longest log whose node stays. Nodes that must not have
@@ -64,8 +77,8 @@ func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 		for _, half := range [][]uint64{tr.roster.conf.state.GetVoters(), tr.roster.conf.state.GetVotersOutgoing()} {
 			best, match := uint64(0), uint64(0)
 			for _, id := range slices.Sorted(slices.Values(half)) {
-				p := progress[id]
-				if id != tr.env.ID && tr.roster.nodes.drained[tr.roster.peers.node[id]] == drained && tr.roster.active(id) && !tr.roster.spares(id) && !tr.roster.nodes.stopping[tr.roster.peers.node[id]] && p.Match > match {
+				p, node := progress[id], tr.roster.peers.node[id]
+				if id != tr.env.ID && tr.roster.nodes.drained[node] == drained && tr.canTakeOver(id) && p.Match > match {
 					best, match = id, p.Match
 				}
 			}
@@ -93,13 +106,13 @@ func (tr *transfers) advance() {
 		tr.abort()
 		return
 	}
-	if !t.handing && tr.env.Tick-t.began >= drainTicks {
+	if !t.handedToRaft && tr.env.Tick-t.began >= drainTicks {
 		tr.raft.leading.master.ReturnTurns()
 	}
-	if t.handing || tr.raft.leading.master.Pending() > 0 {
+	if t.handedToRaft || tr.raft.leading.master.Pending() > 0 {
 		return
 	}
-	t.handing = true
+	t.handedToRaft = true
 	if !tr.env.Fails("replica.failTransfer") {
 		tr.raft.TransferLeader(t.to)
 	}
@@ -108,7 +121,7 @@ func (tr *transfers) advance() {
 
 // abort ends a transfer that did not succeed: the replica continues to serve.
 func (tr *transfers) abort() {
-	if tr.current.handing {
+	if tr.current.handedToRaft {
 		// A transfer to itself cancels the pending one: raft takes proposals again.
 		tr.raft.TransferLeader(tr.env.ID)
 	}
@@ -117,31 +130,26 @@ func (tr *transfers) abort() {
 	tr.raft.announce()
 }
 
-// drainTicks is how long a transfer or a split waits for handlers. All other actors of the
-// group wait with it.
-const drainTicks = 3
-
-// handOnTicks is how long a master that lacks a kind waits before it asks another slave to take over.
-const handOnTicks = 20
-
 // successor is the next voter on a suitable node that could take over; 0: there is none.
 func (tr *transfers) successor(suits func(node string) bool) uint64 {
 	ids, tries := tr.roster.conf.voters(), 0
 	if tr.raft.leading != nil {
-		tries = tr.raft.leading.handOnTries
+		tries = tr.raft.leading.kindTries
 	}
 	for i := range ids {
 		id := ids[(tries+i)%len(ids)]
-		if node := tr.roster.peers.node[id]; id != tr.env.ID && tr.roster.active(id) && !tr.roster.nodes.stopping[node] && !tr.roster.nodes.drained[node] && suits(node) {
+		node, nodes := tr.roster.peers.node[id], &tr.roster.nodes
+		if id != tr.env.ID && tr.roster.active(id) && !nodes.stopping[node] && !nodes.drained[node] && suits(node) {
 			return id
 		}
 	}
 	return 0
 }
 
-// handOn starts a transfer to a node that suits one of some kinds, and returns both.
-func (tr *transfers) handOn(kinds []string, suits func(node, kind string) bool) (node, kind string) {
-	if tr.env.Tick < tr.handOnAt {
+// startForKind starts a transfer to a node that suits one of the kinds, and returns that node and
+// kind.
+func (tr *transfers) startForKind(kinds []string, suits func(node, kind string) bool) (node, kind string) {
+	if tr.env.Tick < tr.unfitRetryAt {
 		return "", ""
 	}
 	for _, kind := range kinds {
@@ -149,8 +157,8 @@ func (tr *transfers) handOn(kinds []string, suits func(node, kind string) bool) 
 		if id == 0 {
 			continue
 		}
-		tr.raft.leading.handOnTries++
-		tr.handOnAt = tr.env.Tick + handOnTicks
+		tr.raft.leading.kindTries++
+		tr.unfitRetryAt = tr.env.Tick + kindRetryTicks
 		if tr.start(id); tr.current != nil {
 			tr.env.Wake()
 			return tr.roster.peers.node[id], kind
@@ -161,9 +169,9 @@ func (tr *transfers) handOn(kinds []string, suits func(node, kind string) bool) 
 
 // leaveFullDisk transfers the mastership of a full node if the group can do without it.
 func (tr *transfers) leaveFullDisk() {
-	if tr.raft.role == raft.StateLeader && tr.env.Tick >= tr.handOnAt && tr.roster.spares(tr.env.ID) {
+	if tr.raft.role == raft.StateLeader && tr.env.Tick >= tr.unfitRetryAt && tr.roster.skipsForSpace(tr.env.ID) {
 		tr.env.Reached("a master left a full disk")
-		tr.handOnAt = tr.env.Tick + tr.env.Cfg.Limits.TransferPauseTicks
+		tr.unfitRetryAt = tr.env.Tick + tr.env.Cfg.Limits.TransferPauseTicks
 		tr.start(0)
 	}
 }

@@ -15,9 +15,9 @@ import (
 )
 
 // Of is the digest of a request's bytes.
-func Of(c *messages.Call) uint64 { return with(c, c.GetPayload()) }
+func Of(c *messages.Call) uint64 { return withPayload(c, c.GetPayload()) }
 
-func with(c *messages.Call, payload []byte) uint64 {
+func withPayload(c *messages.Call, payload []byte) uint64 {
 	var d xxhash.Digest
 	d.Reset()
 	for _, part := range []string{c.GetKind(), c.GetKey(), c.GetMethod()} {
@@ -44,12 +44,12 @@ func Canonical(c *messages.Call, method *actors.Method, ofBytes uint64) uint64 {
 	if err != nil {
 		return ofBytes
 	}
-	return with(c, canonical)
+	return withPayload(c, canonical)
 }
 
-// plain reports whether an encoding is certainly the canonical one: only numbers and texts,
-// each once, in the order of the fields, and none that could be omitted. Most requests are,
-// and need not be decoded for their digest.
+// plain reports whether an encoding is certainly the canonical one: only numbers and strings, each
+// once, in the order of the fields, and none that could be omitted. Most requests are, and need not
+// be decoded for their digest.
 func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 	for last := protowire.Number(0); len(b) > 0; {
 		number, kind, n := protowire.ConsumeTag(b)

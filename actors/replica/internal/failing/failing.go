@@ -38,7 +38,8 @@ func NewList(env *shared.Env, state *apply.State, reply func(*call.Request, *mes
 	return &List{env: env, state: state, reply: reply}
 }
 
-// Record is the record of one timer, send or task. Its methods accept nil: no attempt failed.
+// Record tracks the failures of one timer, send or task. Discarding, Hurry and Reason accept nil,
+// which means that no attempt has failed.
 type Record struct {
 	Work *messages.FailingWork
 	// Failures counts the attempts that did not wait for another program.
@@ -60,7 +61,8 @@ const Discarded = "discarded by an operator"
 // pauseDoublings limits the pause between attempts to 8,192 ticks, about seven minutes.
 const pauseDoublings = 13
 
-// NewRecord returns the record of some work. number tells it from other work of the same name.
+// NewRecord returns the record of some work. number distinguishes it from other work of the same
+// name.
 func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number uint64) *Record {
 	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d", w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
 	w.Id = fmt.Sprintf("%d-%012x", partition, digest>>16)
@@ -169,7 +171,8 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 	}
 }
 
-// PauseOf is how many ticks to wait after a refusal, at least so many.
+// PauseOf returns how many ticks to wait after a refusal: what the reply asks for, but no fewer
+// than least.
 func PauseOf(env *shared.Env, reply *messages.Reply, least uint64) uint64 {
 	return max(least, uint64(reply.GetRetryAfterMs())/uint64(env.Cfg.Limits.Tick/time.Millisecond))
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	// operationTime is how long an operation waits for results. A coordinator would repeat a
-	// slower one.
+	// request that takes longer.
 	operationTime = time.Second
 	// listedMax limits the work in one answer, listedPayloadMax the bytes of each request in it.
 	listedMax        = 1000
@@ -100,8 +100,8 @@ func (l *List) answer(op *operation) {
 	l.reply(op.req, query.Encode(op.result, l.state.Applied))
 }
 
-// Tick answers the operations that have all results or are out of time. None delays a transfer
-// or a split.
+// Tick answers the operations that have all results or are out of time. Once the master starts no
+// more work, it answers all of them, so that none delays a transfer or a split.
 func (l *List) Tick(startsWork bool) {
 	l.operations = slices.DeleteFunc(l.operations, func(op *operation) bool {
 		done := op.result.GetPending() == 0 || l.env.Tick >= op.until || !startsWork

@@ -38,7 +38,7 @@ func newActivations(env *shared.Env, state *apply.State, host *Host, l *ledger) 
 type activation struct {
 	turns.Activation
 	pt *apply.Partition
-	// warm: the actor is activated, and continues from its own state.
+	// warm is set while the actor is activated, and continues from its own state.
 	warm bool
 	// stored is the read of its state in the background, until it is activated.
 	stored  *stateRead
@@ -63,6 +63,10 @@ type activation struct {
 // activationOverhead is about what an active actor costs beside its state, in bytes, including
 // the garbage collector's headroom.
 const activationOverhead = 3 << 10
+
+// stateCopies is the memory of a state in multiples of its encoded size. The state is kept encoded,
+// and decoded at about twice that size.
+const stateCopies = 3
 
 // get returns the record of an actor that is about to run.
 func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Behavior) *activation {
@@ -92,13 +96,13 @@ func (as *activations) makeRoom() {
 	}
 }
 
-// idle marks an actor without requests as idle, and passivates the least recently used
-// ones while the node's active actors take too much memory.
-func (as *activations) idle(a *activation) {
+// markIdle records that an actor has no requests, and passivates the least recently used actors
+// while the node's active actors take too much memory.
+func (as *activations) markIdle(a *activation) {
 	if !as.pool.Idle(a, as.env.Cfg.Steady()) {
 		return
 	}
-	as.weigh(a, activationOverhead+3*len(a.state)) // the state is kept decoded, at about twice its size, and encoded
+	as.setWeight(a, activationOverhead+stateCopies*len(a.state))
 	for as.host.activeBytes > as.env.Cfg.Limits.ActivationBytes {
 		oldest, ok := as.pool.LeastRecent()
 		if !ok {
@@ -108,18 +112,19 @@ func (as *activations) idle(a *activation) {
 	}
 }
 
-// weigh updates an actor's share of the node's memory.
-func (as *activations) weigh(a *activation, bytes int) {
+// setWeight updates an actor's share of the node's memory.
+func (as *activations) setWeight(a *activation, bytes int) {
 	as.host.activeBytes += bytes - a.weight
 	a.weight = bytes
 }
 
-// A group passivates at most expiredMax idle actors per partition at a time, but at least
-// expiredMin. Actors that were activated together expire together, and would block the loop.
-const expiredMin, expiredMax = 256, 32
+// A group passivates up to expiredPerPartition idle actors for each partition at a time, and a
+// small group up to expiredPerGroup. Actors that were activated together expire together, and would
+// block the loop.
+const expiredPerGroup, expiredPerPartition = 256, 32
 
 func (as *activations) passivateExpired() {
-	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, max(expiredMin, as.state.ForAll(expiredMax))) {
+	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, max(expiredPerGroup, as.state.ForAll(expiredPerPartition))) {
 		as.passivate(a)
 	}
 }
@@ -127,7 +132,7 @@ func (as *activations) passivateExpired() {
 // passivate removes an idle actor from memory; its next request activates it again.
 func (as *activations) passivate(a *activation) {
 	as.release(a)
-	as.weigh(a, 0)
+	as.setWeight(a, 0)
 	as.pool.Remove(a)
 	as.counts[a.pt.Offset]--
 }
@@ -168,9 +173,9 @@ func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 	return as.buckets[id]
 }
 
-// standIn returns a behavior with which an actor of a kind that this node lacks can be deleted,
-// or missing if there is no such actor. A deletion runs no handler, and an empty message accepts
-// any state.
+// standIn returns a placeholder behavior for deleting an actor whose kind this node lacks. It
+// returns the reply missing if the actor does not exist. A deletion runs no handler, and an empty
+// message accepts any state.
 func (as *activations) standIn(pt *apply.Partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
 	if a := as.pool.Get(id); a != nil {
 		return a.Behavior, nil
@@ -206,7 +211,7 @@ func (as *activations) dropAll() {
 		}
 		a.queue = nil
 		as.release(a)
-		as.weigh(a, 0)
+		as.setWeight(a, 0)
 	}
 }
 

@@ -78,7 +78,7 @@ func (m *Master) admitCall(req *call.Request) {
 		if version := m.kinds.newer.versionOf(t.pt, id); version > 0 {
 			m.kinds.refuseNewer(t, id, version) // that version may have the method
 		} else {
-			m.reads.conclude(t, problem)
+			m.reads.answerError(t, problem)
 		}
 		return
 	}
@@ -90,10 +90,10 @@ func (m *Master) admitCall(req *call.Request) {
 		return
 	}
 	if problem := m.runner.quarantined(id, t); problem != nil {
-		m.reads.conclude(t, problem)
+		m.reads.answerError(t, problem)
 		return
 	}
-	if isQuery && m.runner.slow(m.active.pool.Get(id)) {
+	if isQuery && m.runner.isSlow(m.active.pool.Get(id)) {
 		m.runner.queryCommitted(req, method)
 		return
 	}
@@ -134,25 +134,29 @@ func (m *Master) admitQuestion(req *call.Request) {
 	})
 }
 
-// overLimit refuses a request over a limit.
+// sendsRetryMs is the pause that a client is asked for while its actor has too many undelivered sends.
+// They wait for other partitions, so it is longer than shared.QueueRetryMs.
+const sendsRetryMs = 200
+
+// overLimit returns the reply that refuses a request over a limit, or nil.
 func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	if problem := m.runner.refuseForSpace(id, t); problem != nil {
 		return problem
 	}
-	alike, limit := *m.ledger.pendingLike(t.req), m.env.Cfg.Limits.QueuedRequests
+	pending, limit := *m.ledger.counterOf(t.req), m.env.Cfg.Limits.QueuedRequests
 	switch {
-	case alike > limit && alike > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):
+	case pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):
 		m.env.Reached("a partition had too many requests")
 		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50,
-			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.Number, alike-1),
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
+			Message: fmt.Sprintf("partition %d has too many pending requests (%d); retry later", t.pt.Number, pending-1),
 		}
 	case !t.Query() && t.Delivery == nil && m.outbox.Waiting(id) >= m.env.Cfg.Limits.SendsWaiting:
 		m.env.Reached("an actor had too many pending sends")
 		// Sends from other actors are still accepted: otherwise two actors that wait for
 		// each other would block forever.
 		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 200,
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: sendsRetryMs,
 			Message: fmt.Sprintf("%s has too many undelivered sends (%d); receivers are slow or unreachable, retry later", id, m.outbox.Waiting(id)),
 		}
 	}
@@ -166,7 +170,7 @@ func (m *Master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
 	}
 }
 
-// misuse returns why a method cannot be called in this way; nil: it can.
+// misuse returns the error for a method that cannot be called in this way, or nil.
 func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 	switch {
 	case c.GetQuery() && (method == nil || !method.Query):

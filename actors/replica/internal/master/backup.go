@@ -20,10 +20,10 @@ import (
 //
 // A paused master queues requests, and the results of turns and tasks. It commits what it
 // had computed, writes the rows and takes a view of the store. Until it is released,
-// nothing changes in the partition. Once every master reported that, there is a moment at
-// which all of them are paused, and the views together are the cluster at that moment: a
-// send is in the outbox of one view, or its effect is in another, or both, and then the
-// receiver's session has its number.
+// nothing changes in the group. Once every master reported that, there is a moment at which all of
+// them are paused, and the views together are the cluster at that moment: a send is in the outbox
+// of one view, or its effect is in another, or both, and then the receiver's session has its
+// number.
 //
 // A master reports the pause once a majority confirmed, after the view was taken, that it
 // is the master. That is not enough: it may lose its mastership unnoticed, and its
@@ -41,9 +41,15 @@ type backups struct {
 	reads  *reads
 	// handle takes a message that has waited for the end of a pause.
 	handle func(message any)
-	// pause has the details of mode.Paused; nil without it.
+	// pause is set exactly while mode.Paused holds.
 	pause *backupPause
 }
+
+// These are the problems of a Hold and a Release that a slave reports too.
+const (
+	NotMaster  = "this node is not its master"
+	PauseEnded = "the pause ended early: the masters took too long to pause, or the master changed"
+)
 
 // backupPause is the state of a master that is paused for a backup.
 type backupPause struct {
@@ -62,11 +68,11 @@ type hold struct {
 	pt    *apply.Partition
 	reply func(*messages.HeldPartition, *rows.View)
 	view  *rows.View
-	// answered: reply was called.
+	// answered is set once reply was called.
 	answered bool
 }
 
-// find returns the position of a partition among the holds of an attempt; -1: it has none.
+// find returns the position of a partition among the holds of an attempt, or -1.
 func (p *backupPause) find(id string, partition uint64) int {
 	if p == nil || p.id != id {
 		return -1
@@ -74,50 +80,9 @@ func (p *backupPause) find(id string, partition uint64) int {
 	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.Number == partition })
 }
 
-// confirm asks a majority whether this is the master, and calls then once.
-func (bs *backups) confirm(then func(problem string)) {
-	if bs.env.Planted("backup-unconfirmed") {
-		then("")
-		return
-	}
-	asked := false
-	req := &call.Request{Call: &messages.Call{}, Done: func(*messages.Reply) {
-		if !asked {
-			asked = true
-			then("its master changed")
-		}
-	}}
-	bs.ledger.started(req)
-	bs.reads.arriveQuestion(req, func() {
-		bs.ledger.finished(req)
-		if !asked {
-			asked = true
-			then("")
-		}
-	})
-}
-
-// paused reports to the driver that the partition is paused.
-func (bs *backups) paused(h *hold, problem string) {
-	if h.answered {
-		return
-	}
-	if problem != "" {
-		bs.endPause(problem)
-		return
-	}
-	h.answered = true
-	h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: bs.ledger.term, Index: h.view.Index(), Time: bs.env.Cfg.Clock()}, h.view)
-}
-
-// Problems of a Hold and a Release that any replica may report.
-const (
-	NotMaster  = "this node is not its master"
-	PauseEnded = "the pause ended early: the masters took too long to pause, or the master changed"
-)
-
-// Hold starts a pause, or adds a partition to it, and calls reply once it is paused. It returns why
-// it can't. most limits the pause besides Limits.HoldTicks, unless it is 0.
+// Hold starts a pause, or adds a partition to it, and calls reply once it is paused. If the master
+// can't pause, Hold returns the reason and never calls reply. most shortens the pause below
+// Limits.HoldTicks, unless it is 0.
 func (m *Master) Hold(partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View)) (problem string) {
 	bs, pt, limits := &m.backups, m.state.PartitionAt(partition), &m.env.Cfg.Limits
 	switch {
@@ -161,8 +126,8 @@ func (m *Master) Release(partition uint64, id string, reply func(problem string)
 	}
 }
 
-// Postpone queues a message that would change the group until the pause ends. False: the message
-// can be handled now.
+// Postpone queues a message that would change the group until the pause ends. It returns false if
+// the message can be handled now.
 func (m *Master) Postpone(message any) bool {
 	p := m.backups.pause
 	if p == nil || m.env.Planted("backup-without-hold") {
@@ -176,7 +141,7 @@ func (m *Master) Postpone(message any) bool {
 		if p.requests >= m.state.ForAll(m.env.Cfg.Limits.QueuedRequests) {
 			number := m.env.PartitionOf(v)
 			v.Answer(&messages.Reply{
-				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Partition: number, Term: m.ledger.term,
+				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs, Partition: number, Term: m.ledger.term,
 				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", number, p.requests),
 			})
 			return true
@@ -204,12 +169,13 @@ func (m *Master) handlePostponed(message any) {
 // AdvancePause takes the next step of a pause: commit everything computed, write the rows,
 // take a view, ask a majority.
 func (m *Master) AdvancePause() {
-	// Otherwise the next commit continues it.
+	// While turns are uncommitted, the wake-up after their commit continues the pause.
 	if m.backups.pause != nil && (m.pipeline.empty() || m.env.Planted("backup-without-hold")) {
 		m.backups.takeViews()
 	}
 }
 
+// takeViews writes the rows, then takes a view for each partition that lacks one.
 func (bs *backups) takeViews() {
 	holds := bs.pause.holds
 	if holds[len(holds)-1].view != nil {
@@ -227,7 +193,7 @@ func (bs *backups) takeViews() {
 			return
 		}
 		bs.env.At("replica.holdView")
-		bs.confirm(func(problem string) { bs.paused(h, problem) })
+		bs.confirm(func(problem string) { bs.reportPause(h, problem) })
 	}
 }
 
@@ -240,6 +206,42 @@ func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 		return nil
 	}
 	return rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), bs.env.Cfg.Limits.SnapshotChunkBytes)
+}
+
+// confirm asks a majority whether this is the master, and calls then once.
+func (bs *backups) confirm(then func(problem string)) {
+	if bs.env.Planted("backup-unconfirmed") {
+		then("")
+		return
+	}
+	asked := false
+	req := &call.Request{Call: &messages.Call{}, Done: func(*messages.Reply) {
+		if !asked {
+			asked = true
+			then("its master changed")
+		}
+	}}
+	bs.ledger.started(req)
+	bs.reads.arriveQuestion(req, func() {
+		bs.ledger.finished(req)
+		if !asked {
+			asked = true
+			then("")
+		}
+	})
+}
+
+// reportPause reports to the driver that the partition is paused.
+func (bs *backups) reportPause(h *hold, problem string) {
+	if h.answered {
+		return
+	}
+	if problem != "" {
+		bs.endPause(problem)
+		return
+	}
+	h.answered = true
+	h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: bs.ledger.term, Index: h.view.Index(), Time: bs.env.Cfg.Clock()}, h.view)
 }
 
 // endPause resumes the master and handles the queued messages in order. problem is the

@@ -33,7 +33,7 @@ func (m *Master) Propose() {
 			return
 		}
 	}
-	m.reads.ask()
+	m.reads.startCheck()
 	if m.advance() {
 		m.outbox.Pump()
 	}
@@ -130,7 +130,7 @@ func (m *Master) Committed(index, term uint64) {
 		b := p.inFlight[0]
 		p.inFlight = p.inFlight[1:]
 		m.sendReplies(b)
-		if b.more {
+		if b.otherEffects {
 			m.startEffects(b)
 		}
 		m.host.Rounds.Committed(len(b.entry.GetTurns()), m.env.Cfg.Steady()-b.began)

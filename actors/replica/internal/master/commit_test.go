@@ -148,9 +148,9 @@ func TestEntriesCountAllEffects(t *testing.T) {
 		"compensation": {Sends: []*messages.Send{{IfRejected: &messages.Compensation{Payload: []byte(text)}}}},
 		"timer":        {Timers: []*messages.TimerChange{{Name: text, WasDue: 1 << 60}}},
 		"event":        {Events: []*messages.Emitted{{Type: text}}},
-		"work":         {Works: []*messages.Work{{Payload: []byte(text)}}},
+		"task":         {Works: []*messages.Work{{Payload: []byte(text)}}},
 	} {
-		if got, want := turnOverhead+moreBytes(turn), proto.Size(turn); got < want {
+		if got, want := turnOverhead+otherEffectsBytes(turn), proto.Size(turn); got < want {
 			t.Errorf("%s: counted for %d bytes, and has %d", name, got, want)
 		}
 	}

@@ -36,23 +36,23 @@ func (d *dedup) check(t *turn) bool {
 	delivery := t.Delivery
 	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")
-		d.reads.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
+		d.reads.answerError(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
 		return false
 	}
 	s.seen = true
-	s.Raise(id.GetLowWater())
+	s.RaiseLowWater(id.GetLowWater())
 	if a := s.Answers.Get(id.GetSequence()); a != nil {
 		d.replay(t, a, id != t.req.Call.GetRequest())
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
 		d.env.Reached("a request arrived after its client had the answer")
-		d.reads.conclude(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
+		d.reads.answerError(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
 		return false
 	}
 	if first := s.running.Get(id.GetSequence()); first != nil {
 		if !t.repeats(first.digest, first.content()) {
-			d.reads.conclude(t, conflict())
+			d.reads.answerError(t, conflict())
 			return false
 		}
 		d.env.Reached("a retry arrived while the first attempt ran")
@@ -63,7 +63,7 @@ func (d *dedup) check(t *turn) bool {
 		return false
 	}
 	if delivery == nil && s.full() {
-		d.reads.conclude(t, s.fullReply())
+		d.reads.answerError(t, s.fullReply())
 		return false
 	}
 	s.running.Add(id.GetSequence(), t)
@@ -88,7 +88,7 @@ func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 // replay repeats the stored answer, but not before the original is committed.
 func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 	if !a.Fenced && !t.repeats(a.Digest, a.Content) {
-		d.reads.conclude(t, conflict())
+		d.reads.answerError(t, conflict())
 		return
 	}
 	reply := d.replyOf(a)
@@ -96,7 +96,7 @@ func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
 	if a.Batch != 0 && !d.env.Planted("dup-ungated") {
 		d.env.Reached("a retry arrived before the first attempt was committed")
 		b := d.pipeline.batch(a.Batch)
-		b.replies = append(b.replies, gated{t.req, reply})
+		b.replies = append(b.replies, gatedReply{t.req, reply})
 		return
 	}
 	d.ledger.answer(t.req, reply)
@@ -123,8 +123,8 @@ func conflict() *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_CONFLICT, Message: "the request number or idempotency key was already used for another request; use a new one"}
 }
 
-// repeats reports whether a turn's request matches these digests: of its bytes, and of its
-// message, which is 0 if it is the same.
+// repeats reports whether a turn's request is the one with these digests. ofBytes identifies its
+// bytes, and content its canonical encoding; content is 0 if that is the same.
 func (t *turn) repeats(ofBytes, content uint64) bool {
 	if content == 0 {
 		content = ofBytes

@@ -33,13 +33,13 @@ func TestFencedRequestNeverRuns(t *testing.T) {
 	}
 }
 
-// A client that never confirms an answer is refused in the end, until it does.
+// A client that never confirms an answer is eventually refused, until it confirms one.
 func TestFullSession(t *testing.T) {
 	f := newFixture(t, shared.Limits{})
 	f.call(command("x", "Add", 1, 1))
-	next := command("x", "Add", 1, apply.SessionAnswers+1)
+	next := command("x", "Add", 1, apply.SessionAnswersMax+1)
 	s := f.sessions.get(f.state.Partitions()[0], next.GetRequest().GetClient())
-	for q := uint64(2); q <= apply.SessionAnswers; q++ {
+	for q := uint64(2); q <= apply.SessionAnswersMax; q++ {
 		s.Answers.Add(q, &apply.Answer{Sequence: q, Index: 1})
 	}
 	if got := f.call(next); got.GetCode() != messages.Code_CODE_INVALID || !strings.Contains(got.GetMessage(), "raise low_water") {

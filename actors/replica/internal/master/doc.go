@@ -34,5 +34,5 @@
 //  5. [Master.Committed] sends the replies, and starts the entry's sends, timers and tasks.
 //  6. [Master.RowsWritten] forgets the states that the store has now.
 //
-// A query ends after step 3; reads holds its reply until it is safe.
+// A query ends with step 3. The type reads holds its reply until it is safe to send.
 package master

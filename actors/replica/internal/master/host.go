@@ -11,7 +11,7 @@ import (
 
 // Host is what the masters of one node share.
 type Host struct {
-	// Turns is what all activations of the node run by, including those of stale reads.
+	// Turns configures all activations of the node, including those of stale reads.
 	Turns  turns.Config
 	Rounds *rounds.Scheduler
 	// groups returns the number of replicas on the node, which share the time for index builds.

@@ -35,15 +35,16 @@ type indexes struct {
 	missing map[string][]*index.Index
 	// checked is a behavior that is not in missing. It saves most turns the lookup.
 	checked *actors.Behavior
-	// searched: the kinds of the missing indexes were searched for actors.
+	// searched is set once the store was searched for actors of the kinds in missing.
 	searched bool
 	loadedAt uint64 // tick
 }
 
+// liveIndex is an index as of the newest recorded change.
 type liveIndex struct {
 	id  uint64
 	row *messages.IndexRow
-	// unused: this program serves the kind but does not declare the index.
+	// unused is set if this program serves the kind but does not declare the index.
 	unused bool
 	cache  query.IndexCache
 }
@@ -106,7 +107,7 @@ func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexO
 
 func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, value []byte) {
 	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.Offset})
-	b.bytes += len(key) + len(value) + 16
+	b.bytes += len(key) + len(value) + indexChangeOverhead
 }
 
 // ticked creates, builds or drops indexes, one step at a time.

@@ -31,7 +31,7 @@ type kinds struct {
 	newer  newerActors
 }
 
-// hasSuccessor reports whether another voter could master the actors of a kind.
+// hasSuccessor reports whether another voter could serve the actors of a kind as their master.
 func (ks *kinds) hasSuccessor(kind string) bool {
 	return ks.log.HasSuccessor(func(node string) bool { return ks.programs.servesMore(node, kind) })
 }
@@ -39,7 +39,7 @@ func (ks *kinds) hasSuccessor(kind string) bool {
 // transferForKind transfers the mastership if this node lacks a kind or a behavior version that
 // the group has actors of, or a kind that was called.
 func (ks *kinds) transferForKind() {
-	if !ks.mode.Allows(mode.HandOn) {
+	if !ks.mode.Allows(mode.TransferForKind) {
 		return
 	}
 	needed := slices.Sorted(maps.Keys(ks.wanted))
@@ -53,13 +53,13 @@ func (ks *kinds) transferForKind() {
 	if len(needed) == 0 {
 		return
 	}
-	if node, kind := ks.log.HandOn(needed, ks.programs.servesMore); node != "" {
+	if node, kind := ks.log.TransferForKind(needed, ks.programs.servesMore); node != "" {
 		ks.env.Logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", node)
 	}
 }
 
-// serveElsewhere answers a call to a kind that only other nodes serve. False: no linked
-// node serves it.
+// serveElsewhere answers a call to a kind that only other nodes serve. It returns false if no
+// linked node serves it.
 func (ks *kinds) serveElsewhere(t *turn) bool {
 	kind := t.req.Call.GetKind()
 	successor, nodes := ks.hasSuccessor(kind), ks.programs.nodesWith(kind)
@@ -77,7 +77,7 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 		return true
 	}
 	if first {
-		ks.env.Logger.Warn("no node with a replica of the partition serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
+		ks.env.Logger.Warn("no node with a replica of the group serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
 		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.Number, haveIt(nodes))}
@@ -85,13 +85,13 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 		// A send waits for the upgrade, however long that takes.
 		waitForProgram(reply)
 	}
-	ks.reads.conclude(t, reply)
+	ks.reads.answerError(t, reply)
 	return true
 }
 
 // waitForProgram turns a refusal into one that makes a send, timer or task wait.
 func waitForProgram(reply *messages.Reply) *messages.Reply {
-	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, 1000, true
+	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, shared.SlowRetryMs, true
 	return reply
 }
 
@@ -110,9 +110,9 @@ func (ks *kinds) refuseNewer(t *turn, id actors.ActorID, version uint64) {
 	case ks.hasSuccessor(id.Kind):
 		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
 	case t.req.Call.GetCause() != nil:
-		ks.reads.conclude(t, waitForProgram(reply))
+		ks.reads.answerError(t, waitForProgram(reply))
 	default:
-		ks.reads.conclude(t, reply)
+		ks.reads.answerError(t, reply)
 	}
 }
 

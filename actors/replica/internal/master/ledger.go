@@ -56,21 +56,22 @@ func (l *ledger) partOf(req *call.Request) *part {
 	return &l.parts[l.env.Group.Offset(l.env.PartitionOf(req))]
 }
 
-// started and finished count a request, from when it is taken until it is answered.
+// started counts a request as pending.
 func (l *ledger) started(req *call.Request) {
 	l.pending++
-	*l.pendingLike(req)++
+	*l.counterOf(req)++
 	l.env.Trace(req)
 }
 
+// finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
-	*l.pendingLike(req)--
+	*l.counterOf(req)--
 }
 
-// pendingLike returns the counter of a request. Each partition has one for clients, and one for
+// counterOf returns the counter of a request. Each partition has one for clients, and one for
 // what actors, timers and tasks cause: neither must block the other.
-func (l *ledger) pendingLike(req *call.Request) *int {
+func (l *ledger) counterOf(req *call.Request) *int {
 	part := l.partOf(req)
 	if req.Call.GetCause() != nil {
 		return &part.caused
@@ -137,5 +138,5 @@ func (l *ledger) notMaster() *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_NOT_MASTER, MasterNode: l.masterElsewhere()}
 }
 
-// redirect gives that reply.
+// redirect answers a request with notMaster.
 func (l *ledger) redirect(req *call.Request) { l.answer(req, l.notMaster()) }

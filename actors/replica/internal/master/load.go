@@ -26,7 +26,7 @@ func (m *Master) load() {
 	m.clock.Load()
 	if m.mode.Set(mode.Restoring, m.state.WaitsForRestore() != ""); m.mode.Is(mode.Restoring) {
 		// It proposes only chunks, which need nothing but the time. openIfRestored loads again.
-		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Pass(e) })
+		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Advance(e) })
 		m.clock.Start()
 		m.log.Announce()
 		return
@@ -51,7 +51,7 @@ func (m *Master) recall() (err error) {
 		}
 	}
 	m.state.EachWaiting(func(e *messages.Entry, index uint64) {
-		m.clock.Pass(e)
+		m.clock.Advance(e)
 		for _, t := range e.GetTurns() {
 			if err == nil && m.state.Serves(t.GetOffset()) {
 				err = m.recallTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)

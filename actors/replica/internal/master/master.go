@@ -28,13 +28,14 @@ type Log interface {
 	Announce()
 	// MasterNode is the node of the newest known master, or empty.
 	MasterNode() string
-	// NoSpace returns why the group takes no more data; empty: it does.
+	// NoSpace returns why the group takes no more data, or an empty string if it has space.
 	NoSpace() string
 	// HasSuccessor reports whether a replica on a suitable node could take over.
 	HasSuccessor(suits func(node string) bool) bool
-	// HandOn starts a transfer to a node that suits one of some kinds, and returns both. It returns
-	// empty strings if there is none, or if it tried a moment ago.
-	HandOn(kinds []string, suits func(node, kind string) bool) (node, kind string)
+	// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that
+	// node and kind. It returns empty strings if there is no such node, or if it tried a moment
+	// ago.
+	TransferForKind(kinds []string, suits func(node, kind string) bool) (node, kind string)
 }
 
 // Master is the master of a group for one term.
@@ -90,8 +91,8 @@ func (m *Master) End() {
 	m.reader.SetMaster(nil)
 }
 
-// Result is a message with which work that a master started elsewhere returns to the loop. A result
-// whose speculation was dropped does nothing.
+// Result is a message that brings back the result of work that ran outside the replica, such as a
+// batch of turns or a task. A result whose speculation was dropped does nothing.
 type Result interface{ Deliver() }
 
 // Work starts what the requests and results since the last wake-up have prepared.

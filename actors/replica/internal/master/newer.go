@@ -12,8 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// newerActors tracks the actors that a newer version of their behavior wrote than this node has:
-// during a rolling upgrade, or after a rollback. Its handlers would misread them.
+// newerActors tracks the actors that were written by a newer version of their behavior than this
+// node's. That happens during a rolling upgrade and after a rollback. This node's handlers would
+// misread them.
 //
 // The master transfers to a node with a newer version if there is one; see transferForKind.
 // Otherwise it refuses these actors, lets their timers, sends and tasks wait, and serves all others.
@@ -31,7 +32,7 @@ type newerKind struct {
 	// count and version are the result of the last scan, or of the first one so far.
 	count, version uint64
 	scan           *newerScan // nil: none is in progress
-	// changed: an actor was deleted since the last scan began.
+	// changed is set if an actor was deleted since the last scan began.
 	changed bool
 }
 

@@ -20,13 +20,13 @@ import (
 // commit is void. If the fence comes first, the request is answered CODE_FENCED; if the
 // request comes first, it is found here.
 //
-// That memory can end in two ways. The client's own low-water mark may pass the number:
-// then the request is refused as already answered, and does not run either. Or the session
-// ends, at the earliest Limits.SessionTTL after the fence, which counts as a use of the
-// session. A duplicate of the request that is still in flight by then would run. There is
-// none: coordinators send a request only until its deadline, which
-// coordinator.Limits.TimeoutMax keeps far below that time, and a link without progress for
-// minutes is closed. Deduplication of requests relies on the same assumption.
+// The partition can forget a fence in two ways. The client's own low-water mark may pass the
+// number: then the request is refused as already answered, and does not run either. Or the session
+// ends, at the earliest Limits.SessionTTL after the fence, which counts as a use of the session. A
+// duplicate of the request that is still in flight by then would run. There is none: coordinators
+// send a request only until its deadline, which coordinator.Limits.TimeoutMax keeps far below that
+// time, and a link without progress for minutes is closed. Deduplication of requests relies on the
+// same assumption.
 //
 // Conversely, a session may have ended before the outcome is requested: the request may
 // have run and been forgotten. A number after the first of its session shows that there was

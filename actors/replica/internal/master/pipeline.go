@@ -26,23 +26,23 @@ type pipeline struct {
 
 // batch is the effects of many turns that become one entry.
 type batch struct {
-	// number counts the batches that were opened for turns, from 1.
+	// number identifies a batch with turns; the first one has 1. Other batches have 0.
 	number  uint64
 	index   uint64 // 0 until proposed
 	began   int64  // when it was proposed
 	bytes   int
 	entry   *messages.Entry // nil once it is committed
 	answers []*apply.Answer
-	replies []gated
-	// more: it has sends, timers, tasks or events.
-	more bool
-	// urgent: a query or the turn of a fast handler waits for it.
+	replies []gatedReply
+	// otherEffects is set if a turn has any; see apply.HasOtherEffects.
+	otherEffects bool
+	// urgent is set if a query or the turn of a fast handler waits for it.
 	urgent bool
 	round  rounds.Ticket
 }
 
-// gated is a reply that waits for a commit.
-type gated struct {
+// gatedReply is a reply that waits for a commit.
+type gatedReply struct {
 	req   *call.Request
 	reply *messages.Reply
 }

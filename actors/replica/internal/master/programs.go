@@ -20,8 +20,8 @@ func (p programs) kindsOf(node string) []string {
 	return p.node.Cfg.KindsOf(node)
 }
 
-// replies returns why a turn cannot ask for replies to its sends; nil: it can. Programs of
-// the first level would lose them.
+// replies returns why a turn cannot ask for replies to its sends, or nil if it can. Nodes that
+// support only the first feature level would lose them.
 func (p programs) replies() *actors.Error {
 	table := p.node.Table()
 	switch {

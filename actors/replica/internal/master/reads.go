@@ -11,8 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// reads makes queries linearizable, and the errors of commands; see conclude. A query may
-// be answered when
+// reads makes queries and the errors of commands linearizable; see answerError. A query may be
+// answered when
 //
 //  1. a majority confirmed, after the query arrived, that this replica is the master
 //     (raft's ReadIndex; one check serves all queries that arrived before it), and
@@ -42,19 +42,20 @@ type read struct {
 	executed  bool
 	answered  bool
 	confirmed bool
-	gated     gated
+	gated     gatedReply
 	// saw is the partition's newest batch that was not committed when the query ran.
 	saw *batch
 	// failed is the command whose error this is; nil for a query. Until it is answered,
 	// repetitions of the request wait for the same answer.
 	failed *turn
-	// ask answers a question from the committed state; nil for a query. Unlike a query it
-	// has read nothing before it is confirmed: index is what was committed when raft was
-	// asked, and must be applied.
+	// ask answers a question from the committed state; it is nil for a query. Unlike a query, a
+	// question reads nothing until it is confirmed and the entry index is applied. index is what
+	// was committed when raft was asked.
 	ask   func()
 	index uint64
 }
 
+// arrive registers a read for the next check.
 func (rs *reads) arrive() *read {
 	rd := &read{}
 	rs.arrived = append(rs.arrived, rd)
@@ -69,8 +70,8 @@ func (rs *reads) arriveQuestion(req *call.Request, ask func()) {
 	rd.executed, rd.gated.req, rd.ask = true, req, ask
 }
 
-// executed takes the reply of a query that ran.
-func (rs *reads) executed(rd *read, g gated) {
+// holdReply keeps the reply of a query that ran until it is safe to send.
+func (rs *reads) holdReply(rd *read, g gatedReply) {
 	rd.executed, rd.gated, rd.saw = true, g, rs.pipeline.newest[rs.ledger.partOf(g.req).Offset]
 	if rd.saw != nil {
 		rd.saw.urgent = true
@@ -84,31 +85,31 @@ func (rs *reads) executed(rd *read, g gated) {
 	rs.tryAnswer(rd)
 }
 
-// ask starts a check if something waits and none is in flight.
-func (rs *reads) ask() {
+// startCheck starts a check if something waits and none is in flight.
+func (rs *reads) startCheck() {
 	if len(rs.arrived) == 0 || len(rs.asked) > 0 {
 		return
 	}
 	rs.asked, rs.arrived = rs.arrived, nil
-	rs.question()
+	rs.sendCheck()
 }
 
-func (rs *reads) question() {
+func (rs *reads) sendCheck() {
 	rs.context++
 	rs.askedAt, rs.askedTime = rs.env.Tick, rs.reader.CheckTime()
 	if !rs.env.Fails("replica.loseQuestion") {
-		rs.log.ReadIndex(rs.name())
+		rs.log.ReadIndex(rs.checkName())
 	}
 }
 
-func (rs *reads) name() []byte {
+func (rs *reads) checkName() []byte {
 	b := binary.BigEndian.AppendUint64(nil, rs.ledger.term)
 	return binary.BigEndian.AppendUint64(b, rs.context)
 }
 
 // confirm takes raft's answer to a check: what was committed when it was asked.
 func (rs *reads) confirm(context []byte, index uint64) {
-	if !bytes.Equal(context, rs.name()) {
+	if !bytes.Equal(context, rs.checkName()) {
 		return
 	}
 	rs.reader.Learned(rs.askedTime, index)
@@ -164,11 +165,11 @@ func (rs *reads) tryAnswer(rd *read) {
 	rs.ledger.answer(rd.gated.req, rd.gated.reply)
 }
 
-// conclude answers a turn with a final error: nothing was changed, and nothing will be.
+// answerError answers a turn with a final error: nothing was changed, and nothing will be.
 // Only the master can say that. A master that was cut off does not know that it has a
 // successor, where the same request may have taken effect. So the answer waits like a
 // query's: for a majority, and for everything that the turn saw.
-func (rs *reads) conclude(t *turn, reply *messages.Reply) {
+func (rs *reads) answerError(t *turn, reply *messages.Reply) {
 	if t.req.Call.GetCause() != nil {
 		rs.ledger.abandon(t, reply) // it is retried until a committed entry ends it
 		return
@@ -178,7 +179,7 @@ func (rs *reads) conclude(t *turn, reply *messages.Reply) {
 		rd = rs.arrive()
 		rd.failed = t
 	}
-	rs.executed(rd, gated{t.req, reply})
+	rs.holdReply(rd, gatedReply{t.req, reply})
 }
 
 // ticked repeats a check whose answer is late: messages get lost.
@@ -186,7 +187,7 @@ func (rs *reads) ticked() {
 	rs.advance() // without commits nothing else removes answered reads
 	if len(rs.asked) > 0 && rs.env.Tick-rs.askedAt > shared.ReadIndexTicks {
 		rs.env.Reached("a majority was asked again")
-		rs.question()
+		rs.sendCheck()
 	}
 }
 

@@ -32,10 +32,18 @@ type recorder struct {
 	lastTask []uint64
 }
 
-// turnOverhead is more than a turn adds to its entry besides its key, state and payloads, in bytes.
-// The other constants in the estimates are such bounds too: an entry is closed by its estimated size,
-// and must never be larger than a link carries.
-const turnOverhead = 96
+// These estimate, in bytes, what the parts of an entry take besides their keys and payloads.
+// An entry is closed by its estimated size, and must never be larger than a link carries.
+const (
+	turnOverhead        = 96
+	bucketOverhead      = 32
+	causeOverhead       = 32
+	deliveryOverhead    = 48
+	sendOverhead        = 64
+	timerOverhead       = 64
+	eventOverhead       = 48
+	indexChangeOverhead = 16
+)
 
 // record adds the effects of a turn to the open entry. The reply waits for its commit.
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
@@ -91,12 +99,13 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 }
 
 // writesState reports whether a turn writes its actor's row. An actor with buckets or timers
-// has a row too, so that lists show it. So has one with tasks, if an older version must not run them.
+// has a row too, so that lists show it. So does one with tasks, if an older version of its behavior
+// must not run them.
 func writesState(a *activation, done *actors.Effects) bool {
 	return done.Changed || a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
 }
 
-// warnLargeState warns once of a large state.
+// warnLargeState logs a large state, once per activation.
 func (rc *recorder) warnLargeState(a *activation) {
 	if len(a.state) < actors.StateBytesWarn || a.warned {
 		return
@@ -114,7 +123,7 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	rc.active.unwrittenBuckets(a.ID).Add(e.GetBuckets(), &rc.pipeline.open.index)
 	size := 0
 	for _, w := range e.GetBuckets() {
-		size += len(w.GetKey()) + len(w.GetValue()) + 32
+		size += len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
 	}
 	return size
 }
@@ -161,15 +170,15 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		b.answers = append(b.answers, stored)
 	}
 	rc.pipeline.addTurn(e)
-	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + moreBytes(e)
-	b.more, b.urgent = b.more || apply.HasMore(e), b.urgent || !t.slow
+	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)
+	b.otherEffects, b.urgent = b.otherEffects || apply.HasOtherEffects(e), b.urgent || !t.slow
 	if rc.env.Planted("ungated-reply") {
 		rc.ledger.answer(t.req, reply)
 	} else {
-		b.replies = append(b.replies, gated{t.req, reply})
+		b.replies = append(b.replies, gatedReply{t.req, reply})
 	}
 	for _, again := range t.again {
-		b.replies = append(b.replies, gated{again, cloneReply(reply)})
+		b.replies = append(b.replies, gatedReply{again, cloneReply(reply)})
 	}
 	if b.bytes > rc.env.Cfg.Limits.EntryBytes {
 		rc.env.Reached("an entry was full")
@@ -183,7 +192,7 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	e.Cause = cause
 	d := cause.GetDelivery()
 	if d == nil {
-		return 32
+		return causeOverhead
 	}
 	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
 		e.Sends = append(e.Sends, answerTo(d, c.GetMethod(), c.GetPayload()))
@@ -195,7 +204,7 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
 		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(), GiveUp: d.GetGiveUp(),
 	}}}
-	return len(d.GetFromKey()) + len(d.GetGiveUp()) + 48
+	return len(d.GetFromKey()) + len(d.GetGiveUp()) + deliveryOverhead
 }
 
 // answerTo is a send back to the sender of a delivery.
@@ -203,23 +212,27 @@ func answerTo(d *messages.Delivery, method string, payload []byte) *messages.Sen
 	return &messages.Send{Kind: d.GetFromKind(), Key: d.GetFromKey(), Method: method, Payload: payload, CorrelationId: d.GetCorrelationId()}
 }
 
-// moreBytes estimates what the rarer effects of a turn add to its entry.
-func moreBytes(e *messages.Turn) int {
+// otherEffectsBytes estimates what the rarer effects of a turn add to its entry.
+func otherEffectsBytes(e *messages.Turn) int {
 	n := 0
 	for _, s := range e.GetSends() {
-		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + 64
+		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + sendOverhead
 	}
 	for _, t := range e.GetTimers() {
-		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + len(t.GetTimer().GetCron()) + len(t.GetTimer().GetZone()) + 64
+		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + len(t.GetTimer().GetCron()) + len(t.GetTimer().GetZone()) + timerOverhead
 	}
 	for _, v := range e.GetEvents() {
-		n += len(v.GetType()) + len(v.GetPayload()) + 48
+		n += len(v.GetType()) + len(v.GetPayload()) + eventOverhead
 	}
 	for _, w := range e.GetWorks() {
 		n += proto.Size(w)
 	}
 	return n
 }
+
+// hopsMax ends a trace after a chain of that many sends, timers and tasks. Actors that keep sending
+// would otherwise be traced forever.
+const hopsMax = 64
 
 // traceEffects makes a turn the caller of its sends, timers and tasks. It returns how many
 // bytes that adds.
@@ -247,10 +260,6 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 	}
 	return n * proto.Size(trace)
 }
-
-// hopsMax ends a trace after so many sends, timers and tasks, one caused by the other. Actors
-// that keep sending would otherwise be traced forever.
-const hopsMax = 64
 
 // plantScheduleDefects spoils the renewal of a schedule, if a simulation asks for that.
 func (rc *recorder) plantScheduleDefects(fired *messages.Fired, changes []*messages.TimerChange) {

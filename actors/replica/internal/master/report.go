@@ -15,9 +15,12 @@ const (
 	blockedAfter = 3 * time.Second
 	// overdueAfter is how long a due timer or a send may wait before it is reported.
 	overdueAfter = 30 * time.Second
+	// slowCommit is the age from which an uncommitted entry counts as an obstacle. It is far more than
+	// an fsync and a round trip take.
+	slowCommit = time.Second
 )
 
-// obstacle is why the master does not serve calls at this moment; empty: it does.
+// obstacle returns why the master does not serve calls at this moment, or an empty string.
 func (m *Master) obstacle() string {
 	switch {
 	case m.mode.Is(mode.Isolated):
@@ -26,13 +29,13 @@ func (m *Master) obstacle() string {
 		return "its master has not applied the log"
 	case !m.mode.Allows(mode.StartWork):
 		return "its master is paused for a transfer, a split or a backup"
-	case len(m.pipeline.inFlight) > 0 && m.env.Cfg.Steady()-m.pipeline.inFlight[0].began > int64(time.Second):
+	case len(m.pipeline.inFlight) > 0 && m.env.Cfg.Steady()-m.pipeline.inFlight[0].began > int64(slowCommit):
 		return "its master can't commit: a majority of its disks or links is slow"
 	}
 	return ""
 }
 
-// blocked is why the master has not served calls for a while; empty: it has.
+// blocked returns why the master has not served calls for a while, or an empty string.
 func (m *Master) blocked() string {
 	switch {
 	case m.mode.Is(mode.Restoring) || m.state.WaitsForRestore() != "":

@@ -48,7 +48,7 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 	if step == nil {
 		var err error
 		if state.Senders, err = pt.Senders(); err == nil && p == nil {
-			state.Holds, err = pt.Anything()
+			state.Holds, err = pt.DescribeContent()
 		}
 		if err != nil {
 			state.Problem = err.Error()
@@ -97,7 +97,7 @@ func (m *Master) checkStep(pt *apply.Partition, s *messages.RestoreStep) (refuse
 	case m.state.Discarding():
 		return "", "it is deleting another partial restore"
 	}
-	what, err := pt.Anything()
+	what, err := pt.DescribeContent()
 	switch {
 	case err != nil:
 		return "", err.Error()
@@ -143,7 +143,7 @@ func (m *Master) proposeStep(pt *apply.Partition, step *messages.RestoreStep, re
 		reply(state)
 	}}
 	m.ledger.started(req)
-	b.replies = append(b.replies, gated{req, &messages.Reply{Code: messages.Code_CODE_OK}})
+	b.replies = append(b.replies, gatedReply{req, &messages.Reply{Code: messages.Code_CODE_OK}})
 	m.pipeline.queue = append(m.pipeline.queue, b)
 	m.env.Wake()
 }

@@ -35,7 +35,7 @@ type runner struct {
 	recorder *recorder
 
 	stateReads stateReads
-	// closed: its speculation was dropped, and its requests were answered.
+	// closed is set once its speculation is dropped. Results that arrive later do nothing.
 	closed bool
 }
 
@@ -51,7 +51,7 @@ type turnRun struct {
 
 // Deliver implements Result.
 func (run *turnRun) Deliver() {
-	env := run.runner.env // finished reuses the batch
+	env := run.runner.env // finished clears the batch for reuse
 	run.runner.finished(run)
 	env.Wake()
 }
@@ -73,7 +73,7 @@ func (rn *runner) start(a *activation) {
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
 		if rn.refuseBackingOff(a, left); len(a.queue) == 0 {
-			rn.active.idle(a)
+			rn.active.markIdle(a)
 			return
 		}
 	}
@@ -84,7 +84,7 @@ func (rn *runner) start(a *activation) {
 	run.act, run.runner = a, rn
 	run.Now, run.Seed = time.Unix(0, rn.clock.Now()), rn.env.Cfg.Rand.Uint64()
 	if !a.warm {
-		rn.warm(a, run)
+		rn.activate(a, run)
 	}
 	run.requests, a.queue = a.queue, nil
 	if len(run.requests) > batchTurnsMax {
@@ -93,7 +93,7 @@ func (rn *runner) start(a *activation) {
 	rn.resolveTimers(a, run)
 	if len(run.requests) == 0 {
 		a.warm = a.warm && run.Start == nil // its start was not sent
-		rn.next(a)
+		rn.startOrIdle(a)
 		return
 	}
 	run.Make(len(run.requests))
@@ -103,6 +103,38 @@ func (rn *runner) start(a *activation) {
 	a.running = run
 	rn.active.pool.Start(a, rn.env.Tick)
 	rn.host.Turns.Run(&a.Activation, run, rn.env.PID)
+}
+
+// activate makes a batch activate its actor from the newest recorded state. It answers the queued
+// turns that can't run.
+func (rn *runner) activate(a *activation, run *turnRun) {
+	row, err := rn.takeState(a)
+	if err == nil {
+		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+	}
+	if err != nil {
+		for _, t := range a.queue {
+			rn.reads.answerError(t, actors.ToReply(rows.ReadError(err)))
+		}
+		a.queue = nil
+		return
+	}
+	a.state, a.version = row.GetState(), row.GetVersion()
+	run.Start = &turns.Start{
+		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
+		Buckets:    &a.buckets,
+		Unreadable: row.GetBehaviorVersion() > a.Behavior.Version(),
+	}
+	a.warm = true
+	if run.Start.Unreadable {
+		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
+			refused := t.NeedsState()
+			if refused {
+				rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
+			}
+			return refused
+		})
+	}
 }
 
 // resolveTimers looks up the methods of the timers in a batch. Timers that are no longer
@@ -145,7 +177,7 @@ func (rn *runner) finished(run *turnRun) {
 	a.running = nil
 	rn.active.pool.End(a)
 	if run.Detached {
-		rn.slowTurn(a, run)
+		rn.logSlowTurn(a, run)
 	}
 	if run.Detached || run.NotActivated {
 		rn.active.release(a)
@@ -161,7 +193,7 @@ func (rn *runner) finished(run *turnRun) {
 		case !done.Ran:
 			unrun = append(unrun, t)
 		case done.Panic != nil:
-			rn.panicked(a, t, done.Panic)
+			rn.handlePanic(a, t, done.Panic)
 			failed = append(failed, t)
 		default:
 			rn.takeResult(run, i)
@@ -175,7 +207,7 @@ func (rn *runner) finished(run *turnRun) {
 	}
 	for _, t := range failed {
 		if t.Delivery != nil {
-			rn.delayFrom(a, t.From())
+			rn.returnSendsOf(a, t.From())
 		}
 	}
 	if a.Started < rn.env.Tick && len(a.queue) > 0 {
@@ -184,7 +216,7 @@ func (rn *runner) finished(run *turnRun) {
 	if !run.Detached { // the watchdog may still read that one
 		rn.host.spareRuns.put(run)
 	}
-	rn.next(a)
+	rn.startOrIdle(a)
 }
 
 // takeResult takes the result of a turn whose handler returned.
@@ -207,17 +239,17 @@ func (a *activation) requeue(unrun []*turn) {
 	a.queue = append(unrun, a.queue...)
 }
 
-// next runs what is queued at a free activation.
-func (rn *runner) next(a *activation) {
+// startOrIdle runs what is queued at a free activation, or marks it as idle.
+func (rn *runner) startOrIdle(a *activation) {
 	if len(a.queue) > 0 {
 		rn.start(a)
 	} else {
-		rn.active.idle(a)
+		rn.active.markIdle(a)
 	}
 }
 
-// recordResult records the effects of a command. Queries and errors change nothing; reads holds
-// their replies.
+// recordResult records the effects of a command. Queries and errors change nothing, so their
+// replies only wait for what they saw.
 func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	if rn.env.Observed() {
 		rn.env.ObserveAt(a.pt.Number, shared.EventTurn, 0, a.ID.String(), t.Name())
@@ -233,12 +265,12 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		reply = actors.ToReply(done.Err)
 	}
 	if t.read != nil {
-		rn.reads.executed(t.read, gated{t.req, reply})
+		rn.reads.holdReply(t.read, gatedReply{t.req, reply})
 		return
 	}
 	switch {
 	case done.Err != nil:
-		rn.refused(t, reply)
+		rn.answerFailure(t, reply)
 	case done.Effects.Stale:
 		rn.ledger.abandon(t, reply) // the timer was no longer set: nothing happened
 	default:
@@ -247,54 +279,22 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	}
 }
 
-// refused answers a failed send, timer or task. An uncommitted state may have caused the
-// failure, so the answer waits for its commit.
-func (rn *runner) refused(t *turn, reply *messages.Reply) {
+// answerFailure answers a turn whose handler returned an error. An uncommitted state may have
+// caused the failure, so the answer waits for its commit.
+func (rn *runner) answerFailure(t *turn, reply *messages.Reply) {
 	if t.req.Call.GetCause() == nil {
-		rn.reads.conclude(t, reply)
+		rn.reads.answerError(t, reply)
 		return
 	}
 	t.leaveSession()
 	b := rn.pipeline.newest[t.pt.Offset]
 	for _, req := range append([]*call.Request{t.req}, t.again...) {
-		g := gated{req, cloneReply(reply)}
+		g := gatedReply{req, cloneReply(reply)}
 		if b == nil {
 			rn.ledger.answer(g.req, g.reply)
 		} else {
 			b.replies = append(b.replies, g)
 		}
-	}
-}
-
-// warm makes a batch activate its actor from the newest recorded state. It answers the queued
-// turns that can't run.
-func (rn *runner) warm(a *activation, run *turnRun) {
-	row, err := rn.takeState(a)
-	if err == nil {
-		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
-	}
-	if err != nil {
-		for _, t := range a.queue {
-			rn.reads.conclude(t, actors.ToReply(rows.ReadError(err)))
-		}
-		a.queue = nil
-		return
-	}
-	a.state, a.version = row.GetState(), row.GetVersion()
-	run.Start = &turns.Start{
-		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
-		Buckets:    &a.buckets,
-		Unreadable: row.GetBehaviorVersion() > a.Behavior.Version(),
-	}
-	a.warm = true
-	if run.Start.Unreadable {
-		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-			refused := t.NeedsState()
-			if refused {
-				rn.kinds.refuseNewer(t, a.ID, row.GetBehaviorVersion())
-			}
-			return refused
-		})
 	}
 }
 
@@ -309,9 +309,9 @@ func (rn *runner) turnTime(a *activation) time.Duration {
 	return time.Duration(rn.turnTicks(a)) * rn.env.Cfg.Limits.Tick
 }
 
-// delayFrom returns the queued sends of one actor behind one that failed: they are
-// delivered again, in order.
-func (rn *runner) delayFrom(a *activation, from actors.ActorID) {
+// returnSendsOf refuses the queued sends of an actor after one of its sends has failed. The sender
+// delivers them again, in order.
+func (rn *runner) returnSendsOf(a *activation, from actors.ActorID) {
 	kept := a.queue[:0]
 	for _, t := range a.queue {
 		if d := t.Delivery; d != nil && d.GetFromKind() == from.Kind && d.GetFromKey() == from.Key {
@@ -337,13 +337,10 @@ func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
 	}
 	rn.env.Reached("a write was refused for a full disk")
 	return &messages.Reply{
-		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: fullRetryMs,
+		Code: messages.Code_CODE_OVERLOADED, DiskFull: true, RetryAfterMs: shared.SlowRetryMs,
 		Message: "the command did not run: " + why + "; free space there or delete actors, then retry",
 	}
 }
-
-// fullRetryMs is how long callers and timers wait before they try a full disk again.
-const fullRetryMs = 1000
 
 // waitAfter names what a reply waits for after its handler.
 func waitAfter(t *turn, done *turns.Turn) string {

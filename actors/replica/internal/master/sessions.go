@@ -28,7 +28,7 @@ type session struct {
 }
 
 // full reports whether a session has as many answers and pending requests as it may.
-func (s *session) full() bool { return s.Answers.Count+s.running.Count >= apply.SessionAnswers }
+func (s *session) full() bool { return s.Answers.Count+s.running.Count >= apply.SessionAnswersMax }
 
 // fullReply refuses a request of a full session.
 func (s *session) fullReply() *messages.Reply {
@@ -86,9 +86,9 @@ func (ss *sessions) forget(index uint64) {
 	}
 }
 
-// knownID returns the ID under which a partition knows a request: id, or that of the other
-// spelling of its idempotency key. A new request keeps id, so a master that ignores aliases still
-// recognizes its retries.
+// knownID returns the ID under which a partition knows a request: id, or the alias of its
+// idempotency key. A new request keeps id, so a master that ignores aliases still recognizes its
+// retries.
 func (ss *sessions) knownID(pt *apply.Partition, id *messages.RequestID, alias []byte) *messages.RequestID {
 	if len(alias) == 0 || id.GetSequence() != 0 || !ss.keyUsed(pt, alias) || ss.keyUsed(pt, id.GetClient()) {
 		return id

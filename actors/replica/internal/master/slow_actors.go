@@ -28,14 +28,14 @@ func (rn *runner) checkSlowActors() {
 		}
 		if ran > rn.turnTicks(a) {
 			rn.abortTurn(a)
-		} else if rn.slow(a) {
+		} else if rn.isSlow(a) {
 			rn.freeQueries(a)
 		}
 	}
 }
 
-// takeFinished takes the results that a running batch has so far. A failed send stays for
-// finished, which holds back the sends behind it.
+// takeFinished takes the results that a running batch has so far. A failed send is left to
+// runner.finished, which holds back the sends behind it.
 func (rn *runner) takeFinished(run *turnRun) {
 	for end := run.Current(); run.taken < end && rn.mode.Allows(mode.Record); run.taken++ {
 		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
@@ -58,7 +58,7 @@ func (rn *runner) returnTurns() {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER})
 		}
 		a.queue = nil
-		rn.active.idle(a)
+		rn.active.markIdle(a)
 	}
 }
 
@@ -73,8 +73,8 @@ func (rn *runner) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
 	return n
 }
 
-// slow reports whether an activation runs a batch that began in an earlier tick.
-func (rn *runner) slow(a *activation) bool {
+// isSlow reports whether an activation runs a batch that began in an earlier tick.
+func (rn *runner) isSlow(a *activation) bool {
 	return a != nil && a.running != nil && a.Started < rn.env.Tick
 }
 

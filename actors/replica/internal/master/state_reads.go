@@ -94,7 +94,7 @@ func (batch *statesRead) Deliver() {
 	rn.stateReads.running--
 	for _, read := range batch.reads {
 		read.done = true
-		rn.next(read.act)
+		rn.startOrIdle(read.act)
 	}
 	rn.readStates()
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Package subscription delivers events from the node of their partition's master. The master
+// The package subscription delivers events from the node of their partition's master. The master
 // only notifies it, so a cluster without subscriptions polls nothing.
 
 // commitRound is the method with which the deliverer stores its own progress.

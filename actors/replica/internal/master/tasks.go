@@ -40,6 +40,7 @@ type taskID struct {
 	id     uint64
 }
 
+// task is a committed task, with its result once it has run.
 type task struct {
 	pt      *apply.Partition
 	row     *messages.Work
@@ -60,7 +61,7 @@ func (ts *tasks) load(pt *apply.Partition) error {
 	return ts.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
 		w := &messages.Work{}
 		if err := proto.Unmarshal(value, w); err != nil {
-			return rows.Corrupt("work", key, err)
+			return rows.Corrupt("task", key, err)
 		}
 		ts.add(pt, w)
 		return nil
@@ -104,7 +105,7 @@ func (ts *tasks) run(t *task) {
 	cfg, name, kind := &ts.env.Cfg, t.row.GetName(), t.row.GetKind()
 	b, id := cfg.Behaviors[kind], t.actor()
 	if t.failure.Discarding() {
-		ts.report(t)
+		ts.deliverResult(t)
 		return
 	}
 	var method *actors.WorkMethod
@@ -159,12 +160,12 @@ func (e *taskEnded) Deliver() {
 		return
 	}
 	e.task.reply, e.task.err = e.reply, e.err
-	ts.report(e.task)
+	ts.deliverResult(e.task)
 }
 
-// report gives a result to the task's actor, as a command. A task that failed and has no
-// command for that only ends.
-func (ts *tasks) report(t *task) {
+// deliverResult gives a result to the task's actor, as a command. A task without a command for its
+// result just ends.
+func (ts *tasks) deliverResult(t *task) {
 	id, discard := t.actor(), t.failure.Discarding()
 	c := &messages.Call{
 		Kind: id.Kind, Key: id.Key, Method: t.row.GetDone(), Payload: t.reply,
@@ -224,7 +225,7 @@ func (e *resultTaken) Deliver() {
 		ts.failing.Ended(e.task.failure, e.discard) // the commit removed the task
 		return
 	}
-	ts.retry(e.task, e.reply, ts.report)
+	ts.retry(e.task, e.reply, ts.deliverResult)
 }
 
 // retry repeats a step of a task that was refused or failed.

@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// failed counts a handler that panicked or timed out.
-func (rn *runner) failed(a *activation, t *turn, timeout bool, reason string) {
+// countFailure counts a handler that panicked or timed out.
+func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason string) {
 	limits := &rn.env.Cfg.Limits
 	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
@@ -22,26 +22,26 @@ func (rn *runner) failed(a *activation, t *turn, timeout bool, reason string) {
 	}
 }
 
-// panicked answers the request that made the handler panic. The actor is activated again
+// handlePanic answers the request that made the handler panic. The actor is activated again
 // from its newest recorded state.
-func (rn *runner) panicked(a *activation, t *turn, p *turns.Panic) {
+func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 	text := fmt.Sprint(p.Value)
 	rn.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
 	rn.env.ObserveAt(a.pt.Number, shared.EventPanic, 0, a.ID.String(), text)
 	if f := rn.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
-	rn.failed(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
+	rn.countFailure(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
 	rn.active.release(a)
-	rn.reads.conclude(t, &messages.Reply{
+	rn.reads.answerError(t, &messages.Reply{
 		Code:    messages.Code_CODE_FAILED,
 		Message: fmt.Sprintf("%s of %s panicked: %s; nothing was changed", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
 	})
 }
 
-// slowTurn logs a handler that returned after the loop had continued without it, unless it
+// logSlowTurn logs a handler that returned after the loop had continued without it, unless it
 // took less than a tick.
-func (rn *runner) slowTurn(a *activation, run *turnRun) {
+func (rn *runner) logSlowTurn(a *activation, run *turnRun) {
 	if ticks := rn.env.Tick - a.Started; ticks > 1 {
 		slow := run.requests[run.Current()]
 		rn.env.LoggerOf(slow.req.Call).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
@@ -50,24 +50,24 @@ func (rn *runner) slowTurn(a *activation, run *turnRun) {
 }
 
 // abortTurn answers the turn that does not return. The turns of its batch whose results were not
-// taken run again. The handler that still runs has only the batch.
+// taken run again. The handler keeps running, but can change only its batch, which is discarded.
 func (rn *runner) abortTurn(a *activation) {
 	run := a.running
 	run.Yield()
 	culprit := run.requests[run.Current()]
 	rn.env.LoggerOf(culprit.req.Call).Error("handler timed out; turn aborted", "actor", a.ID.String(), "method", culprit.Name())
 	rn.env.ObserveAt(a.pt.Number, shared.EventOverstay, 0, a.ID.String(), "")
-	rn.failed(a, culprit, true, culprit.Name()+" did not return")
+	rn.countFailure(a, culprit, true, culprit.Name()+" did not return")
 	a.running = nil
 	rn.active.pool.End(a)
 	rn.active.release(a)
 	a.requeue(slices.DeleteFunc(slices.Clone(run.requests[run.taken:]), func(t *turn) bool { return t == culprit }))
-	rn.reads.conclude(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
+	rn.reads.answerError(culprit, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
 		"%s of %s timed out after %v; its effects were discarded", culprit.Name(), a.ID, rn.turnTime(a))})
 	if culprit.Delivery != nil {
-		rn.delayFrom(a, culprit.From())
+		rn.returnSendsOf(a, culprit.From())
 	}
-	rn.next(a)
+	rn.startOrIdle(a)
 }
 
 // refuseBackingOff answers the queued requests of an actor that backs off for some ticks,
@@ -81,7 +81,7 @@ func (rn *runner) refuseBackingOff(a *activation, left uint64) {
 		if t.req.Call.GetCause() != nil {
 			code = messages.Code_CODE_OVERLOADED // it is retried, and did not cause the failures
 		}
-		rn.reads.conclude(t, &messages.Reply{
+		rn.reads.answerError(t, &messages.Reply{
 			Code: code, RetryAfterMs: uint32(left * uint64(rn.env.Cfg.Limits.Tick/time.Millisecond)),
 			Message: fmt.Sprintf("%s is backing off after %d panics or timeouts; see the node's log", a.ID, a.backoff.Failures()),
 		})
@@ -89,7 +89,7 @@ func (rn *runner) refuseBackingOff(a *activation, left uint64) {
 	})
 }
 
-// quarantined refuses a request that repeatedly failed its handler; nil: it may run.
+// quarantined returns the reply that refuses a request whose handler has failed repeatedly, or nil.
 func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 	if !rn.failures.Any() || t.Query() || t.req.Call.GetCause() != nil {
 		return nil

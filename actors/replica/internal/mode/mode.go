@@ -1,7 +1,8 @@
 // Package mode says what a master may do at the moment.
 //
 // A master is blocked for any number of reasons, and each reason forbids some activities. One table
-// has all of these rules, so that code asks whether it may do something, never why it might not.
+// has all of these rules, so callers ask whether an activity is allowed, and need not know which
+// reasons forbid it.
 package mode
 
 // Activity is something that a master does.
@@ -23,8 +24,8 @@ const (
 	Reconfigure
 	// Split divides the group.
 	Split
-	// HandOn transfers the mastership to a node with a newer program.
-	HandOn
+	// TransferForKind transfers the mastership to a node with a newer program.
+	TransferForKind
 	// Backup starts a pause for a backup.
 	Backup
 	// Restore takes a chunk of a backup.
@@ -54,7 +55,8 @@ const (
 	Leaving
 	// Paused: a backup needs the group to stay as it is.
 	Paused
-	// Restoring: the group has only a part of a backup, or other groups do.
+	// Restoring: the group has only a part of a backup, or other groups do. The master loads its
+	// pending work only afterwards.
 	Restoring
 	// Isolated: the links don't reach a majority. Callers learn at once that their requests did not
 	// run. Work in progress continues, because raft may still commit it.
@@ -66,14 +68,14 @@ const (
 // forbids has the activities that each reason forbids. No reason but Loading, Resetting and Ended
 // forbids Propose: a transfer, a split and a pause all wait until the pending turns are committed.
 var forbids = [...]Activity{
-	Loading:      Serve | StartWork | Propose | Reconfigure | Split | HandOn | Backup | Restore,
+	Loading:      Serve | StartWork | Propose | Reconfigure | Split | TransferForKind | Backup | Restore,
 	Flushing:     Load,
 	Resetting:    Load | Serve | StartWork | Propose | Reconfigure | Split | Backup | Restore,
 	Draining:     Serve | StartWork,
-	Transferring: Serve | StartWork | Reconfigure | Split | HandOn | Backup | Restore,
+	Transferring: Serve | StartWork | Reconfigure | Split | TransferForKind | Backup | Restore,
 	Leaving:      Backup | Restore,
-	Paused:       StartWork | Record | Reconfigure | Split | HandOn,
-	Restoring:    Serve | StartWork | Reconfigure | Split | HandOn | Backup,
+	Paused:       StartWork | Record | Reconfigure | Split | TransferForKind,
+	Restoring:    Serve | StartWork | Reconfigure | Split | TransferForKind | Backup,
 	Isolated:     Serve | Split | Backup,
 	Ended:        ^Activity(0),
 }

@@ -10,13 +10,22 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+const (
+	// failingWindow widens the window of a stream while its oldest send fails, so that other
+	// actors' sends continue until an operator acts.
+	failingWindow = 16
+	// rejectedMax limits the rejections that a wide window makes the receiver keep, in bytes.
+	rejectedMax = 1 << 20
+	// busyTicks is the shortest pause after a receiver, or the way to it, was overloaded.
+	busyTicks = 2
+	// lostTicks is the pause after an attempt that found no master. An election takes a few ticks.
+	lostTicks = 4
+)
+
 // Pump delivers the sends that are ready.
 func (o *Outbox) Pump() {
 	limits := &o.env.Cfg.Limits
-	if o.env.Cfg.Submit == nil {
-		return
-	}
-	if len(o.ready) == 0 {
+	if o.env.Cfg.Submit == nil || len(o.ready) == 0 {
 		return
 	}
 	ready := sortedStreams(o.ready)
@@ -31,7 +40,7 @@ func (o *Outbox) Pump() {
 			o.env.Reached("the window of a stream was full")
 			inWindow = inWindow[:n-st.done]
 		}
-		first, _ := slices.BinarySearchFunc(inWindow, st.turn+1, func(s *outgoingSend, n uint64) int { return cmp.Compare(s.send.GetSequence(), n) })
+		first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int { return cmp.Compare(s.send.GetSequence(), n) })
 		for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
 			for _, s := range part {
 				if o.mayDeliver(st, s) {
@@ -41,14 +50,6 @@ func (o *Outbox) Pump() {
 		}
 	}
 }
-
-const (
-	// failingWindow widens the window of a stream while its oldest send fails, so that other
-	// actors' sends continue until an operator acts.
-	failingWindow = 16
-	// rejectedMax limits the rejections that a wide window makes the receiver keep, in bytes.
-	rejectedMax = 1 << 20
-)
 
 // window is how far deliveries may run ahead of the oldest undelivered send.
 func (st *stream) window(l *shared.Limits) uint64 {
@@ -82,7 +83,7 @@ func (o *Outbox) Tick() {
 // deliver makes one attempt.
 func (o *Outbox) deliver(st *stream, s *outgoingSend) {
 	source := o.env.Group.Partition(st.id.from)
-	s.inFlight, st.turn = true, s.send.GetSequence()
+	s.inFlight, st.lastTried = true, s.send.GetSequence()
 	s.attempts++
 	st.inFlight++
 	st.inFlightTo[s.pair().to]++
@@ -115,8 +116,26 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend) {
 	})
 }
 
-// ended handles the answer to one attempt.
-func (o *Outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
+// Attempt is the message that brings the reply to a delivery back to the loop.
+type Attempt struct {
+	outbox *Outbox
+	stream *stream
+	send   *outgoingSend
+	reply  *messages.Reply
+}
+
+// Deliver handles the reply.
+func (a *Attempt) Deliver() {
+	o := a.outbox
+	if o.env.At("replica.sendEnded"); o.closed {
+		o.env.Reached("a delivery ended after its mastership")
+		return
+	}
+	o.attemptEnded(a.stream, a.send, a.reply)
+}
+
+// attemptEnded handles the answer to one attempt.
+func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply) {
 	to := s.pair().to
 	s.inFlight = false
 	st.inFlight--
@@ -125,12 +144,12 @@ func (o *Outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 		delete(st.inFlightTo, to)
 	}
 	if failing.Fails(reply) {
-		o.failed(st, s, reply)
+		o.attemptFailed(st, s, reply)
 		return
 	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
-		// This partition itself reported an expired number as delivered.
+		// A number expires only after this partition has reported it as delivered.
 		if o.env.Observed() {
 			o.env.Observe(shared.EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
 		}
@@ -155,28 +174,3 @@ func (o *Outbox) ended(st *stream, s *outgoingSend, reply *messages.Reply) {
 	}
 	o.env.Wake()
 }
-
-// Attempt is the message that brings the reply to a delivery back to the loop.
-type Attempt struct {
-	outbox *Outbox
-	stream *stream
-	send   *outgoingSend
-	reply  *messages.Reply
-}
-
-// Deliver handles the reply.
-func (a *Attempt) Deliver() {
-	o := a.outbox
-	if o.env.At("replica.sendEnded"); o.closed {
-		o.env.Reached("a delivery ended after its mastership")
-		return
-	}
-	o.ended(a.stream, a.send, a.reply)
-}
-
-const (
-	// busyTicks is the shortest pause after a receiver, or the way to it, was overloaded.
-	busyTicks = 2
-	// lostTicks is the pause after an attempt that found no master. An election takes a few ticks.
-	lostTicks = 4
-)

@@ -12,9 +12,9 @@ import (
 // ticks: about 25 s.
 const sendPauseMax = 512
 
-// failed handles an attempt that failed. Of the sends between two actors, only the oldest one
+// attemptFailed handles an attempt that failed. Of the sends between two actors, only the oldest one
 // counts as failing; the others wait behind it.
-func (o *Outbox) failed(st *stream, s *outgoingSend, reply *messages.Reply) {
+func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	o.env.Wake()
 	if s.after != nil && !s.after.delivered {
 		s.waits = true

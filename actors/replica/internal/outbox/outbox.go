@@ -137,11 +137,11 @@ func (o *Outbox) Add(from uint32, s *messages.Send) {
 		}
 		o.streams[id] = st
 	}
-	g := &outgoingSend{send: s, queued: o.env.Tick}
-	p := g.pair()
-	g.after = st.last[p]
-	st.last[p] = g
-	st.sends = append(st.sends, g)
+	out := &outgoingSend{send: s, queued: o.env.Tick}
+	p := out.pair()
+	out.after = st.last[p]
+	st.last[p] = out
+	st.sends = append(st.sends, out)
 	o.ready[st.id] = true
 	o.waiting[p.from]++
 	st.undelivered++

@@ -41,28 +41,30 @@ type stream struct {
 	pausedReceivers map[actors.ActorID]uint64
 	// paused is the tick until which nothing is sent: the way to the partition is full.
 	paused uint64
-	// turn is the number of the send that was tried last. The next one goes first, so that
+	// lastTried is the number of the send that was tried last. The next one goes first, so that
 	// no send starves.
-	turn uint64
+	lastTried uint64
 }
 
+// pair is the sender and the receiver of a send.
 type pair struct{ from, to actors.ActorID }
 
 // outgoingSend is one send on its way.
 type outgoingSend struct {
 	send  *messages.Send
 	after *outgoingSend // the previous send between the same actors
-	// queued is the tick at which this master got it, attempts its attempts.
+	// queued is the tick at which this master got it.
 	queued    uint64
 	attempts  uint32
 	inFlight  bool
 	delivered bool
-	// waits: the receiver needs the one before it first.
+	// waits is set if the receiver needs the one before it first.
 	waits bool
-	// failure is nil until an attempt fails. discard: the attempt in flight discards the send.
+	// failure is nil until an attempt fails. discard is set if the attempt in flight discards the
+	// send.
 	failure *failing.Record
 	discard bool
-	// unknown: the receiver's node lacks the kind or the method.
+	// unknown is set if the receiver's node lacks the kind or the method.
 	unknown bool
 	// rejected is its share of stream.rejected.
 	rejected int

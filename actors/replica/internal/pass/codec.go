@@ -35,6 +35,10 @@ const (
 // rejected before memory is allocated.
 const entriesMax = 1 << 16
 
+// copyShare decides which entries are copied out of their frame: those below a quarter of it. So an
+// entry keeps at most four times its own size in memory.
+const copyShare = 4
+
 var errFrame = errors.New("malformed raft frame")
 
 // AppendMessage adds one message of a group to a frame.
@@ -97,8 +101,8 @@ type reader struct {
 	err   error
 }
 
-// fixed holds a message and its numbers in one allocation.
-type fixed struct {
+// decodedMessage holds a message and its numbers in one allocation.
+type decodedMessage struct {
 	m                                            pb.Message
 	kind                                         pb.MessageType
 	from, to, term, logTerm, index, commit, hint uint64
@@ -107,7 +111,7 @@ type fixed struct {
 
 func (r *reader) message() (group.ID, *pb.Message) {
 	g := group.ID(r.uvarint())
-	f := &fixed{kind: pb.MessageType(r.byte())}
+	f := &decodedMessage{kind: pb.MessageType(r.byte())}
 	flags := r.byte()
 	f.from, f.to, f.term = r.uvarint(), r.uvarint(), r.uvarint()
 	f.logTerm, f.index, f.commit = r.uvarint(), r.uvarint(), r.uvarint()
@@ -124,7 +128,7 @@ func (r *reader) message() (group.ID, *pb.Message) {
 	if flags&flagEntries != 0 {
 		m.Entries = r.entries(f.index)
 	}
-	if r.err == nil && !travels(f.kind) {
+	if r.err == nil && !isRemote(f.kind) {
 		r.err = fmt.Errorf("%w: message type %d does not travel between nodes", errFrame, f.kind)
 	}
 	return g, m
@@ -147,7 +151,7 @@ func (r *reader) entries(after uint64) []*pb.Entry {
 		f := &all[i]
 		f.term, f.index, f.kind = r.uvarint(), after+1+uint64(i), pb.EntryType(r.byte())
 		f.e.Term, f.e.Index, f.e.Type = &f.term, &f.index, &f.kind
-		if f.e.Data = r.bytes(); len(f.e.Data) > 0 && len(f.e.Data) < r.whole/4 {
+		if f.e.Data = r.bytes(); len(f.e.Data) > 0 && len(f.e.Data) < r.whole/copyShare {
 			f.e.Data = bytes.Clone(f.e.Data)
 		}
 		entries[i] = &f.e
@@ -197,8 +201,8 @@ func appendBytes(b, v []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(v))), v...)
 }
 
-// travels reports whether a message of that type may come from another node.
-func travels(t pb.MessageType) bool {
+// isRemote reports whether a message of that type may come from another node.
+func isRemote(t pb.MessageType) bool {
 	switch t {
 	case pb.MsgApp, pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVote, pb.MsgPreVoteResp,
 		pb.MsgHeartbeat, pb.MsgHeartbeatResp, pb.MsgTimeoutNow, pb.MsgReadIndex, pb.MsgReadIndexResp:

@@ -36,7 +36,7 @@ func TestMessagesTravel(t *testing.T) {
 	var got []*pb.Message
 	err := DecodeMessages(frame, func(p group.ID, m *pb.Message) {
 		if p != group.ID(len(got)) {
-			t.Errorf("message %d came for group %d", len(got), p)
+			t.Errorf("message %d arrived for group %d", len(got), p)
 		}
 		got = append(got, m)
 	})
@@ -44,7 +44,7 @@ func TestMessagesTravel(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
-		t.Errorf("what came is not what was sent (-want +got):\n%s", diff)
+		t.Errorf("received messages differ from the sent ones (-want +got):\n%s", diff)
 	}
 	for cut := range frame {
 		n := 0
@@ -57,7 +57,7 @@ func TestMessagesTravel(t *testing.T) {
 func TestLocalMessagesDoNotTravel(t *testing.T) {
 	for _, kind := range []pb.MessageType{pb.MsgHup, pb.MsgBeat, pb.MsgProp, pb.MsgSnap, pb.MsgStorageAppendResp, pb.MsgTransferLeader, 99} {
 		frame := AppendMessage(nil, 1, &pb.Message{Type: &kind, From: proto.Uint64(1), To: proto.Uint64(2)})
-		if err := DecodeMessages(frame, func(group.ID, *pb.Message) { t.Errorf("a %v came through", kind) }); err == nil {
+		if err := DecodeMessages(frame, func(group.ID, *pb.Message) { t.Errorf("a %v was delivered", kind) }); err == nil {
 			t.Errorf("a %v was read without an error", kind)
 		}
 	}
@@ -79,7 +79,7 @@ func FuzzDecodeMessages(f *testing.F) {
 	})
 }
 
-// A small entry does not keep the frame that it came in.
+// A small entry does not keep its frame in memory.
 func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 	small, large := make([]byte, 100), make([]byte, 10_000)
 	entries := func(data []byte) *pb.Message {
@@ -104,6 +104,6 @@ func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 		t.Error("the small entry refers to the frame")
 	}
 	if got[0][50] != 0xff {
-		t.Error("the large entry was copied for nothing")
+		t.Error("the large entry was copied needlessly")
 	}
 }

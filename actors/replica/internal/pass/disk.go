@@ -1,9 +1,9 @@
 // Package pass batches what the replicas of a node send out during one pass of its loop: one write
 // to the store, and one frame to each peer.
 //
-// Writes reach the store in the order in which they were added, and their waiters are told in that
-// order, on the loop. After a failed write nobody is told any more, so no replica promises what may
-// not be on disk. Frames may be lost; raft repeats what matters.
+// Writes reach the store in the order in which they were added, and their waiters are notified in
+// that order, on the loop. After a failed write no waiter is notified, so no replica promises what
+// may not be on disk. Frames may be lost; raft repeats what matters.
 package pass
 
 import (
@@ -27,7 +27,7 @@ type Waiter interface {
 	Written()
 }
 
-// Then is a function as a Waiter.
+// Then adapts a function to a Waiter.
 type Then func()
 
 // Written calls the function.
@@ -69,8 +69,8 @@ func (d *Disk) Newest() uint64 {
 	return d.submitted
 }
 
-// Reached reports whether the write with a number is done.
-func (d *Disk) Reached(number uint64) bool { return d.done >= number }
+// IsDone reports whether the write with a number is done.
+func (d *Disk) IsDone(number uint64) bool { return d.done >= number }
 
 // Submit hands the write of this pass to the store.
 func (d *Disk) Submit() {
@@ -111,8 +111,8 @@ func (d *Disk) notify(done *Done) func(error) {
 	}
 }
 
-// Background runs read on another goroutine, and afterwards then on the loop, even if the
-// replica that asked has stopped.
+// Background runs its first function on another goroutine, and then its second function on the
+// loop, even if the replica that asked has stopped.
 func (d *Disk) Background(read, then func()) {
 	done := d.Notify(Then(then))
 	d.node.Cfg.Background(func() {
@@ -121,7 +121,7 @@ func (d *Disk) Background(read, then func()) {
 	})
 }
 
-// Finish tells the waiters of a write. It returns false once the store has failed.
+// Finish notifies the waiters of a write. It returns false once the store has failed.
 func (d *Disk) Finish(done *Done) bool {
 	if done.number > 0 {
 		d.done = done.number

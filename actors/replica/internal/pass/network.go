@@ -18,14 +18,14 @@ const InboxName = "raft"
 
 // Network collects the frames of the current pass, and keeps what incoming frames say about nodes.
 type Network struct {
-	// Idle: nothing happens on the node, and its masters send fewer heartbeats.
+	// Idle is set while nothing happens on the node. Its masters then send fewer heartbeats.
 	Idle bool
 	// HeardAt is the steady clock's time when the newest frame arrived.
 	HeardAt int64
 
 	node  *shared.Node
 	peers []*peer // sorted by node
-	// ticked: this pass has a tick.
+	// ticked is set if this pass has a tick.
 	ticked bool
 	// full are the nodes whose newest frame reported a full disk.
 	full map[string]bool
@@ -39,7 +39,7 @@ type peer struct {
 	node  string
 	pid   *actor.PID
 	frame []byte
-	// due: something in the frame cannot wait for the next heartbeat.
+	// due is set if something in the frame cannot wait for the next heartbeat.
 	due bool
 }
 
@@ -69,6 +69,24 @@ func (n *Network) Send(g group.ID, node string, m *pb.Message) {
 	}
 }
 
+// SendTo sends a message to the inbox of another node, with this node as sender.
+func (n *Network) SendTo(node string, m any) {
+	n.node.Cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, InboxName), m, n.node.Inbox)
+}
+
+// Tick records that this pass has a tick, and whether the node is idle.
+func (n *Network) Tick(idle bool) { n.Idle, n.ticked = idle, true }
+
+// Flush sends the frames of this pass.
+func (n *Network) Flush() {
+	for _, p := range n.peers {
+		if len(p.frame) > 0 && (p.due || n.ticked) {
+			n.sendFrame(p)
+		}
+	}
+	n.ticked = false
+}
+
 func (n *Network) sendFrame(p *peer) {
 	n.node.At("replica.beforeSend")
 	p.due = false
@@ -84,30 +102,12 @@ func (n *Network) sendFrame(p *peer) {
 	p.frame = make([]byte, 0, 256) // most frames have only acknowledgements
 }
 
-// SendTo sends a message to the inbox of another node, with this node as sender.
-func (n *Network) SendTo(node string, m any) {
-	n.node.Cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, InboxName), m, n.node.Inbox)
-}
-
 func (n *Network) peer(node string) *peer {
 	i, found := slices.BinarySearchFunc(n.peers, node, func(p *peer, node string) int { return strings.Compare(p.node, node) })
 	if !found {
 		n.peers = slices.Insert(n.peers, i, &peer{node: node, pid: actor.NewPID(node, InboxName)})
 	}
 	return n.peers[i]
-}
-
-// Tick records that this pass has a tick, and whether the node is idle.
-func (n *Network) Tick(idle bool) { n.Idle, n.ticked = idle, true }
-
-// Flush sends the frames of this pass.
-func (n *Network) Flush() {
-	for _, p := range n.peers {
-		if len(p.frame) > 0 && (p.due || n.ticked) {
-			n.sendFrame(p)
-		}
-	}
-	n.ticked = false
 }
 
 // Receive calls deliver for each message of a frame. A frame that cannot be read to its end is
@@ -126,11 +126,11 @@ func (n *Network) Receive(from string, m *messages.RaftBatch, deliver func(group
 // DiskFull reports whether another node's newest frame reported a full disk.
 func (n *Network) DiskFull(node string) bool { return n.full[node] }
 
-// AnyDiskFull reports whether any node's did.
+// AnyDiskFull reports whether DiskFull is true for any node.
 func (n *Network) AnyDiskFull() bool { return len(n.full) > 0 }
 
-// IdleTicks is the number of ticks between two heartbeats on an idle node: twice the usual one, but
-// at most half an election timeout.
+// IdleTicks is the number of ticks between two heartbeats on an idle node: twice the usual number,
+// but at most half an election timeout.
 func (n *Network) IdleTicks() uint64 {
 	beat, election := n.node.Cfg.Limits.HeartbeatTicks, n.node.Cfg.Limits.ElectionTicks
 	return uint64(max(beat, min(2*beat, election/2)))

@@ -37,7 +37,7 @@ type stateAge struct {
 // ageClock never runs slower than real time. A steady clock may: it stops while the machine
 // sleeps, and then the wall clock is further ahead of it than before.
 type ageClock struct {
-	// lead is the wall clock minus the steady one, slept the sum by which it grew.
+	// lead is the wall clock minus the steady one. slept is the sum of its forward jumps.
 	lead, slept int64
 	read        bool
 }
@@ -74,7 +74,7 @@ func (a *stateAge) settle() {
 	}
 }
 
-func (a *stateAge) ask() {
+func (a *stateAge) startCheck() {
 	if a.nonce == 0 {
 		a.nonce = a.env.Cfg.Rand.Uint64() | 1
 	}
@@ -86,15 +86,15 @@ func (a *stateAge) ask() {
 	a.log.Advance()
 }
 
+// checkNameBytes is the length of a check's name.
+const checkNameBytes = 24
+
 // name is longer than that of a master's check, so the two cannot be confused.
 func (a *stateAge) name() []byte {
 	b := binary.BigEndian.AppendUint64(nil, a.env.ID)
 	b = binary.BigEndian.AppendUint64(b, a.nonce)
 	return binary.BigEndian.AppendUint64(b, a.context)
 }
-
-// checkNameBytes is the length of such a name.
-const checkNameBytes = 24
 
 // ticked gives up on a check whose answer is late, and starts one now and then: after the majority
 // is lost, it is too late to ask.
@@ -103,7 +103,7 @@ func (a *stateAge) ticked() {
 		a.forgetCheck()
 	}
 	if a.env.Every(a.env.Cfg.Limits.AgeTicks) && a.asked == 0 && a.log.HasMaster() {
-		a.ask()
+		a.startCheck()
 	}
 }
 

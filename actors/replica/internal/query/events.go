@@ -35,7 +35,7 @@ func (l *eventLog) lastPosition() apply.Position {
 
 // atEnd reports whether nothing applied comes after a position.
 func (l *eventLog) atEnd(p *messages.EventPosition) bool {
-	return !l.lastPosition().Behind(apply.PositionOf(p))
+	return !l.lastPosition().After(apply.PositionOf(p))
 }
 
 // eventAnswer is an answer to a watch that is being built.
@@ -59,7 +59,7 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 	// A master has applied every entry that a position can come from. A later one belongs
 	// to another cluster's log, so the watch starts over.
 	elsewhere := onMaster && a.at.Index > l.state.Applied
-	if elsewhere || cut.Behind(a.at) {
+	if elsewhere || cut.After(a.at) {
 		a.at, a.list.Gap = cut, !l.env.Planted("gap-untold")
 	}
 	err := pt.ScanEvents(a.at, a.stored)
@@ -126,7 +126,7 @@ func (a *eventAnswer) stored(p apply.Position, value []byte) error {
 	}
 	a.budget.Spend(len(value))
 	if !a.wants(string(kind), string(key)) {
-		a.pass(p)
+		a.skip(p)
 		return nil
 	}
 	row := &messages.EventRow{}
@@ -139,7 +139,7 @@ func (a *eventAnswer) stored(p apply.Position, value []byte) error {
 
 // reach records that everything up to a position was read.
 func (a *eventAnswer) reach(p apply.Position) {
-	if p.Behind(a.at) {
+	if p.After(a.at) {
 		a.at = p
 	}
 }
@@ -150,11 +150,11 @@ func (a *eventAnswer) wants(kind, key string) bool {
 
 // take adds the next event, unless it was read before.
 func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
-	if !p.Behind(a.at) {
+	if !p.After(a.at) {
 		return nil
 	}
 	if !a.wants(e.GetKind(), e.GetKey()) {
-		a.pass(p)
+		a.skip(p)
 		return nil
 	}
 	size := len(e.GetPayload()) + len(e.GetKey()) + len(e.GetType())
@@ -171,8 +171,8 @@ func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
 	return nil
 }
 
-// pass moves past an event that the watch does not want.
-func (a *eventAnswer) pass(p apply.Position) {
+// skip moves past an event that the watch does not want.
+func (a *eventAnswer) skip(p apply.Position) {
 	a.at = p
 	if a.ask.GetCountPassed() {
 		a.list.Passed++

@@ -29,8 +29,8 @@ type listing struct {
 	limit  int
 	budget *shared.Budget
 	list   *messages.ActorList
-	// over are the actors of waiting entries by key, nil if deleted; keys are the remaining
-	// ones of them in order.
+	// over has the actors that unwritten entries change, by key, with nil for deleted ones. keys
+	// are those not listed yet, in order.
 	over map[string]*messages.ListedActor
 	keys []string
 }
@@ -51,7 +51,7 @@ func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Bu
 	l.keys = slices.Sorted(maps.Keys(l.over))
 	err := pt.ScanActors(ask, l.stored)
 	if err == nil {
-		err = l.rest()
+		err = l.addRemaining()
 	}
 	if err != nil && !errors.Is(err, rows.ErrStop) {
 		return nil, fmt.Errorf("partition %d: list the actors of %s: %w", pt.Number, ask.GetKind(), err)
@@ -69,38 +69,38 @@ func (l *listing) wants(t *messages.Turn) bool {
 // stored handles the next row of the store.
 func (l *listing) stored(key string, value []byte) error {
 	for len(l.keys) > 0 && l.keys[0] < key {
-		if err := l.waiting(); err != nil {
+		if err := l.addWaiting(); err != nil {
 			return err
 		}
 	}
 	if len(l.keys) > 0 && l.keys[0] == key {
-		return l.waiting() // newer than the row
+		return l.addWaiting() // newer than the row
 	}
 	a, err := rows.ActorSummary(key, value)
 	if err != nil {
 		return fmt.Errorf("the row of %s/%s cannot be read: %w; the store is damaged", l.ask.GetKind(), key, err)
 	}
-	return l.give(key, a, len(value))
+	return l.add(key, a, len(value))
 }
 
-// waiting handles the first of the actors that are not in the store yet.
-func (l *listing) waiting() error {
+// addWaiting handles the first of the actors that are not in the store yet.
+func (l *listing) addWaiting() error {
 	key := l.keys[0]
 	l.keys = l.keys[1:]
-	return l.give(key, l.over[key], 0)
+	return l.add(key, l.over[key], 0)
 }
 
-func (l *listing) rest() error {
+func (l *listing) addRemaining() error {
 	for len(l.keys) > 0 {
-		if err := l.waiting(); err != nil {
+		if err := l.addWaiting(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// give adds the actor at a key, nil if it was deleted, or ends a full list.
-func (l *listing) give(key string, a *messages.ListedActor, size int) error {
+// add adds the actor at a key, nil if it was deleted, or ends a full list.
+func (l *listing) add(key string, a *messages.ListedActor, size int) error {
 	if l.budget.Spent() || (!l.ask.GetCount() && len(l.list.GetActors()) >= l.limit) {
 		l.list.More = true
 		return rows.ErrStop

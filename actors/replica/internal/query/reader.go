@@ -48,7 +48,7 @@ type Reader struct {
 	readers staleReaders
 }
 
-// New returns the Reader of a replica. Its queries run by the configuration run.
+// New returns the Reader of a replica. run configures the activations that run its queries.
 func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reader {
 	r := &Reader{env: env, state: state, log: log}
 	r.events = eventLog{env: env, state: state, log: log}
@@ -84,7 +84,7 @@ func (r *Reader) Reject(req *call.Request) bool {
 	why := r.state.WaitsForRestore()
 	if why != "" {
 		req.Answer(&messages.Reply{
-			Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: 1000, Partition: r.env.PartitionOf(req), Term: r.env.Term,
+			Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: shared.SlowRetryMs, Partition: r.env.PartitionOf(req), Term: r.env.Term,
 		})
 	}
 	return why != ""
@@ -107,7 +107,7 @@ func (r *Reader) WithoutMaster(req *call.Request) {
 // the Reader answers that one later.
 func (r *Reader) Answer(req *call.Request) *messages.Reply { return r.answer(req, false) }
 
-// answer answers from the applied state. anywhere: the question need not be answered by the master.
+// answer answers from the applied state. anywhere is set if any replica may answer.
 func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	q, pt := req.Call.GetQuestion(), r.state.PartitionOf(req)
 	if pt == nil {

@@ -15,15 +15,14 @@ import (
 )
 
 // TestRowsFollowFromTheLog has two replicas apply the same entries and write their
-// rows at other moments. When all is written, both must hold the same: what goes,
-// because it is too old or too much, is for the log to say, not for the moment of a
-// write.
+// rows at different moments. In the end both must have the same rows: the log alone decides what
+// expires.
 func TestRowsFollowFromTheLog(t *testing.T) {
 	limits := shared.Limits{EventsKept: 40, EventTTL: int64(300e9), SessionTTL: int64(900e9), StoredReplyBytes: 30}
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			a, b := newKeeper(t, limits), newKeeper(t, limits)
-			m := &truth{k: a, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
+			a, b := newFixture(t, limits), newFixture(t, limits)
+			m := &model{k: a, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			sequences := map[string]uint64{}
 			for range 200 {
 				pause := int64(m.rng.IntN(40)) * 1e9
@@ -48,7 +47,7 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 				}
 				a.commit(turns...)
 				b.commit(turns...)
-				for _, k := range []*keeper{a, b} {
+				for _, k := range []*fixture{a, b} {
 					if m.rng.IntN(8) == 0 {
 						k.flush()
 					}
@@ -60,7 +59,7 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 				t.Errorf("the applied rows differ:\n%v\n%v", a.state.Base, b.state.Base)
 			}
 			keys := map[string]bool{}
-			for _, k := range []*keeper{a, b} {
+			for _, k := range []*fixture{a, b} {
 				for key := range k.store.All() {
 					keys[key] = true
 				}
@@ -69,7 +68,7 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 				x, there, _ := a.store.Get([]byte(key))
 				y, too, _ := b.store.Get([]byte(key))
 				if there != too || !bytes.Equal(x, y) {
-					t.Fatalf("the row %q is %q (there: %v) on one and %q (there: %v) on the other", key, x, there, y, too)
+					t.Fatalf("the row %q is %q (exists: %v) on one and %q (exists: %v) on the other", key, x, there, y, too)
 				}
 			}
 		})

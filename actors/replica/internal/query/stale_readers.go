@@ -25,7 +25,7 @@ type staleReaders struct {
 	pool  turns.Pool[*staleReader]
 	// queued counts the requests that wait for a reader or run on it.
 	queued int
-	// looked is the newest entry for which the readers were looked through.
+	// looked is the newest entry that was checked for changes to the readers' actors.
 	looked uint64
 }
 
@@ -49,8 +49,8 @@ type Batch struct {
 	fresh  int64
 }
 
-// readTries is how often a query runs on a state that changes before the master is asked
-// instead.
+// readTries limits how often a query is retried because the state changed under it. After that it
+// is redirected to the master.
 const readTries = 3
 
 // run queues a query at the reader of its actor.
@@ -156,7 +156,7 @@ func (rs *staleReaders) finished(run *Batch) {
 			rd.tries--
 		}
 		if !t.Ran || a.buckets.Stale() {
-			rs.stale.again(rd)
+			rs.stale.retry(rd)
 			continue
 		}
 		failed = failed || t.Panic != nil
@@ -222,7 +222,7 @@ func (rs *staleReaders) drop(a *staleReader) {
 	rs.queued -= len(queue)
 	for _, rd := range queue {
 		rd.tries-- // it did not run
-		rs.stale.again(rd)
+		rs.stale.retry(rd)
 	}
 	if a.running == nil {
 		a.Stop()
@@ -260,7 +260,7 @@ func (rs *staleReaders) ticked() {
 		rs.env.Observe(shared.EventOverstay, 0, a.ID.String(), "")
 		for i, rd := range rs.abort(a) {
 			if i != culprit {
-				rs.stale.again(rd)
+				rs.stale.retry(rd)
 				continue
 			}
 			rs.stale.answer(rd, &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(

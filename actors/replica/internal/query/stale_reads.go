@@ -60,12 +60,12 @@ func (s *staleReads) ticked() {
 			return false
 		}
 		s.env.Reached("a replica did not learn the age of its state in time")
-		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: s.why(rd)}, 0, 0)
+		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: s.timeoutReason(rd)}, 0, 0)
 		return true
 	})
 }
 
-func (s *staleReads) why(rd *staleRead) string {
+func (s *staleReads) timeoutReason(rd *staleRead) string {
 	switch {
 	case s.freshFor(rd):
 		return "this replica has not reached min_index yet; retry"
@@ -76,8 +76,8 @@ func (s *staleReads) why(rd *staleRead) string {
 	}
 }
 
-// answer replies with what a state showed: that of an index, confirmed by a check that
-// started at fresh.
+// answer sends a reply that shows the state at an index, as confirmed by a check that started at
+// fresh. index is 0 for an error.
 func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, fresh int64) {
 	reply.Partition, reply.Term = s.env.PartitionOf(rd.req), s.env.Term
 	if index != 0 {
@@ -85,7 +85,7 @@ func (s *staleReads) answer(rd *staleRead, reply *messages.Reply, index uint64, 
 		if leap := s.age.clock.slept - rd.slept; leap > 0 && rd.req.Call.GetMaxLagMs() > 0 {
 			// The state has aged while the request waited, maybe beyond its limit.
 			rd.since, rd.slept = rd.since+leap, s.age.clock.slept
-			s.again(rd)
+			s.retry(rd)
 			return
 		}
 		reply.Index = index
@@ -103,8 +103,8 @@ func (s *staleReads) notMaster(rd *staleRead) {
 	s.answer(rd, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}, 0, 0)
 }
 
-// again retries a query, or leaves it to the master.
-func (s *staleReads) again(rd *staleRead) {
+// retry retries a query, or leaves it to the master.
+func (s *staleReads) retry(rd *staleRead) {
 	rd.tries++
 	if rd.tries > readTries || s.env.Stopped {
 		s.notMaster(rd)
@@ -114,7 +114,7 @@ func (s *staleReads) again(rd *staleRead) {
 	s.env.Wake()
 }
 
-// takeStale accepts a request if this replica may answer it. False: only a master may.
+// takeStale accepts a request if this replica may answer it. It returns false if only a master may.
 func (r *Reader) takeStale(req *call.Request) bool {
 	s, c := &r.stale, req.Call
 	if !takesStale(c) || r.env.Stopped {
@@ -134,7 +134,7 @@ func (r *Reader) takeStale(req *call.Request) bool {
 		rd.method = method
 	}
 	if len(s.waiting)+r.readers.queued >= r.state.ForAll(r.env.Cfg.Limits.QueuedRequests) {
-		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 50, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
+		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
 		return true
 	}
 	if req.Span == nil { // else the master has started one
@@ -177,7 +177,7 @@ func (r *Reader) Work() {
 		}
 	}
 	if ask && s.age.asked == 0 && r.log.HasMaster() {
-		s.age.ask()
+		s.age.startCheck()
 	}
 }
 

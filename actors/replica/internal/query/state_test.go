@@ -20,9 +20,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// truth is what a partition holds, kept the simple way.
-type truth struct {
-	k      *keeper
+// model is a simple model of what a partition holds.
+type model struct {
+	k      *fixture
 	rng    *rand.Rand
 	actors map[string]*trueActor
 	events []*messages.Event
@@ -34,7 +34,7 @@ type trueActor struct {
 	buckets map[string]map[string]string
 }
 
-func (m *truth) actor(key string) *trueActor {
+func (m *model) actor(key string) *trueActor {
 	a := m.actors[key]
 	if a == nil {
 		a = &trueActor{timers: map[string]*messages.TimerChange{}, buckets: map[string]map[string]string{}}
@@ -44,7 +44,7 @@ func (m *truth) actor(key string) *trueActor {
 }
 
 // turn draws a turn and notes what it does.
-func (m *truth) turn() *messages.Turn {
+func (m *model) turn() *messages.Turn {
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
 	t := &messages.Turn{Kind: "k", Key: key, BehaviorVersion: uint64(m.rng.IntN(3))}
 	a := m.actor(key)
@@ -83,7 +83,7 @@ func (m *truth) turn() *messages.Turn {
 	return t
 }
 
-func (m *truth) state(a *trueActor, t *messages.Turn) {
+func (m *model) state(a *trueActor, t *messages.Turn) {
 	before := a.row.GetState()
 	after := slices.Clone(before)
 	if len(after) < 3000 {
@@ -95,10 +95,10 @@ func (m *truth) state(a *trueActor, t *messages.Turn) {
 	a.row = &messages.ActorRow{State: after, Version: t.GetVersion(), BehaviorVersion: t.GetBehaviorVersion()}
 }
 
-func (m *truth) commit() { m.k.commit(m.entry()...) }
+func (m *model) commit() { m.k.commit(m.entry()...) }
 
 // entry draws the turns of the next entry.
-func (m *truth) entry() []*messages.Turn {
+func (m *model) entry() []*messages.Turn {
 	turns := make([]*messages.Turn, 0, 4)
 	index, number := m.k.state.Applied+1, uint32(0)
 	for range 1 + m.rng.IntN(4) {
@@ -117,7 +117,7 @@ func (m *truth) entry() []*messages.Turn {
 	return turns
 }
 
-func (m *truth) listed(prefix string) []*messages.ListedActor {
+func (m *model) listed(prefix string) []*messages.ListedActor {
 	var want []*messages.ListedActor
 	for _, key := range slices.Sorted(maps.Keys(m.actors)) {
 		if row := m.actors[key].row; row != nil && strings.HasPrefix(key, prefix) {
@@ -137,7 +137,7 @@ func difference(want, got proto.Message) string {
 }
 
 // checkList lists in pages and counts.
-func (m *truth) checkList() {
+func (m *model) checkList() {
 	k := m.k
 	k.t.Helper()
 	prefix := []string{"", "a", "b1", "c"}[m.rng.IntN(4)]
@@ -156,7 +156,7 @@ func (m *truth) checkList() {
 			break
 		}
 		if page.GetNextAfter() <= ask.GetAfter() {
-			k.t.Fatalf("no way behind %q: %v", ask.GetAfter(), page)
+			k.t.Fatalf("no progress after %q: %v", ask.GetAfter(), page)
 		}
 		ask.After = page.GetNextAfter()
 	}
@@ -179,7 +179,7 @@ func (m *truth) checkList() {
 	}
 }
 
-func (m *truth) checkRead() {
+func (m *model) checkRead() {
 	k := m.k
 	k.t.Helper()
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
@@ -199,7 +199,7 @@ func (m *truth) checkRead() {
 	}
 	if a == nil || a.row == nil && len(want.GetTimers()) == 0 && len(want.GetBuckets()) == 0 {
 		if err == nil {
-			k.t.Fatalf("read of %s: %v, want that there is none", key, got)
+			k.t.Fatalf("read of %s: %v, want no actor", key, got)
 		}
 		return
 	}
@@ -208,8 +208,8 @@ func (m *truth) checkRead() {
 	}
 }
 
-// checkEvents reads all events from some place on, of one actor or of all.
-func (m *truth) checkEvents() {
+// checkEvents reads all events from some position on, of one actor or of all.
+func (m *model) checkEvents() {
 	k := m.k
 	k.t.Helper()
 	ask := &messages.WatchEvents{Kind: "k", Limit: uint32(1 + m.rng.IntN(9)), After: &messages.EventPosition{}}
@@ -221,13 +221,13 @@ func (m *truth) checkEvents() {
 	}
 	cut := apply.EventsCut(k.state.Base)
 	from := apply.PositionOf(ask.GetAfter())
-	gap := cut.Behind(from)
+	gap := cut.After(from)
 	if gap {
 		from = cut
 	}
 	var want, got []*messages.Event
 	for _, e := range m.events {
-		if apply.PositionOf(e.GetPosition()).Behind(from) && (ask.GetKey() == "" || ask.GetKey() == e.GetEvent().GetKey()) {
+		if apply.PositionOf(e.GetPosition()).After(from) && (ask.GetKey() == "" || ask.GetKey() == e.GetEvent().GetKey()) {
 			want = append(want, e)
 		}
 	}
@@ -237,10 +237,10 @@ func (m *truth) checkEvents() {
 			k.t.Fatal(err)
 		}
 		if list.GetGap() != (gap && first) {
-			k.t.Fatalf("behind %v gap is %v, and all up to %v are gone", ask.GetAfter(), list.GetGap(), cut)
+			k.t.Fatalf("after %v: gap is %v, and events up to %v have expired", ask.GetAfter(), list.GetGap(), cut)
 		}
-		if !apply.PositionOf(list.GetNext()).Behind(apply.PositionOf(ask.GetAfter())) && !k.events.atEnd(ask.GetAfter()) {
-			k.t.Fatalf("no way behind %v: %v", ask.GetAfter(), list)
+		if !apply.PositionOf(list.GetNext()).After(apply.PositionOf(ask.GetAfter())) && !k.events.atEnd(ask.GetAfter()) {
+			k.t.Fatalf("no progress after %v: %v", ask.GetAfter(), list)
 		}
 		got = append(got, list.GetEvents()...)
 		ask.After = list.GetNext()
@@ -251,30 +251,30 @@ func (m *truth) checkEvents() {
 }
 
 // checkKept compares the count of events with the rows, when all are written.
-func (m *truth) checkKept() {
+func (m *model) checkKept() {
 	k := m.k
 	k.t.Helper()
 	stored := k.countEvents()
-	if kept := k.state.Base.GetEvents(); k.heard && k.state.Base.GetIndex() == k.state.Applied && kept != stored {
+	if kept := k.state.Base.GetEvents(); k.notified && k.state.Base.GetIndex() == k.state.Applied && kept != stored {
 		k.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
 	}
 }
 
 // countEvents counts the events in the store.
-func (k *keeper) countEvents() (n uint64) {
+func (k *fixture) countEvents() (n uint64) {
 	if err := k.state.Partitions()[0].ScanEvents(apply.Position{}, func(apply.Position, []byte) error { n++; return nil }); err != nil {
 		k.t.Fatal(err)
 	}
 	return n
 }
 
-// TestCommittedState compares what questions are answered with a simple model, at
-// every moment between the commit of an entry and the end of the write of its rows.
+// TestCommittedState compares the answers to questions with a simple model, at every moment between
+// the commit of an entry and the end of the write of its rows.
 func TestCommittedState(t *testing.T) {
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			k := newKeeper(t, shared.Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
-			m := &truth{k: k, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
+			k := newFixture(t, shared.Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
+			m := &model{k: k, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			for range 150 {
 				k.now += int64(m.rng.IntN(30)) * 1e9
 				switch m.rng.IntN(5) {
@@ -292,11 +292,10 @@ func TestCommittedState(t *testing.T) {
 	}
 }
 
-// TestEventsKept checks both bounds: events go when they are too many, and when they
-// are too old.
+// TestEventsKept checks both bounds: events expire by their number and by their age.
 func TestEventsKept(t *testing.T) {
-	k := newKeeper(t, shared.Limits{EventsKept: 100, EventTTL: int64(3600e9)})
-	m := &truth{k: k, rng: rand.New(rand.NewPCG(1, 1)), actors: map[string]*trueActor{}}
+	k := newFixture(t, shared.Limits{EventsKept: 100, EventTTL: int64(3600e9)})
+	m := &model{k: k, rng: rand.New(rand.NewPCG(1, 1)), actors: map[string]*trueActor{}}
 	for len(m.events) < 1000 {
 		m.commit()
 		k.flush()
@@ -315,6 +314,6 @@ func TestEventsKept(t *testing.T) {
 		t.Errorf("from the beginning: %v, %v", list, err)
 	}
 	if last := m.events[len(m.events)-1]; cmp.Compare(k.state.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
-		t.Errorf("the cut is at %d, and the newest that went at %v", k.state.Base.GetEventsCutIndex(), last.GetPosition())
+		t.Errorf("the cut is at %d, and the newest expired event at %v", k.state.Base.GetEventsCutIndex(), last.GetPosition())
 	}
 }

@@ -21,7 +21,7 @@ type asked struct {
 	reply *messages.Reply
 }
 
-func (k *keeper) watch(ask *messages.WatchEvents) *asked {
+func (k *fixture) watch(ask *messages.WatchEvents) *asked {
 	ask.Kind = "k"
 	a := &asked{}
 	a.Call = &messages.Call{Question: &messages.Question{Question: &messages.Question_Watch{Watch: ask}}}
@@ -52,10 +52,10 @@ func emitting(key string, n int) *messages.Turn {
 	return t
 }
 
-// TestWatchAnswersInPieces commits more than one answer takes: the rest follows
-// behind the position that the answer names.
+// TestWatchAnswersInPieces commits more events than fit into one answer: the rest follows after the
+// position that the answer names.
 func TestWatchAnswersInPieces(t *testing.T) {
-	k := newKeeper(t, shared.Limits{})
+	k := newFixture(t, shared.Limits{})
 	a := k.watch(&messages.WatchEvents{Key: "a", Limit: 3, WaitMs: 1000})
 	b := k.watch(&messages.WatchEvents{Key: "b", WaitMs: 1000})
 	k.commit(emitting("a", 2), emitting("c", 1), emitting("a", 2))
@@ -71,22 +71,22 @@ func TestWatchAnswersInPieces(t *testing.T) {
 	if len(first.GetEvents()) != 3 || len(numbers) != 4 || numbers[0] != 0 || numbers[1] != 1 || numbers[2] != 3 || numbers[3] != 4 {
 		t.Errorf("numbers %v, %d of them at first", numbers, len(first.GetEvents()))
 	}
-	// One that has seen more than there is here is not shown anything twice.
+	// A watch that is ahead of this replica gets no event twice.
 	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.state.Applied + 1}, WaitMs: 1000})
 	k.commit(emitting("a", 2))
 	if list := ahead.list(t); len(list.GetEvents()) != 1 || list.GetEvents()[0].GetPosition().GetNumber() != 1 {
-		t.Errorf("a watch from a place that was not here yet: %v", list)
+		t.Errorf("a watch from a position ahead of this replica: %v", list)
 	}
 	k.now += 2e9
 	k.events.ticked()
 	if list := b.list(t); len(list.GetEvents()) != 0 || !k.events.atEnd(list.GetNext()) {
-		t.Errorf("at the end of its time: %v", list)
+		t.Errorf("at its timeout: %v", list)
 	}
 }
 
 // TestWatchAcrossSnapshot lets a snapshot bring what a waiting watch has not seen.
 func TestWatchAcrossSnapshot(t *testing.T) {
-	k := newKeeper(t, shared.Limits{})
+	k := newFixture(t, shared.Limits{})
 	k.commit(emitting("a", 1))
 	k.flush()
 	a := k.watch(&messages.WatchEvents{FromNow: true, WaitMs: 1000})
@@ -99,17 +99,17 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 	k.state.Reset(base)
 	k.RowsReplaced()
 	if next := a.list(t).GetNext(); apply.PositionOf(next) != from {
-		t.Fatalf("the watch is to go on behind %v, want %v", next, from)
+		t.Fatalf("the watch continues after %v, want %v", next, from)
 	}
 	list := k.watch(&messages.WatchEvents{After: from.Message(), WaitMs: 1000}).list(t)
 	if len(list.GetEvents()) != 1 || list.GetEvents()[0].GetEvent().GetType() != "y" {
-		t.Errorf("behind the snapshot there is %v", list)
+		t.Errorf("after the snapshot: got %v", list)
 	}
 }
 
-// TestGuardedBuckets closes the buckets while a handler reads: nothing newer is given out.
+// TestGuardedBuckets closes the buckets while a handler reads: the handler sees no newer entry.
 func TestGuardedBuckets(t *testing.T) {
-	k := newKeeper(t, shared.Limits{})
+	k := newFixture(t, shared.Limits{})
 	id := actors.ActorID{Kind: "k", Key: "a"}
 	write := func(value string) {
 		k.commit(&messages.Turn{Kind: "k", Key: "a", Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}}})
@@ -130,6 +130,6 @@ func TestGuardedBuckets(t *testing.T) {
 		t.Errorf("a scan while the actor changed: %v", err)
 	}
 	if v, _, err := p.Get("b", []byte("x")); !errors.Is(err, turns.ErrActorChanged) {
-		t.Errorf("Get behind that: %q, %v", v, err)
+		t.Errorf("Get afterwards: %q, %v", v, err)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// eventLog reads the events of a group. list are the watches: questions that wait for
-// events. They are answered when an entry with such an event is applied, at their timeout,
-// or, with another node to ask, when the mastership ends.
+// eventLog reads the events of a group, and keeps the watches: questions that wait for events. A
+// watch is answered when a matching event is applied or when it times out. It is redirected when
+// the mastership ends.
 type eventLog struct {
 	env   *shared.Env
 	state *apply.State
@@ -27,7 +27,7 @@ type eventLog struct {
 type watch struct {
 	req   *call.Request
 	until int64
-	// anywhere: it need not be answered by the master.
+	// anywhere is set if any replica may answer it.
 	anywhere bool
 	// passed counts the unwanted events so far; see messages.WatchEvents.count_passed.
 	passed uint64
@@ -36,13 +36,17 @@ type watch struct {
 // waitMax bounds how long a watch waits, in milliseconds.
 const waitMax = 20000
 
-// wait keeps a question for which there are no events yet. Over the limit it returns the
-// answer.
+// passedShare ends a watch that counts unwanted events once it has passed a quarter of
+// Limits.EventsKept, so that the caller can advance its position before those events expire.
+const passedShare = 4
+
+// wait keeps a question for which there are no events yet. It returns nil, or a refusal if too many
+// watches are open.
 func (l *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messages.Reply {
 	limit := l.state.ForAll(l.env.Cfg.Limits.Watches)
 	if len(l.list) >= limit {
 		return &messages.Reply{
-			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs,
 			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, l.env.PartitionOf(req)),
 		}
 	}
@@ -61,7 +65,7 @@ func (l *eventLog) applied() {
 	}
 	found := map[uint64][]*messages.Event{}
 	err := l.eachWaiting(l.looked+1, l.state.Serves, func(offset uint32, p apply.Position, e *messages.EventRow) error {
-		number := l.env.Group.Partition(uint32(offset))
+		number := l.env.Group.Partition(offset)
 		found[number] = append(found[number], &messages.Event{Position: p.Message(), Event: e})
 		return nil
 	})
@@ -76,7 +80,7 @@ func (l *eventLog) applied() {
 }
 
 // answer answers a watch, if there is something for it among the new events.
-// skipped: a snapshot came and some events were not seen here.
+// skipped is set if a snapshot has brought events that were not checked here.
 func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool {
 	ask := w.req.Call.GetQuestion().GetWatch()
 	a := l.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
@@ -92,7 +96,7 @@ func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool 
 		}
 	}
 	w.passed += a.list.GetPassed()
-	if !full && len(a.list.GetEvents()) == 0 && w.passed <= uint64(l.env.Cfg.Limits.EventsKept/4) {
+	if !full && len(a.list.GetEvents()) == 0 && w.passed <= uint64(l.env.Cfg.Limits.EventsKept/passedShare) {
 		return false
 	}
 	if !full {
@@ -116,7 +120,7 @@ func (l *eventLog) send(w *watch, reply *messages.Reply) {
 	w.req.Answer(reply)
 }
 
-// ticked ends the watches whose time is over.
+// ticked ends the watches that have timed out.
 func (l *eventLog) ticked() {
 	if len(l.list) == 0 {
 		return

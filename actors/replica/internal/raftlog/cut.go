@@ -11,8 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Cuttable returns the entry up to which the log should be cut now; 0: it is short enough, or the
-// rows are not written yet. Cutting it to half of its limit makes cuts rare.
+// Cuttable returns the entry up to which the log should be cut now. It returns 0 if the log is
+// short enough, or the rows are not written yet. Cutting it to half of its limit makes cuts rare.
 func (l *Log) Cuttable() uint64 {
 	limit := l.env.Cfg.Limits.LogBytes
 	if l.Bytes <= limit {
@@ -42,9 +42,9 @@ func (l *Log) Cut(index uint64, keep int) (ops []rows.Op, deleted uint64) {
 // as a whole.
 const keptParts = 8
 
-// keep decides about the entries from first to cut, which were cut off and take so many
-// bytes: about limit bytes remain in the store. It returns the range of entries to delete,
-// which is empty if gone is below from.
+// keep adds the entries from first to cut, with their size in bytes, to the kept ones, of which
+// about limit bytes remain in the store. It returns the range of entries to delete, which is empty
+// if gone is below from.
 func (l *Log) keep(limit int, first, cut uint64, bytes int) (from, gone uint64) {
 	if limit <= 0 && len(l.Kept) == 0 {
 		return first, cut

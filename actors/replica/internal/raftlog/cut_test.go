@@ -6,9 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestKeptLogIsBounded cuts a log again and again, with a limit that changes: what is
-// kept is one piece up to the cut, never much more than the limit, and with no limit all
-// of it goes.
+// TestKeptLogIsBounded cuts a log again and again, with a limit that changes: the kept entries are
+// contiguous up to the cut and never far exceed the limit, and a limit of zero deletes them all.
 func TestKeptLogIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := &Log{}
@@ -21,7 +20,7 @@ func TestKeptLogIsBounded(t *testing.T) {
 			from, gone := l.keep(limit, first, cut, size)
 			if gone >= from {
 				if from > oldest && from != 1 || gone < oldest {
-					t.Fatalf("entries %d to %d go, and the oldest one is %d", from, gone, oldest)
+					t.Fatalf("entries %d to %d are deleted, and the oldest one is %d", from, gone, oldest)
 				}
 				oldest = gone + 1
 			}
@@ -35,7 +34,7 @@ func TestKeptLogIsBounded(t *testing.T) {
 				t.Fatalf("%d bytes are kept from entry %d to %d, and the limit is %d", left, oldest, cut, limit)
 			}
 			if limit == 1000 && left+size < limit-limit/keptParts-300 && oldest > 11 && gone == cut {
-				t.Fatalf("all went, and there was room")
+				t.Fatalf("everything was deleted although there was room")
 			}
 			if len(l.Kept) > 2*keptParts+1 {
 				t.Fatalf("%d parts are remembered", len(l.Kept))

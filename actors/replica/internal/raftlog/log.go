@@ -98,7 +98,7 @@ func (l *Log) Vote(term, vote uint64) (changed bool) {
 	return changed
 }
 
-// HardState returns the operation that writes them, with a commit index.
+// HardState returns the operation that writes the term and the vote, with a commit index.
 func (l *Log) HardState(commit uint64) rows.Op {
 	return PutHardState(l.env.Group, l.term, l.vote, commit)
 }

@@ -18,7 +18,7 @@ type Meta struct {
 	Hard      *pb.HardState
 }
 
-// ReadMeta reads them.
+// ReadMeta reads the Meta of a group.
 func ReadMeta(s rows.Store, g group.ID) (Meta, error) {
 	m := Meta{&messages.AppliedRow{}, &messages.TruncatedRow{}, &pb.HardState{}}
 	if err := rows.ReadMeta(s, g.First(), rows.MetaApplied, m.Applied); err != nil {

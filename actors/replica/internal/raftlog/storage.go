@@ -15,8 +15,14 @@ import (
 // entryID identifies an entry.
 type entryID struct{ index, term uint64 }
 
+// InitialState implements raft.Storage.
+func (l *Log) InitialState() (*pb.HardState, *pb.ConfState, error) { return l.tail.InitialState() }
+
 // FirstIndex implements raft.Storage.
 func (l *Log) FirstIndex() (uint64, error) { return l.floor.index + 1, nil }
+
+// LastIndex implements raft.Storage.
+func (l *Log) LastIndex() (uint64, error) { return l.tail.LastIndex() }
 
 // Term implements raft.Storage.
 func (l *Log) Term(index uint64) (uint64, error) {
@@ -41,6 +47,18 @@ func (l *Log) Entries(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 	return l.read(from, min(to, first), maxBytes), nil
 }
 
+// Snapshot implements raft.Storage. The data travels separately; raft only gets its metadata.
+func (l *Log) Snapshot() (*pb.Snapshot, error) {
+	return &pb.Snapshot{Metadata: proto.CloneOf(l.written)}, nil
+}
+
+// TermOf returns the term of an entry that the log has.
+func (l *Log) TermOf(index uint64) uint64 {
+	term, err := l.Term(index)
+	shared.Invariant(err == nil, "term of entry %d: %v", index, err)
+	return term
+}
+
 // read returns at least one entry from the store. It panics if the store lacks it.
 func (l *Log) read(from, to, maxBytes uint64) []*pb.Entry {
 	var entries []*pb.Entry
@@ -60,22 +78,4 @@ func (l *Log) read(from, to, maxBytes uint64) []*pb.Entry {
 		panic(rows.Corrupt("log", rows.LogKey(l.env.Group.First(), from), fmt.Errorf("entry %d is missing", from)))
 	}
 	return entries
-}
-
-// InitialState implements raft.Storage.
-func (l *Log) InitialState() (*pb.HardState, *pb.ConfState, error) { return l.tail.InitialState() }
-
-// LastIndex implements raft.Storage.
-func (l *Log) LastIndex() (uint64, error) { return l.tail.LastIndex() }
-
-// Snapshot implements raft.Storage. The data travels separately; raft only gets its metadata.
-func (l *Log) Snapshot() (*pb.Snapshot, error) {
-	return &pb.Snapshot{Metadata: proto.CloneOf(l.written)}, nil
-}
-
-// TermOf returns the term of an entry that the log has.
-func (l *Log) TermOf(index uint64) uint64 {
-	term, err := l.Term(index)
-	shared.Invariant(err == nil, "term of entry %d: %v", index, err)
-	return term
 }

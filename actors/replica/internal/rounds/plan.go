@@ -86,7 +86,7 @@ func (p *plan) start() {
 	p.collected, p.urgent = 0, false
 }
 
-// committed records an entry whose commit took so many nanoseconds.
+// committed records an entry and its time to commit, in nanoseconds.
 func (p *plan) committed(turns int, took int64) {
 	p.inFlight -= turns
 	p.latency += (min(max(took, 0), latencyMax) - p.latency) / memory

@@ -23,16 +23,16 @@ type Scheduler struct {
 	node    *shared.Node
 	plan    plan
 	waiting []waiter
-	// checking: a check is on its way. timer is the next timer; nil: none.
+	// checking is set while a check is on its way. timer is the next timer, or nil.
 	checking bool
 	timer    *timer
 }
 
 // Ticket is the place of one batch in the next round.
 type Ticket struct {
-	// Collected counts its turns in that round. Released: the round has started.
+	// Collected counts its turns in that round. released is set once the round has started.
 	Collected int
-	Released  bool
+	released  bool
 }
 
 type waiter struct {
@@ -51,11 +51,11 @@ func New(node *shared.Node) *Scheduler {
 	return &Scheduler{node: node, plan: plan{limits: &node.Cfg.Limits}}
 }
 
-// Join reports whether a batch of so many turns may be proposed now. If not, its replica is woken
-// when it may. urgent: a query or the turn of a fast handler waits for it.
+// Join reports whether a batch with that number of turns may be proposed now. If not, its replica
+// is woken when it may. urgent is set if a query or the turn of a fast handler waits for it.
 func (s *Scheduler) Join(replica *shared.Env, t *Ticket, turns int, urgent bool) bool {
 	cfg := &s.node.Cfg
-	if t.Released || cfg.After == nil || cfg.Limits.GatherAbove < 0 {
+	if t.released || cfg.After == nil || cfg.Limits.GatherAbove < 0 {
 		return true
 	}
 	if t.Collected == 0 {
@@ -70,10 +70,11 @@ func (s *Scheduler) Join(replica *shared.Env, t *Ticket, turns int, urgent bool)
 // Proposed counts the turns of an entry as in flight.
 func (s *Scheduler) Proposed(turns int) { s.plan.inFlight += turns }
 
-// Dropped counts those of an entry that its master no longer waits for.
+// Dropped stops counting the turns of an entry that its master no longer waits for.
 func (s *Scheduler) Dropped(turns int) { s.plan.inFlight -= turns }
 
-// Committed counts those of an entry whose commit took so many nanoseconds.
+// Committed stops counting the turns of a committed entry. took is its time to commit, in
+// nanoseconds.
 func (s *Scheduler) Committed(turns int, took int64) {
 	s.plan.committed(turns, took)
 	s.checkSoon()
@@ -127,7 +128,7 @@ func (s *Scheduler) startIfDue() {
 	}
 	s.plan.start()
 	for _, w := range s.waiting {
-		w.ticket.Released = true
+		w.ticket.released = true
 		w.replica.Wake()
 	}
 	clear(s.waiting)

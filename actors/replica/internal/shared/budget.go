@@ -8,7 +8,7 @@ func (n *Node) Budget() *Budget {
 	return &Budget{Rows: n.Cfg.Limits.ScanRows, Bytes: n.Cfg.Limits.ScanBytes}
 }
 
-// Spend counts a row of so many bytes.
+// Spend counts a row and its size.
 func (b *Budget) Spend(bytes int) {
 	b.Rows--
 	b.Bytes -= bytes

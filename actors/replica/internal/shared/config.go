@@ -57,7 +57,8 @@ type Config struct {
 	Tracer actors.Tracer
 	// Applied, if set, gets each committed entry when this replica applies it, again after
 	// a restart. data is the entry's encoded effects, empty for an entry without any; see
-	// messages.Entry. Each partition of a group gets its own share. On the loop; for checks.
+	// messages.Entry. Each partition of a group gets its own share. It is called on the loop, and
+	// is meant for checks.
 	Applied func(partition, index, term uint64, data []byte)
 	// After calls f once, from any goroutine, when about d has passed; it must not block.
 	// Nil: proposals never wait for more turns.
@@ -77,16 +78,17 @@ type Config struct {
 	// Table returns the newest table of the ring that the node has, or nil. If Table is
 	// nil, nothing can be restored.
 	Table func() *messages.Table
-	// Parent gets *call.MasterChanged; the node.
+	// Parent is the node's root actor. It gets *call.MasterChanged and the other reports of
+	// replicas.
 	Parent *actor.PID
 	// Mark adds the node's current run and the number of its newest durable synced write to
 	// a frame, so that others can detect an old copy of the node's disk. Heard checks a
 	// frame of another node; true drops it. Both are called on the loop, and may be nil.
 	Mark  func(*messages.RaftBatch)
 	Heard func(node string, frame *messages.RaftBatch) (drop bool)
-	// Forgot reports, on the loop, that the log of a partition ends with the entry last
-	// although this replica confirmed the entry known to its master: the disk lost
-	// acknowledged entries. It returns true if the node ends. Nil: the replica fails.
+	// Forgot reports, on the loop, that the log of a group ends at index last, although this
+	// replica confirmed index known to its master: the disk lost acknowledged entries. It returns
+	// true if the node ends. Nil: the replica fails.
 	Forgot func(partition uint64, master string, last, known uint64) (ends bool)
 	// DiskFull reports whether the store should get no more data. Nil: never.
 	DiskFull func() bool

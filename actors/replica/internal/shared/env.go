@@ -1,6 +1,6 @@
 // Package shared has what all parts of a replica use: the node's configuration, the replica's
-// identity and clock, and the ways to report to logs, traces and simulations. It refers to none of
-// the parts.
+// identity and clock, and the ways to report to logs, traces and simulations. It imports none of
+// those parts.
 package shared
 
 import (

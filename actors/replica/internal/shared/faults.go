@@ -19,8 +19,8 @@ func (n *Node) Planted(defect string) bool { return fault.Planted(n.Cfg.Faults, 
 func (n *Node) Reached(state string) { fault.Reached(n.Cfg.Faults, state) }
 
 // ReachedIf is Reached under a condition.
-func (n *Node) ReachedIf(there bool, state string) {
-	if there {
+func (n *Node) ReachedIf(holds bool, state string) {
+	if holds {
 		n.Reached(state)
 	}
 }

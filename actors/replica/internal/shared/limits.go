@@ -240,3 +240,11 @@ func set[T int | int64 | uint64 | time.Duration](field *T, value T) {
 // ReadIndexTicks is how long a replica waits for the answer to a ReadIndex before it counts as
 // lost. That is three heartbeats, and less than an election timeout.
 const ReadIndexTicks = 10
+
+// A refused request is asked to retry after one of these times, in milliseconds.
+const (
+	// QueueRetryMs is for a full queue, which drains within a few rounds.
+	QueueRetryMs = 50
+	// SlowRetryMs is for conditions that last, such as a full disk, a restore or a missing upgrade.
+	SlowRetryMs = 1000
+)

@@ -137,7 +137,7 @@ func (q *Queue) appendHints(pt *apply.Partition, list []Hint, after, to int64) (
 
 // hintOf reads the key of a due row.
 func hintOf(key []byte) (Hint, error) {
-	const head = 1 + 8 + 1
+	const head = 1 + 8 + 1 // the prefix of all rows, the key space, and the type of row
 	if len(key) < head+8 {
 		return Hint{}, rows.Corrupt("due timer", key, errors.New("it is too short"))
 	}

@@ -10,6 +10,15 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
+const (
+	// PerKind limits the timers of a kind and partition that fire at a time,
+	// PerActor those of one actor.
+	PerKind  = 256
+	PerActor = 16
+	// dueMax limits the timers of a group that wait for a slot, about 16 MiB.
+	dueMax = 64 << 10
+)
+
 // Queue takes timers from their rows to the moment that their turn is committed. A timer needs
 // a slot of its actor, then one of its kind, so that busy actors and kinds delay no others.
 type Queue struct {
@@ -32,7 +41,7 @@ type Due struct {
 	Hint
 	Since   uint64          // tick
 	Failure *failing.Record // nil until its turn fails
-	// again: the timer was set for the same time while its turn was pending.
+	// again is set if the timer was set for the same time while its turn was pending.
 	again bool
 }
 
@@ -44,15 +53,6 @@ func NewQueue(env *shared.Env, state *apply.State) *Queue {
 		byKind:  slots[string]{min(max(state.ForAll(PerKind), PerKind), hintsMax), map[string]*slotUsers{}},
 	}
 }
-
-const (
-	// PerKind limits the timers of a kind and partition that fire at a time,
-	// PerActor those of one actor.
-	PerKind  = 256
-	PerActor = 16
-	// dueMax limits the timers of a group that wait for a slot, about 16 MiB.
-	dueMax = 64 << 10
-)
 
 // becameDue takes a hint whose time has come.
 func (q *Queue) becameDue(h Hint) {
@@ -105,7 +105,7 @@ func (q *Queue) Done(d *Due) {
 // AllDue yields the timers that are due.
 func (q *Queue) AllDue() iter.Seq[*Due] { return maps.Values(q.due) }
 
-// IdleFor reports whether no timer is ready, or due within so many nanoseconds of now.
+// IdleFor reports whether no timer is ready, or due within the next window nanoseconds.
 func (q *Queue) IdleFor(window int64, now func() int64) bool {
 	return len(q.ready) == 0 && (len(q.near) == 0 || q.near[0].At >= now()+window)
 }

@@ -53,8 +53,8 @@ func (s *Sets) Load(pt *apply.Partition) error {
 	}
 }
 
-// Of returns the timers of an actor. Unless the caller is sure that it has some, a kind without
-// timers saves the read.
+// Of returns the timers of an actor. If the kind has no timers, it skips the read, unless sure says
+// that the actor has some.
 func (s *Sets) Of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*messages.TimerChange, error) {
 	if newer := s.newer[id]; newer != nil {
 		return newer.list, nil

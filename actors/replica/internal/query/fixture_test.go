@@ -12,23 +12,23 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// keeper is a replica without raft: entries are committed to it by hand, and their
-// rows are written in the three steps in which that happens.
-type keeper struct {
+// fixture is a replica without raft: the test commits its entries, and writes their rows step by
+// step.
+type fixture struct {
 	*Reader
 	t     *testing.T
 	store *memstore.Store
 	now   int64
-	// submitted are the rows of a write that is not visible yet; heard says that the
-	// replica knows of the newest one.
+	// submitted are the rows of a write that is not visible yet; notified is set once the replica
+	// knows that the newest write is done.
 	submitted []rows.Op
-	heard     bool
-	// leap is by how much the time of the next entry leaps.
+	notified  bool
+	// leap is the leap of time in the next entry.
 	leap int64
 }
 
-func newKeeper(t *testing.T, limits shared.Limits) *keeper {
-	k := &keeper{t: t, store: memstore.New(), now: 1e18, heard: true}
+func newFixture(t *testing.T, limits shared.Limits) *fixture {
+	k := &fixture{t: t, store: memstore.New(), now: 1e18, notified: true}
 	env := shared.NewEnv(shared.NewNode(shared.Config{NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Limits: limits}), 7, 1)
 	env.Term, env.Woken = 2, true
 	state := apply.New(env, &apply.Buffers{})
@@ -43,7 +43,7 @@ type noMaster struct{ Log }
 func (noMaster) MasterNode() string { return "" }
 
 // commit applies an entry.
-func (k *keeper) commit(turns ...*messages.Turn) {
+func (k *fixture) commit(turns ...*messages.Turn) {
 	k.t.Helper()
 	k.state.Applied++
 	data, err := proto.Marshal(&messages.Entry{Term: k.env.Term, Time: k.now, Leap: k.leap, Turns: turns})
@@ -58,21 +58,21 @@ func (k *keeper) commit(turns ...*messages.Turn) {
 
 // step takes the next step of a write of rows: it is submitted, the store shows it, the replica
 // learns that.
-func (k *keeper) step() {
+func (k *fixture) step() {
 	switch {
 	case k.submitted != nil:
 		k.store.Edit(k.submitted...)
 		k.submitted = nil
-	case !k.heard:
-		k.heard = k.state.Written(k.state.Base.GetIndex())
+	case !k.notified:
+		k.notified = k.state.Written(k.state.Base.GetIndex())
 	case k.state.Applied > k.state.Base.GetIndex():
-		k.submitted, k.heard = append(k.state.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
+		k.submitted, k.notified = append(k.state.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
 	}
 }
 
 // flush writes all rows.
-func (k *keeper) flush() {
-	for k.submitted != nil || !k.heard || k.state.Applied > k.state.Base.GetIndex() {
+func (k *fixture) flush() {
+	for k.submitted != nil || !k.notified || k.state.Applied > k.state.Base.GetIndex() {
 		k.step()
 	}
 }
