@@ -80,7 +80,8 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	deleteRange(rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied)))
 	deleteRange(rows.LogSpan(p))
 	deleteRange(rows.MetaSpan(p))
-	w.Ops = append(w.Ops, rows.PutMessage(rows.MetaKey(p, rows.MetaTombstone), &messages.TombstoneRow{ReplicaId: max(before, row.GetReplicaId())}))
+	tombstone := &messages.TombstoneRow{ReplicaId: max(before, row.GetReplicaId())}
+	w.Ops = append(w.Ops, rows.PutMessage(rows.MetaKey(p, rows.MetaTombstone), tombstone))
 	if h.node.Planted("no-tombstone") {
 		w.Ops = w.Ops[:len(w.Ops)-1]
 	}

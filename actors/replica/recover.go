@@ -37,9 +37,10 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 	}
 	applied, truncated, hs := meta.Applied, meta.Truncated, meta.Hard
 	c := &messages.CopyReport{
-		Partition: p, ReplicaId: row.GetReplicaId(), NodeId: node, Role: "stopped", Term: hs.GetTerm(), Failure: failure,
-		LastIndex: truncated.GetIndex(), LastTerm: truncated.GetTerm(), Commit: meta.Commit(), Applied: applied.GetIndex(),
-		LastTime: applied.GetTime(), Learners: applied.GetLearners(), TableEpoch: applied.GetTableEpoch(), Others: uint32(len(applied.GetOthers())),
+		Partition: p, ReplicaId: row.GetReplicaId(), NodeId: node, Role: "stopped", Term: hs.GetTerm(),
+		Failure: failure, LastIndex: truncated.GetIndex(), LastTerm: truncated.GetTerm(), Commit: meta.Commit(),
+		Applied: applied.GetIndex(), LastTime: applied.GetTime(), Learners: applied.GetLearners(),
+		TableEpoch: applied.GetTableEpoch(), Others: uint32(len(applied.GetOthers())),
 	}
 	nodes := map[uint64]string{}
 	for _, a := range slices.Concat(row.GetPeers(), applied.GetPeers()) {
@@ -101,7 +102,8 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	case err != nil:
 		return nil, nil, err
 	case lastIndex != m.GetLastIndex() || lastTerm != m.GetLastTerm():
-		return nil, nil, fmt.Errorf("group %d: the replica ends with entry %d of term %d, but the plan expects %d of term %d; create a new plan", p, lastIndex, lastTerm, m.GetLastIndex(), m.GetLastTerm())
+		return nil, nil, fmt.Errorf("group %d: the replica ends with entry %d of term %d, but the plan expects %d of term %d; create a new plan",
+			p, lastIndex, lastTerm, m.GetLastIndex(), m.GetLastTerm())
 	case applied.GetIndex() == 0:
 		return nil, nil, fmt.Errorf("group %d: the replica on this node never received data", p)
 	}

@@ -149,11 +149,18 @@ func (r *Replica) answerUnready(message any, state string) {
 	case *call.Request:
 		m.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: r.env.PartitionOf(m)})
 	case *Report:
-		m.Reply(&messages.ReplicaReport{Partition: r.env.Group.First(), Others: uint32(max(r.member.Planned(), 1) - 1), ReplicaId: r.env.ID, Role: state})
+		m.Reply(&messages.ReplicaReport{
+			Partition: r.env.Group.First(), Others: uint32(max(r.member.Planned(), 1) - 1), ReplicaId: r.env.ID,
+			Role: state,
+		})
 	case *Hold:
-		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state}, nil)
+		m.Reply(&messages.HeldPartition{
+			Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state,
+		}, nil)
 	case *Release:
-		m.Reply(&messages.HeldPartition{Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state})
+		m.Reply(&messages.HeldPartition{
+			Partition: max(m.Partition, r.env.Group.First()), Problem: "its replica here is " + state,
+		})
 	case *Restore:
 		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.env.Group.First()), Elsewhere: true})
 	case *AskCopy:

@@ -53,7 +53,8 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 	applied, truncated, hs := meta.Applied, meta.Truncated, meta.Hard
 	c := &Shelved{
 		Partition: p, ReplicaID: row.GetReplicaId(), Applied: applied, Term: hs.GetTerm(), Commit: meta.Commit(),
-		Truncated: truncated.GetIndex(), First: truncated.GetIndex() + 1, Last: truncated.GetIndex(), LastTerm: truncated.GetTerm(), store: s,
+		Truncated: truncated.GetIndex(), First: truncated.GetIndex() + 1, Last: truncated.GetIndex(),
+		LastTerm: truncated.GetTerm(), store: s,
 	}
 	next := uint64(0)
 	err = raftlog.EachEntry(s, group.ID(p), 0, func(e *pb.Entry) error {
@@ -75,7 +76,8 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 	case next != 0 && next <= c.Truncated:
 		return nil, fmt.Errorf("group %d: read the log: entry %d is missing", p, next)
 	case applied.GetIndex() > c.Last || applied.GetIndex() < c.Truncated:
-		return nil, fmt.Errorf("group %d: entry %d is applied, but the log has entries %d to %d", p, applied.GetIndex(), c.Truncated, c.Last)
+		return nil, fmt.Errorf("group %d: entry %d is applied, but the log has entries %d to %d",
+			p, applied.GetIndex(), c.Truncated, c.Last)
 	}
 	return c, nil
 }
@@ -114,7 +116,9 @@ func (c *Shelved) Rows(entries []*ShelvedEntry, visit func(key, value []byte) er
 // GroupRows visits the rows of the first count partitions in the order of their keys. It first
 // applies entries, which must follow Applied, so it shows the state that the node would serve. The
 // keys lack the prefix that names the partition. It returns the matching applied row.
-func (c *Shelved) GroupRows(entries []*ShelvedEntry, count int, visit func(partition uint64, key, value []byte) error) (applied *messages.AppliedRow, err error) {
+func (c *Shelved) GroupRows(
+	entries []*ShelvedEntry, count int, visit func(partition uint64, key, value []byte) error,
+) (applied *messages.AppliedRow, err error) {
 	over, applied, err := c.advance(entries, count)
 	if err != nil {
 		return nil, err

@@ -45,7 +45,8 @@ type stateRow struct {
 func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := &changes{
 		env: pt.env, group: g, pt: pt, space: pt.Space, next: g.next,
-		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{}, ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
+		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{},
+		ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
 	}
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
@@ -237,7 +238,8 @@ func HasOtherEffects(t *messages.Turn) bool {
 
 // Patch applies a delta; the version proves that it belongs to this state.
 func Patch(id actors.ActorID, before *messages.ActorRow, d *messages.StateDelta, version uint64) []byte {
-	shared.Invariant(before.GetVersion()+1 == version, "a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
+	shared.Invariant(before.GetVersion()+1 == version,
+		"a delta of %s produces version %d, but the state has version %d", id, version, before.GetVersion())
 	state, err := rows.ApplyDelta(before.GetState(), d)
 	shared.Invariant(err == nil, "%s: %v", id, err)
 	return state

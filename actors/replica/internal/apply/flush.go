@@ -130,7 +130,9 @@ func (s *State) Written(index uint64) bool {
 
 // Replay returns what entries change in the rows of a stopped replica, and the applied row after
 // them, without its index and term. Nothing expires. It panics if log and rows don't match.
-func Replay(env *shared.Env, base *messages.AppliedRow, entries iter.Seq2[uint64, *messages.Entry]) (*messages.AppliedRow, []rows.Op) {
+func Replay(
+	env *shared.Env, base *messages.AppliedRow, entries iter.Seq2[uint64, *messages.Entry],
+) (*messages.AppliedRow, []rows.Op) {
 	c := newGroupChanges(env, base, newPartitions(env, base, &Unwritten{}))
 	for index, e := range entries {
 		c.add(e, index)

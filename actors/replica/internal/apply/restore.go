@@ -30,7 +30,8 @@ func (s *State) WaitsForRestore() string {
 		switch p := pt.Restore; {
 		case p == nil:
 		case !p.GetComplete():
-			return fmt.Sprintf("partition %d has only a part of the backup %s; repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'", pt.Number, p.GetBackup())
+			return fmt.Sprintf("partition %d has only a part of the backup %s; repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'",
+				pt.Number, p.GetBackup())
 		case s.Stored < p.GetIndex() || table.GetEpoch() <= p.GetEpoch():
 			return fmt.Sprintf("partition %d has just been restored; retry later", pt.Number)
 		}
@@ -45,7 +46,8 @@ func WhileRestoring(table *messages.Table) string {
 	if table.GetRestoring() == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the backup %s is being restored; the cluster serves requests afterwards. If the restore was interrupted, repeat it, or end it with 'ringmaster restore --abort'", table.GetRestoredBackup())
+	return fmt.Sprintf("the backup %s is being restored; the cluster serves requests afterwards. If the restore was interrupted, repeat it, or end it with 'ringmaster restore --abort'",
+		table.GetRestoredBackup())
 }
 
 // Discards reports whether a step deletes a partition's restored state. The result is the same on
@@ -57,7 +59,9 @@ func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 
 // AdvanceRestore returns the progress after a step, and its chunk. The result is the same on every
 // replica.
-func AdvanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64) (*messages.RestoreProgress, *messages.BackupChunk, error) {
+func AdvanceRestore(
+	p *messages.RestoreProgress, s *messages.RestoreStep, partition, index uint64,
+) (*messages.RestoreProgress, *messages.BackupChunk, error) {
 	if s.GetNumber() != p.GetNext() || p.GetComplete() || p != nil && p.GetBackup() != s.GetBackup() {
 		return nil, nil, fmt.Errorf("chunk %d of the backup %s is out of order", s.GetNumber(), s.GetBackup())
 	}
@@ -65,15 +69,18 @@ func AdvanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partit
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.GetPartition() != partition || s.GetPartition() != partition || c.GetNumber() != s.GetNumber() || c.GetLast() != s.GetLast() || c.GetFailure() != "" {
-		return nil, nil, fmt.Errorf("found chunk %d of partition %d instead of chunk %d of partition %d", c.GetNumber(), c.GetPartition(), s.GetNumber(), partition)
+	if c.GetPartition() != partition || s.GetPartition() != partition || c.GetNumber() != s.GetNumber() ||
+		c.GetLast() != s.GetLast() || c.GetFailure() != "" {
+		return nil, nil, fmt.Errorf("found chunk %d of partition %d instead of chunk %d of partition %d",
+			c.GetNumber(), c.GetPartition(), s.GetNumber(), partition)
 	}
 	if got := rows.Checksum(c.GetRows()); got != c.GetChecksum() {
 		return nil, nil, fmt.Errorf("chunk %d has checksum %x, but its rows have %x", c.GetNumber(), c.GetChecksum(), got)
 	}
 	next := &messages.RestoreProgress{
 		Backup: s.GetBackup(), Epoch: s.GetEpoch(), Next: s.GetNumber() + 1, Complete: s.GetLast(), Index: index,
-		Rows: p.GetRows() + uint64(len(c.GetRows())), Checksum: rows.RunningChecksum(p.GetChecksum(), c.GetChecksum()), Events: p.GetEvents(),
+		Rows: p.GetRows() + uint64(len(c.GetRows())), Checksum: rows.RunningChecksum(p.GetChecksum(), c.GetChecksum()),
+		Events: p.GetEvents(),
 	}
 	if p != nil {
 		next.Epoch = p.GetEpoch()
@@ -90,7 +97,8 @@ func AdvanceRestore(p *messages.RestoreProgress, s *messages.RestoreStep, partit
 		}
 	}
 	if s.GetLast() && (next.GetRows() != c.GetTotalRows() || next.GetChecksum() != c.GetTotalChecksum() || c.GetApplied() == nil) {
-		return nil, nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x", next.GetRows(), next.GetChecksum(), c.GetTotalRows(), c.GetTotalChecksum())
+		return nil, nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x",
+			next.GetRows(), next.GetChecksum(), c.GetTotalRows(), c.GetTotalChecksum())
 	}
 	return next, c, nil
 }
@@ -147,7 +155,9 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		}
 		switch v := parsed.Value.(type) {
 		case *messages.ActorRow:
-			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = stateRow{state: v.GetState(), behaviorVersion: v.GetBehaviorVersion(), version: v.GetVersion()}
+			c.states[actors.ActorID{Kind: parsed.Kind, Key: parsed.Key}] = stateRow{
+				state: v.GetState(), behaviorVersion: v.GetBehaviorVersion(), version: v.GetVersion(),
+			}
 		case *messages.SessionRow:
 			c.lastSession = nil
 			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)

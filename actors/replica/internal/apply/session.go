@@ -67,8 +67,8 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 	s.Touched, s.LowWater = row.GetTouched(), row.GetLowWater()
 	for _, a := range row.GetAnswers() {
 		known := &Answer{
-			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(),
-			Rejection: a.GetRejection(), Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
+			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(), Rejection: a.GetRejection(),
+			Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
 			Method: a.GetMethod(),
 		}
 		s.Answers.Add(a.GetSequence(), known)
@@ -134,8 +134,8 @@ func (s *Session) row() *messages.SessionRow {
 	row := &messages.SessionRow{Touched: s.Touched, LowWater: s.LowWater}
 	for q, a := range s.Answers.All {
 		row.Answers = append(row.Answers, &messages.Answer{
-			Sequence: q, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index, ReplyDropped: a.Dropped, Fenced: a.Fenced,
-			Method: a.Method,
+			Sequence: q, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
+			ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method,
 		})
 	}
 	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })

@@ -17,7 +17,8 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 	s := NewSession("0123456789abcdef")
 	add := func(sequence, lowWater uint64) *Answer {
 		return s.Add(&messages.Turn{
-			Request: &messages.RequestID{Client: []byte(s.Client), Sequence: sequence, LowWater: lowWater}, Reply: make([]byte, 4<<10),
+			Request: &messages.RequestID{Client: []byte(s.Client), Sequence: sequence, LowWater: lowWater},
+			Reply:   make([]byte, 4<<10),
 		}, 1, sequence, 4<<10)
 	}
 	const count = 8192
@@ -36,12 +37,15 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 	for q := range uint64(SessionAnswersMax) {
 		s.Add(&messages.Turn{
 			Request:   &messages.RequestID{Client: []byte(s.Client), Sequence: count + 2 + q, LowWater: count},
-			Rejection: &messages.Rejection{Code: "no", Message: strings.Repeat("x", 1024)}, Digest: math.MaxUint64, Content: math.MaxUint64,
+			Rejection: &messages.Rejection{Code: "no", Message: strings.Repeat("x", 1024)}, Digest: math.MaxUint64,
+			Content: math.MaxUint64,
 		}, 1, q, 4<<10)
 	}
 	last := s.Answers.Get(count + 1 + SessionAnswersMax)
-	if size := proto.Size(s.row()); size > actors.TurnBytesMax || last.Rejection.GetCode() != "no" || last.Rejection.GetMessage() != "" || !last.Dropped {
-		t.Errorf("a row of %d bytes that ends with %+v, want at most %d and a rejection without text", size, last, actors.TurnBytesMax)
+	if size := proto.Size(s.row()); size > actors.TurnBytesMax || last.Rejection.GetCode() != "no" ||
+		last.Rejection.GetMessage() != "" || !last.Dropped {
+		t.Errorf("a row of %d bytes that ends with %+v, want at most %d and a rejection without text",
+			size, last, actors.TurnBytesMax)
 	}
 	if again := sessionOf(s.Client, s.row()); again.replyBytes != s.replyBytes {
 		t.Errorf("%d bytes after a restart, want %d", again.replyBytes, s.replyBytes)

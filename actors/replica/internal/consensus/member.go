@@ -100,9 +100,13 @@ func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.Repl
 	mb.transfers = transfers{env: env, state: state, roster: ro, raft: ra}
 	mb.election = election{env: env, host: host, roster: ro, raft: ra, transfers: &mb.transfers}
 	mb.moves = moves{env: env, state: state, roster: ro, raft: ra, transfers: &mb.transfers}
-	mb.removal = removal{env: env, state: state, roster: ro, raft: ra, transfers: &mb.transfers, election: &mb.election, moves: &mb.moves}
+	mb.removal = removal{
+		env: env, state: state, roster: ro, raft: ra, transfers: &mb.transfers, election: &mb.election,
+		moves: &mb.moves,
+	}
 	mb.sender = snapshotSender{
-		env: env, state: state, host: host, roster: ro, raft: ra, outgoing: map[uint64]*outgoing{}, trailing: map[uint64]*trailing{},
+		env: env, state: state, host: host, roster: ro, raft: ra, outgoing: map[uint64]*outgoing{},
+		trailing: map[uint64]*trailing{},
 	}
 	mb.receiver = snapshotReceiver{env: env, state: state, host: host, roster: ro, inbox: &mb.inbox}
 	mb.inbox.env = env

@@ -42,7 +42,10 @@ const (
 	stepLeave
 )
 
-var stepNames = [...]string{"done", "waiting", "add a replica", "remove a replica", "change the voters", "transfer the mastership", "settle the voters"}
+var stepNames = [...]string{
+	"done", "waiting", "add a replica", "remove a replica", "change the voters", "transfer the mastership",
+	"settle the voters",
+}
 
 func (k stepKind) String() string { return stepNames[k] }
 

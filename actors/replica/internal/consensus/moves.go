@@ -45,8 +45,8 @@ type moveProgress struct {
 	step step
 }
 
-// caughtUpTicks is how many ticks in a row a learner must keep up before it gets a vote. A single
-// tick could be a lull in the writes.
+// caughtUpTicks is how many ticks in a row a learner must keep up before it gets a vote. One tick
+// could be just a lull in the writes.
 const caughtUpTicks = 2
 
 // allowed reports whether the configuration may be changed now.
@@ -57,7 +57,8 @@ func (mv *moves) allowed() bool {
 
 // ticked takes the next step of the group, if there is one.
 func (mv *moves) ticked() {
-	if mv.roster.placement.assignment == nil || mv.roster.placement.epoch < mv.roster.conf.epoch || mv.roster.splitDue() || mv.done() {
+	if mv.roster.placement.assignment == nil || mv.roster.placement.epoch < mv.roster.conf.epoch || mv.roster.splitDue() ||
+		mv.done() {
 		mv.raft.leading.progress.step = step{}
 		return
 	}
@@ -70,7 +71,9 @@ func (mv *moves) ticked() {
 	mv.raft.leading.progress.step = st
 	switch st.kind {
 	case stepLearner:
-		mv.change("learner", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{singleChange(pb.ConfChangeAddLearnerNode, st.id)}}, st.id)
+		mv.change("learner", &pb.ConfChangeV2{
+			Changes: []*pb.ConfChangeSingle{singleChange(pb.ConfChangeAddLearnerNode, st.id)},
+		}, st.id)
 	case stepRemove:
 		mv.change("dismiss", &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{singleChange(pb.ConfChangeRemoveNode, st.id)}})
 	case stepJoin:

@@ -108,7 +108,8 @@ func (mb *Member) send(m *pb.Message) {
 	case m.GetType() == pb.MsgApp && len(m.GetEntries()) == 0:
 		// An empty append carries only the commit index, which heartbeats and the next
 		// append carry too; a few are enough. But new groups wait for the commit of a split.
-		if last, sent := mb.roster.peers.sentEmpty[m.GetTo()]; sent && mb.env.Tick-last < mb.commitTicks() && !mb.roster.splitDue() {
+		if last, sent := mb.roster.peers.sentEmpty[m.GetTo()]; sent && mb.env.Tick-last < mb.commitTicks() &&
+			!mb.roster.splitDue() {
 			return
 		}
 		mb.roster.peers.sentEmpty[m.GetTo()] = mb.env.Tick

@@ -62,7 +62,8 @@ func (rm *removal) ticked() {
 	rm.env.At("replica.beforeCheck")
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		rm.env.Cfg.System.Root.Send(actor.NewPID(node, pass.InboxName), &messages.ReplicaCheck{
-			Partition: rm.env.Group.First(), ReplicaId: rm.env.ID, NodeId: rm.env.Cfg.NodeID, Term: rm.env.Term, TableEpoch: rm.roster.placement.epoch,
+			Partition: rm.env.Group.First(), ReplicaId: rm.env.ID, NodeId: rm.env.Cfg.NodeID, Term: rm.env.Term,
+			TableEpoch: rm.roster.placement.epoch,
 		})
 	}
 }

@@ -13,8 +13,9 @@ import (
 func (mb *Member) Report(figures bool) *messages.ReplicaReport {
 	count := mb.state.Count()
 	rep := &messages.ReplicaReport{
-		Partition: mb.env.Group.First(), Others: uint32(count - 1), ReplicaId: mb.env.ID, Term: mb.env.Term, Applied: mb.state.Applied,
-		Master: mb.raft.lead, Role: mb.raft.roleName(), Commit: mb.raft.BasicStatus().GetCommit(), Bytes: mb.size(),
+		Partition: mb.env.Group.First(), Others: uint32(count - 1), ReplicaId: mb.env.ID, Term: mb.env.Term,
+		Applied: mb.state.Applied, Master: mb.raft.lead, Role: mb.raft.roleName(),
+		Commit: mb.raft.BasicStatus().GetCommit(), Bytes: mb.size(),
 	}
 	if figures && count > 1 {
 		for _, pt := range mb.state.Partitions() {
@@ -108,9 +109,10 @@ func (mb *Member) learnerProgress(id uint64, p *tracker.Progress) *messages.Copy
 func (mb *Member) RecoveryReport() *messages.CopyReport {
 	conf, log, base := &mb.roster.conf, mb.raft.log, mb.state.Base
 	c := &messages.CopyReport{
-		Partition: mb.env.Group.First(), Others: uint32(len(base.GetOthers())), ReplicaId: mb.env.ID, NodeId: mb.env.Cfg.NodeID,
-		Role: mb.raft.roleName(), Term: mb.env.Term, Master: mb.raft.lead, Commit: mb.raft.BasicStatus().GetCommit(), Applied: mb.state.Applied,
-		LastIndex: log.Last, LastTerm: log.TermOf(log.Last), LastTime: max(base.GetTime(), log.NewestTime()),
+		Partition: mb.env.Group.First(), Others: uint32(len(base.GetOthers())), ReplicaId: mb.env.ID,
+		NodeId: mb.env.Cfg.NodeID, Role: mb.raft.roleName(), Term: mb.env.Term, Master: mb.raft.lead,
+		Commit: mb.raft.BasicStatus().GetCommit(), Applied: mb.state.Applied, LastIndex: log.Last,
+		LastTerm: log.TermOf(log.Last), LastTime: max(base.GetTime(), log.NewestTime()),
 		Learners: conf.state.GetLearners(), TableEpoch: conf.epoch,
 	}
 	for _, id := range conf.state.GetVoters() {

@@ -11,7 +11,8 @@ import (
 
 // Flush submits the rows of everything applied, unless such a write is pending.
 func (mb *Member) Flush() {
-	if mb.state.Writing() || mb.state.Applied == mb.state.Base.GetIndex() || mb.env.Stopped || mb.env.Fails("replica.postponeRows") {
+	if mb.state.Writing() || mb.state.Applied == mb.state.Base.GetIndex() || mb.env.Stopped ||
+		mb.env.Fails("replica.postponeRows") {
 		return
 	}
 	// Raft returns entries to apply only once they are stable, and reads them from this
@@ -74,7 +75,8 @@ func (mb *Member) cutLog() {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
 	ops, deleted := mb.raft.log.Cut(cut, keep)
-	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted), "a log was cut that a slave still needed")
+	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted),
+		"a log was cut that a slave still needed")
 	mb.host.Disk.Add(ops, false, nil)
 	mb.env.At("replica.logCut")
 }

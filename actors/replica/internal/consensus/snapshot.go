@@ -71,21 +71,23 @@ func (mb *Member) receivePiece(c *messages.SnapshotChunk) {
 func (mb *Member) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	in := mb.receiver.incoming
 	meta := s.GetMetadata()
-	shared.Invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(), "raft installs a snapshot at %d that was not received", meta.GetIndex())
+	shared.Invariant(in != nil && in.applied != nil && in.index == meta.GetIndex(),
+		"raft installs a snapshot at %d that was not received", meta.GetIndex())
 	rowsFrom, rowsTo := mb.state.Span(mb.state.Base.GetGeneration())
-	logFrom, logTo := rows.LogSpan(mb.env.Group.First())
+	first := mb.env.Group.First()
+	logFrom, logTo := rows.LogSpan(first)
 	base := raftlog.WithConfState(proto.CloneOf(in.applied), meta.GetConfState())
 	base.Generation = mb.state.Staging()
 	ops = append(ops,
 		rows.Op{Kind: rows.DeleteRange, Key: rowsFrom, Value: rowsTo},
 		rows.Op{Kind: rows.DeleteRange, Key: logFrom, Value: logTo},
-		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(mb.env.Group.First(), rows.MetaIncoming)},
-		rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaApplied), base),
-		rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
+		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(first, rows.MetaIncoming)},
+		rows.PutMessage(rows.MetaKey(first, rows.MetaApplied), base),
+		rows.PutMessage(rows.MetaKey(first, rows.MetaTruncated), &messages.TruncatedRow{Index: meta.GetIndex(), Term: meta.GetTerm()}))
 	if count := rows.Count(base); count < mb.state.Count() {
 		mb.env.Reached("a snapshot skipped a split")
 		row := mb.replicaRow(mb.env.Group, base)
-		ops = append(ops, rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaReplica), row))
+		ops = append(ops, rows.PutMessage(rows.MetaKey(first, rows.MetaReplica), row))
 		mb.keepOnly(count)
 		mb.reportResized(&Resized{Row: row})
 	}

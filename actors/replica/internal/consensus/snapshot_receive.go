@@ -72,7 +72,8 @@ func (sn *snapshotReceiver) receive(c *messages.SnapshotChunk) *pb.Message {
 	}
 	m, err := in.take(c, sn.env.ID)
 	if err != nil {
-		sn.env.Logger.Warn("rejected a piece of a snapshot; the sender will restart it", "from_replica", in.from, "index", in.index, "error", err)
+		sn.env.Logger.Warn("rejected a piece of a snapshot; the sender will restart it",
+			"from_replica", in.from, "index", in.index, "error", err)
 		sn.dropIncoming()
 		sn.acknowledge(c, c.GetNumber(), true)
 		return nil
@@ -92,7 +93,8 @@ func (sn *snapshotReceiver) answerOutOfOrder(c *messages.SnapshotChunk, in *inco
 	case c.GetNumber() > in.next && in.asked != sn.env.Tick:
 		in.asked = sn.env.Tick // one answer covers all pieces in flight
 		sn.host.Network.SendTo(sn.roster.peers.node[in.from], &messages.SnapshotAck{
-			Partition: sn.env.Group.First(), ToReplica: sn.env.ID, Index: in.index, Attempt: in.attempt.number, Number: in.next, Resume: true,
+			Partition: sn.env.Group.First(), ToReplica: sn.env.ID, Index: in.index, Attempt: in.attempt.number,
+			Number: in.next, Resume: true,
 		})
 	}
 }
@@ -170,14 +172,16 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 		return nil, nil
 	}
 	if in.rows != c.GetTotalRows() || in.checksum != c.GetTotalChecksum() {
-		return nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x", in.rows, in.checksum, c.GetTotalRows(), c.GetTotalChecksum())
+		return nil, fmt.Errorf("got %d rows with checksum %x, want %d with %x",
+			in.rows, in.checksum, c.GetTotalRows(), c.GetTotalChecksum())
 	}
 	m := &pb.Message{}
 	if err := proto.Unmarshal(c.GetRaftMessage(), m); err != nil {
 		return nil, fmt.Errorf("decode raft's message: %w", err)
 	}
 	if m.GetType() != pb.MsgSnap || m.GetFrom() != in.from || m.GetTo() != self ||
-		m.GetSnapshot().GetMetadata().GetIndex() != in.index || c.GetApplied().GetIndex() != in.index || len(c.GetApplied().GetOthers()) != int(c.GetOthers()) {
+		m.GetSnapshot().GetMetadata().GetIndex() != in.index || c.GetApplied().GetIndex() != in.index ||
+		len(c.GetApplied().GetOthers()) != int(c.GetOthers()) {
 		return nil, fmt.Errorf("raft's message belongs to another snapshot: %s at %d, but the rows are at %d",
 			m.GetType(), m.GetSnapshot().GetMetadata().GetIndex(), c.GetApplied().GetIndex())
 	}
@@ -218,7 +222,8 @@ func (sn *snapshotReceiver) dropIncoming() {
 // acknowledge answers the sender of a piece.
 func (sn *snapshotReceiver) acknowledge(c *messages.SnapshotChunk, number uint64, refused bool) {
 	sn.host.Network.SendTo(sn.roster.peers.node[c.GetFromReplica()], &messages.SnapshotAck{
-		Partition: sn.env.Group.First(), ToReplica: sn.env.ID, Index: c.GetIndex(), Attempt: c.GetAttempt(), Number: number, Refused: refused,
+		Partition: sn.env.Group.First(), ToReplica: sn.env.ID, Index: c.GetIndex(), Attempt: c.GetAttempt(),
+		Number: number, Refused: refused,
 	})
 }
 
@@ -238,8 +243,8 @@ func (sn *snapshotReceiver) resumeIncoming() error {
 			sn.env.Reached("a replica started in the middle of a snapshot")
 			sn.newest = attempt{row.GetTerm(), row.GetAttempt()}
 			sn.incoming = &incoming{
-				from: row.GetFromReplica(), index: row.GetIndex(), attempt: sn.newest, next: row.GetNext(), written: row.GetNext(),
-				rows: row.GetRows(), checksum: row.GetChecksum(), parked: true,
+				from: row.GetFromReplica(), index: row.GetIndex(), attempt: sn.newest, next: row.GetNext(),
+				written: row.GetNext(), rows: row.GetRows(), checksum: row.GetChecksum(), parked: true,
 			}
 			return nil
 		}

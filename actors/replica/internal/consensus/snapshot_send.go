@@ -89,7 +89,8 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return false // already in progress
 	}
-	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) || sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
+	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) ||
+		sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
 		sn.env.Reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
@@ -115,8 +116,8 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), sn.env.Group.First()))
 	sn.attempts++
 	o := &outgoing{
-		to: m.GetTo(), reader: newPieceReader(sn.env, sn.host.Disk, view, applied), message: m, applied: applied, marks: []mark{{from: from}},
-		began: sn.env.Tick, touched: sn.env.Tick, attempt: sn.attempts,
+		to: m.GetTo(), reader: newPieceReader(sn.env, sn.host.Disk, view, applied), message: m, applied: applied,
+		marks: []mark{{from: from}}, began: sn.env.Tick, touched: sn.env.Tick, attempt: sn.attempts,
 	}
 	sn.outgoing[o.to] = o
 	sn.host.streams.sending++
@@ -277,7 +278,8 @@ func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 			return // about pieces that were never read
 		}
 		sn.env.Reached("a snapshot resumed after pieces were lost")
-		sn.env.Logger.Info("resuming a snapshot", "to_replica", o.to, "node", sn.roster.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
+		sn.env.Logger.Info("resuming a snapshot",
+			"to_replica", o.to, "node", sn.roster.peers.node[o.to], "piece", a.GetNumber(), "acknowledged", o.acked)
 		o.acked, o.next = a.GetNumber(), a.GetNumber()
 	case a.GetNumber() < o.acked || a.GetNumber() >= o.read():
 		return // a repeated answer
@@ -286,8 +288,9 @@ func (sn *snapshotSender) acknowledged(a *messages.SnapshotAck) {
 		o.next = max(o.next, o.acked)
 	}
 	if o.pieces > 0 && o.acked == o.pieces {
-		sn.env.Logger.Info("snapshot sent", "to_replica", o.to, "node", sn.roster.peers.node[o.to], "index", o.index(), "pieces", o.pieces,
-			"rows", o.marks[o.pieces].rows, "took", time.Duration(sn.env.Tick-o.began)*sn.env.Cfg.Limits.Tick)
+		sn.env.Logger.Info("snapshot sent", "to_replica", o.to, "node", sn.roster.peers.node[o.to],
+			"index", o.index(), "pieces", o.pieces, "rows", o.marks[o.pieces].rows,
+			"took", time.Duration(sn.env.Tick-o.began)*sn.env.Cfg.Limits.Tick)
 		sn.env.At("replica.snapshotSent")
 		sn.raft.ReportSnapshot(o.to, raft.SnapshotFinish)
 		sn.dropOutgoing(o.to)

@@ -22,7 +22,9 @@ func (sn *snapshotReceiver) stage(c *messages.SnapshotChunk, in *incoming) {
 	ops := make([]rows.Op, 0, len(c.GetRows())+1)
 	for _, row := range c.GetRows() {
 		p, key := placeOf(c, row)
-		ops = append(ops, rows.Op{Kind: rows.Put, Key: h.Buffers.Arena.Key(rows.Space(sn.state.Staging(), p), key), Value: row.GetValue()})
+		ops = append(ops, rows.Op{
+			Kind: rows.Put, Key: h.Buffers.Arena.Key(rows.Space(sn.state.Staging(), p), key), Value: row.GetValue(),
+		})
 	}
 	done := &write{inbox: sn.inbox, staged: &stagedPiece{of: in, number: c.GetNumber()}}
 	if most := uint64(sn.env.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/plainShare {

@@ -24,7 +24,10 @@ func pieces(t *testing.T, parts ...[]*messages.Row) []*messages.SnapshotChunk {
 	var list []*messages.SnapshotChunk
 	var at mark
 	for i, r := range parts {
-		c := &messages.SnapshotChunk{FromReplica: 1, ToReplica: 2, Term: 3, Index: 50, Attempt: 7, Number: uint64(i), Rows: r, Checksum: rows.Checksum(r)}
+		c := &messages.SnapshotChunk{
+			FromReplica: 1, ToReplica: 2, Term: 3, Index: 50, Attempt: 7, Number: uint64(i), Rows: r,
+			Checksum: rows.Checksum(r),
+		}
 		at.rows += uint64(len(r))
 		at.checksum = rows.RunningChecksum(at.checksum, c.Checksum)
 		list = append(list, c)

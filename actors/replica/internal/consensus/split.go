@@ -121,7 +121,9 @@ func (mb *Member) divide() (ops []rows.Op, done *Resized) {
 
 // replicaRow describes a replica with this one's ID.
 func (mb *Member) replicaRow(g group.ID, a *messages.AppliedRow) *messages.ReplicaRow {
-	return &messages.ReplicaRow{Partition: g.First(), ReplicaId: mb.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers()))}
+	return &messages.ReplicaRow{
+		Partition: g.First(), ReplicaId: mb.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers())),
+	}
 }
 
 // reportResized informs the node once the current write is done, even if the replica has
@@ -150,7 +152,10 @@ func (mb *Member) applySplits(c *messages.SnapshotChunk) bool {
 			continue
 		}
 		mb.env.Reached("a snapshot waited for a split")
-		mb.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(mb.env.ID), Term: new(c.GetTerm()), Commit: new(s.GetIndex())})
+		mb.step(&pb.Message{
+			Type: pb.MsgHeartbeat.Enum(), From: new(c.GetFromReplica()), To: new(mb.env.ID), Term: new(c.GetTerm()),
+			Commit: new(s.GetIndex()),
+		})
 		return true
 	}
 	return mb.state.Splitting()

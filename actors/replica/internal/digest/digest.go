@@ -67,7 +67,8 @@ func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 			b = b[n:]
 		case protowire.BytesType:
 			v, n := protowire.ConsumeBytes(b)
-			if len(v) == 0 || n != protowire.SizeBytes(len(v)) || f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind {
+			if len(v) == 0 || n != protowire.SizeBytes(len(v)) ||
+				f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.BytesKind {
 				return false
 			}
 			b = b[n:]

@@ -15,7 +15,8 @@ import (
 // The digest of a message with a map does not depend on the order of its entries.
 func TestContentOfMaps(t *testing.T) {
 	put := actors.NewCommand[*structpb.Struct, *structpb.Struct]("doc", "Put")
-	b := actors.Define("doc", actors.On(put, func(*actors.Tx[*structpb.Struct], *structpb.Struct) (*structpb.Struct, error) { return nil, nil }))
+	b := actors.Define("doc",
+		actors.On(put, func(*actors.Tx[*structpb.Struct], *structpb.Struct) (*structpb.Struct, error) { return nil, nil }))
 	method, _ := b.Method("Put")
 	m, err := structpb.NewStruct(map[string]any{"a": 1, "b": 2, "c": 3, "d": 4})
 	if err != nil {

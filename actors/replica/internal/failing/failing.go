@@ -64,7 +64,8 @@ const pauseDoublings = 13
 // NewRecord returns the record of some work. number distinguishes it from other work of the same
 // name.
 func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number uint64) *Record {
-	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d", w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
+	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d",
+		w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
 	w.Id = fmt.Sprintf("%d-%012x", partition, digest>>16)
 	if len(w.GetPayload()) > listedPayloadMax {
 		w.Payload = nil
@@ -164,7 +165,8 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 	w := r.Work
 	delete(l.byID[r.offset], w.GetId())
 	if wasDiscarded {
-		l.env.Logger.Warn("an operator discarded a timer, send or task", "id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())
+		l.env.Logger.Warn("an operator discarded a timer, send or task",
+			"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())
 		l.report(r, func(result *messages.FailingList) { result.Discarded++ })
 	} else {
 		l.report(r, func(result *messages.FailingList) { result.Succeeded++ })

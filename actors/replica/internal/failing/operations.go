@@ -42,7 +42,8 @@ func (l *List) selected(req *call.Request) []*Record {
 	ask := req.Call.GetQuestion().GetFailing()
 	var list []*Record
 	for id, r := range l.byID[l.env.Group.Offset(l.env.PartitionOf(req))] {
-		if (ask.GetKind() == "" || ask.GetKind() == r.Work.GetKind()) && (ask.GetKey() == "" || ask.GetKey() == r.Work.GetKey()) &&
+		if (ask.GetKind() == "" || ask.GetKind() == r.Work.GetKind()) &&
+			(ask.GetKey() == "" || ask.GetKey() == r.Work.GetKey()) &&
 			(len(ask.GetIds()) == 0 || slices.Contains(ask.GetIds(), id)) {
 			list = append(list, r)
 		}

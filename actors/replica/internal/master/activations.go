@@ -30,7 +30,8 @@ type activations struct {
 
 func newActivations(env *shared.Env, state *apply.State, host *Host, l *ledger) *activations {
 	return &activations{
-		env: env, state: state, host: host, ledger: l, counts: make([]uint64, len(l.parts)), buckets: map[actors.ActorID]*rows.Overlay{},
+		env: env, state: state, host: host, ledger: l, counts: make([]uint64, len(l.parts)),
+		buckets: map[actors.ActorID]*rows.Overlay{},
 	}
 }
 
@@ -124,7 +125,8 @@ func (as *activations) setWeight(a *activation, bytes int) {
 const expiredPerGroup, expiredPerPartition = 256, 32
 
 func (as *activations) passivateExpired() {
-	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, max(expiredPerGroup, as.state.ForAll(expiredPerPartition))) {
+	limit := max(expiredPerGroup, as.state.ForAll(expiredPerPartition))
+	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, limit) {
 		as.passivate(a)
 	}
 }
@@ -176,7 +178,9 @@ func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 // standIn returns a placeholder behavior for deleting an actor whose kind this node lacks. It
 // returns the reply missing if the actor does not exist. A deletion runs no handler, and an empty
 // message accepts any state.
-func (as *activations) standIn(pt *apply.Partition, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
+func (as *activations) standIn(
+	pt *apply.Partition, id actors.ActorID, missing *messages.Reply,
+) (*actors.Behavior, *messages.Reply) {
 	if a := as.pool.Get(id); a != nil {
 		return a.Behavior, nil
 	}
@@ -219,7 +223,10 @@ func (as *activations) dropAll() {
 func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {
-		live := &liveRow{state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index, offset: pt.Offset}
+		live := &liveRow{
+			state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index,
+			offset: pt.Offset,
+		}
 		if d := change.GetDelta(); d != nil {
 			before, err := as.actorRow(pt, id)
 			if err != nil {

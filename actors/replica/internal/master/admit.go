@@ -157,7 +157,8 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		// each other would block forever.
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: sendsRetryMs,
-			Message: fmt.Sprintf("%s has too many undelivered sends (%d); receivers are slow or unreachable, retry later", id, m.outbox.Waiting(id)),
+			Message: fmt.Sprintf("%s has too many undelivered sends (%d); receivers are slow or unreachable, retry later",
+				id, m.outbox.Waiting(id)),
 		}
 	}
 	return nil
@@ -174,9 +175,16 @@ func (m *Master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
 func misuse(c *messages.Call, method *actors.Method) *messages.Reply {
 	switch {
 	case c.GetQuery() && (method == nil || !method.Query):
-		return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("%s.%s is a command, but the call marks it as a query; the caller and this node have different contracts", c.GetKind(), c.GetMethod())}
+		return &messages.Reply{
+			Code: messages.Code_CODE_INVALID,
+			Message: fmt.Sprintf("%s.%s is a command, but the call marks it as a query; the caller and this node have different contracts",
+				c.GetKind(), c.GetMethod()),
+		}
 	case method != nil && method.Internal && c.GetCause() == nil:
-		return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("%s is internal: only sends, timers and the results of tasks can call it", method)}
+		return &messages.Reply{
+			Code:    messages.Code_CODE_INVALID,
+			Message: fmt.Sprintf("%s is internal: only sends, timers and the results of tasks can call it", method),
+		}
 	}
 	return nil
 }

@@ -83,7 +83,9 @@ func (p *backupPause) find(id string, partition uint64) int {
 // Hold starts a pause, or adds a partition to it, and calls reply once it is paused. If the master
 // can't pause, Hold returns the reason and never calls reply. most shortens the pause below
 // Limits.HoldTicks, unless it is 0.
-func (m *Master) Hold(partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View)) (problem string) {
+func (m *Master) Hold(
+	partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View),
+) (problem string) {
 	bs, pt, limits := &m.backups, m.state.PartitionAt(partition), &m.env.Cfg.Limits
 	switch {
 	case m.mode.Is(mode.Loading) || pt == nil:
@@ -142,7 +144,8 @@ func (m *Master) Postpone(message any) bool {
 			number := m.env.PartitionOf(v)
 			v.Answer(&messages.Reply{
 				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs, Partition: number, Term: m.ledger.term,
-				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later", number, p.requests),
+				Message: fmt.Sprintf("partition %d is paused for a backup and has too many pending requests (%d); retry later",
+					number, p.requests),
 			})
 			return true
 		}
@@ -241,7 +244,9 @@ func (bs *backups) reportPause(h *hold, problem string) {
 		return
 	}
 	h.answered = true
-	h.reply(&messages.HeldPartition{Partition: h.pt.Number, Term: bs.ledger.term, Index: h.view.Index(), Time: bs.env.Cfg.Clock()}, h.view)
+	h.reply(&messages.HeldPartition{
+		Partition: h.pt.Number, Term: bs.ledger.term, Index: h.view.Index(), Time: bs.env.Cfg.Clock(),
+	}, h.view)
 }
 
 // endPause resumes the master and handles the queued messages in order. problem is the

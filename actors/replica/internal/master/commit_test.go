@@ -20,7 +20,8 @@ func TestRepliesAndSendsWaitForTheCommit(t *testing.T) {
 		t.Fatalf("before the commit: replies %v, %v, %v and %v; %d sends", first, second, retry, sent, len(f.delivered))
 	}
 	f.log.holdEntries = false
-	if f.passes(); first.value() != 2 || second.value() != 5 || retry.value() != 2 || !retry.GetReplayed() || len(f.delivered) != 1 {
+	if f.passes(); first.value() != 2 || second.value() != 5 || retry.value() != 2 || !retry.GetReplayed() ||
+		len(f.delivered) != 1 {
 		t.Errorf("after the commit: replies %v, %v and %v; %d sends", first, second, retry, len(f.delivered))
 	}
 	if f.Pending() != 0 {
@@ -61,7 +62,8 @@ func TestEndOfTermDropsSpeculation(t *testing.T) {
 	f.log.holdEntries = false
 	f.passes()
 	// The first entry is committed, but not in the rows.
-	if retry, next := f.call(command("x", "Add", 1, 1)), f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() || next.value() != 11 {
+	if retry, next := f.call(command("x", "Add", 1, 1)), f.call(command("x", "Add", 10, 2)); !retry.GetReplayed() ||
+		next.value() != 11 {
 		t.Errorf("the next master answers %v and %v", retry, next)
 	}
 }
@@ -120,7 +122,8 @@ func TestRefusedProposalWaitsForEarlierOnes(t *testing.T) {
 	refused := f.call(command("x", "Add", 10, 2))
 	f.log.refuse = false
 	early := f.call(command("x", "Add", 100, 3))
-	if earlier.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN || refused.GetCode() != messages.Code_CODE_NOT_MASTER || early.GetCode() != refused.GetCode() {
+	if earlier.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN || refused.GetCode() != messages.Code_CODE_NOT_MASTER ||
+		early.GetCode() != refused.GetCode() {
 		t.Errorf("got %v, %v and %v", earlier, refused, early)
 	}
 	f.log.holdEntries = false
@@ -134,7 +137,8 @@ func TestBlockedMasterCommitsWhatItHasTaken(t *testing.T) {
 		f := newFixture(t, shared.Limits{})
 		taken := f.send(command("x", "Add", 1, 1))
 		f.mode.Set(reason, true)
-		if late := f.call(command("x", "Add", 1, 2)); taken.value() != 1 || late.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
+		if late := f.call(command("x", "Add", 1, 2)); taken.value() != 1 ||
+			late.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
 			t.Errorf("reason %d: got %v and %v, with %d pending requests", reason, taken, late, f.Pending())
 		}
 	}

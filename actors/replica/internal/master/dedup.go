@@ -36,7 +36,10 @@ func (d *dedup) check(t *turn) bool {
 	delivery := t.Delivery
 	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")
-		d.reads.answerError(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session"})
+		d.reads.answerError(t, &messages.Reply{
+			Code:    messages.Code_CODE_SESSION_EXPIRED,
+			Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session",
+		})
 		return false
 	}
 	s.seen = true
@@ -47,7 +50,10 @@ func (d *dedup) check(t *turn) bool {
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
 		d.env.Reached("a request arrived after its client had the answer")
-		d.reads.answerError(t, &messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the client has already confirmed the answer to this request"})
+		d.reads.answerError(t, &messages.Reply{
+			Code:    messages.Code_CODE_SESSION_EXPIRED,
+			Message: "the client has already confirmed the answer to this request",
+		})
 		return false
 	}
 	if first := s.running.Get(id.GetSequence()); first != nil {
@@ -120,7 +126,10 @@ func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {
 }
 
 func conflict() *messages.Reply {
-	return &messages.Reply{Code: messages.Code_CODE_CONFLICT, Message: "the request number or idempotency key was already used for another request; use a new one"}
+	return &messages.Reply{
+		Code:    messages.Code_CODE_CONFLICT,
+		Message: "the request number or idempotency key was already used for another request; use a new one",
+	}
 }
 
 // repeats reports whether a turn's request is the one with these digests. ofBytes identifies its

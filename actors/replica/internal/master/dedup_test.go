@@ -12,7 +12,11 @@ import (
 )
 
 func outcomeOf(c *messages.Call) *messages.Call {
-	return &messages.Call{Question: &messages.Question{Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: c.GetRequest()}}}}
+	return &messages.Call{
+		Question: &messages.Question{
+			Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: c.GetRequest()}},
+		},
+	}
 }
 
 func TestFencedRequestNeverRuns(t *testing.T) {
@@ -25,7 +29,8 @@ func TestFencedRequestNeverRuns(t *testing.T) {
 	f.log.holdEntries = false
 	f.passes()
 	outcome := &messages.OutcomeOf{}
-	if err := proto.Unmarshal(asked.GetPayload(), outcome); err != nil || outcome.GetState() != messages.OutcomeState_OUTCOME_STATE_FENCED {
+	if err := proto.Unmarshal(asked.GetPayload(), outcome); err != nil ||
+		outcome.GetState() != messages.OutcomeState_OUTCOME_STATE_FENCED {
 		t.Errorf("the outcome is %v, %v", outcome, err)
 	}
 	if got := f.call(late); got.GetCode() != messages.Code_CODE_FENCED || f.call(getOf("x")).value() != 0 {
@@ -42,7 +47,8 @@ func TestFullSession(t *testing.T) {
 	for q := uint64(2); q <= apply.SessionAnswersMax; q++ {
 		s.Answers.Add(q, &apply.Answer{Sequence: q, Index: 1})
 	}
-	if got := f.call(next); got.GetCode() != messages.Code_CODE_INVALID || !strings.Contains(got.GetMessage(), "raise low_water") {
+	if got := f.call(next); got.GetCode() != messages.Code_CODE_INVALID ||
+		!strings.Contains(got.GetMessage(), "raise low_water") {
 		t.Errorf("a request too many: got %v", got)
 	}
 	if got := f.call(command("x", "Add", 1, 1)); got.value() != 1 || !got.GetReplayed() {

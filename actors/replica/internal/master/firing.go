@@ -46,7 +46,9 @@ func (f *firing) fire(d *timers.Due) {
 	pt := f.ledger.parts[d.Offset].Partition
 	req := &call.Request{
 		Partition: pt.Number,
-		Call:      &messages.Call{Kind: d.Actor.Kind, Key: d.Actor.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
+		Call: &messages.Call{
+			Kind: d.Actor.Kind, Key: d.Actor.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}},
+		},
 		Done: func(reply *messages.Reply) {
 			f.env.Post(&timerEnded{firing: f, timer: d, discard: fired.GetGiveUp(), reply: reply})
 		},

@@ -197,7 +197,10 @@ func (f *fixture) call(c *messages.Call) *pending {
 
 // command is a call with a delta. Unless sequence is 0, it is numbered.
 func command(key, method string, delta int64, sequence uint64) *messages.Call {
-	c := &messages.Call{Kind: "counter", Key: key, Method: method, Payload: rows.PutMessage(nil, &counterpb.AddRequest{Delta: delta}).Value}
+	c := &messages.Call{
+		Kind: "counter", Key: key, Method: method,
+		Payload: rows.PutMessage(nil, &counterpb.AddRequest{Delta: delta}).Value,
+	}
 	if sequence > 0 {
 		c.Request = &messages.RequestID{Client: []byte("0123456789abcdef"), Sequence: sequence, LowWater: 1}
 	}

@@ -106,7 +106,9 @@ func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexO
 }
 
 func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, value []byte) {
-	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{Operation: operation, Key: key, Value: value, Offset: ix.pt.Offset})
+	b.entry.Indexes = append(b.entry.Indexes, &messages.IndexChange{
+		Operation: operation, Key: key, Value: value, Offset: ix.pt.Offset,
+	})
 	b.bytes += len(key) + len(value) + indexChangeOverhead
 }
 

@@ -54,7 +54,8 @@ func (ks *kinds) transferForKind() {
 		return
 	}
 	if node, kind := ks.log.TransferForKind(needed, ks.programs.servesMore); node != "" {
-		ks.env.Logger.Info("this node lacks an actor kind or its newest version; transferring mastership", "kind", kind, "node", node)
+		ks.env.Logger.Info("this node lacks an actor kind or its newest version; transferring mastership",
+			"kind", kind, "node", node)
 	}
 }
 
@@ -77,10 +78,12 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 		return true
 	}
 	if first {
-		ks.env.Logger.Warn("no node with a replica of the group serves a kind; its calls fail and sends to it wait; upgrade this node", "kind", kind, "served_by", nodes)
+		ks.env.Logger.Warn("no node with a replica of the group serves a kind; its calls fail and sends to it wait; upgrade this node",
+			"kind", kind, "served_by", nodes)
 	}
 	reply := &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
-		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node", kind, t.pt.Number, haveIt(nodes))}
+		"no behavior of kind %q on this node, the master of partition %d; %s: run the same program on every node",
+		kind, t.pt.Number, haveIt(nodes))}
 	if t.req.Call.GetCause() != nil {
 		// A send waits for the upgrade, however long that takes.
 		waitForProgram(reply)

@@ -80,14 +80,18 @@ func (l *ledger) counterOf(req *call.Request) *int {
 }
 
 func (l *ledger) newTurn(req *call.Request) *turn {
-	return &turn{req: req, pt: l.partOf(req).Partition, Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()}}
+	return &turn{
+		req: req, pt: l.partOf(req).Partition,
+		Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()},
+	}
 }
 
 // answer ends a request.
 func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 	l.finished(req)
 	reply.Partition, reply.Term = l.env.PartitionOf(req), l.term
-	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER && reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
+	if reply.GetMasterNode() == "" && reply.GetCode() != messages.Code_CODE_NOT_MASTER &&
+		reply.GetCode() != messages.Code_CODE_OUTCOME_UNKNOWN {
 		reply.MasterNode = l.env.Cfg.NodeID
 	}
 	if l.env.Observed() {

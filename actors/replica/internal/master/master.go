@@ -71,7 +71,9 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reade
 	m.clock = clock.New(env, state)
 	m.reads = reads{env: env, state: state, log: log, reader: reader, ledger: &m.ledger}
 	m.kinds = kinds{env: env, state: state, log: log, mode: blocked, programs: host.programs, ledger: &m.ledger, reads: &m.reads}
-	m.backups = backups{env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed}
+	m.backups = backups{
+		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
+	}
 	m.speculate()
 	if env.Planted("early-exec") {
 		m.load()

@@ -142,7 +142,9 @@ func (n *newerActors) report() []*messages.NewerActors {
 	var list []*messages.NewerActors
 	for _, k := range n.kinds {
 		if k.count > 0 {
-			list = append(list, &messages.NewerActors{Kind: k.name, Written: k.version, Running: n.env.Cfg.Behaviors[k.name].Version(), Count: k.count})
+			list = append(list, &messages.NewerActors{
+				Kind: k.name, Written: k.version, Running: n.env.Cfg.Behaviors[k.name].Version(), Count: k.count,
+			})
 		}
 	}
 	return list

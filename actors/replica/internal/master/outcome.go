@@ -84,7 +84,8 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 		}
 		// A master that was cut off may not know what its successor does.
 		d.reads.arriveQuestion(req, func() {
-			d.ledger.answer(req, query.Encode(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}, d.state.Applied))
+			forgotten := &messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}
+			d.ledger.answer(req, query.Encode(forgotten, d.state.Applied))
 		})
 		return true
 	}
@@ -115,7 +116,8 @@ func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) *apply
 // sendOutcome returns a committed outcome.
 func (d *dedup) sendOutcome(req *call.Request, a *apply.Answer) {
 	out := &messages.OutcomeOf{
-		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.Reply, ReplyDropped: a.Dropped, Index: a.Index, Method: a.Method,
+		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: a.Reply, ReplyDropped: a.Dropped, Index: a.Index,
+		Method: a.Method,
 	}
 	switch {
 	case a.Fenced:

@@ -48,7 +48,10 @@ type gatedReply struct {
 }
 
 func newPipeline(env *shared.Env, term uint64, partitions int) *pipeline {
-	return &pipeline{env: env, term: term, open: &batch{number: 1, entry: &messages.Entry{Term: term}}, newest: make([]*batch, partitions)}
+	return &pipeline{
+		env: env, term: term, open: &batch{number: 1, entry: &messages.Entry{Term: term}},
+		newest: make([]*batch, partitions),
+	}
 }
 
 // addTurn adds a turn to the open batch.

@@ -50,7 +50,8 @@ func (p programs) versionOf(node, kind string) uint64 {
 // lacks reports whether another node lacks a kind of this one, or has an older version of it.
 func (p programs) lacks(node string, kinds []string, kind string) bool {
 	version := p.versionOf(node, kind)
-	return !actors.ReservedKind(kind) && (!slices.Contains(kinds, kind) || version > 0 && version < p.node.Cfg.Behaviors[kind].Version())
+	return !actors.ReservedKind(kind) &&
+		(!slices.Contains(kinds, kind) || version > 0 && version < p.node.Cfg.Behaviors[kind].Version())
 }
 
 // servesMore reports whether a node has a kind or a version of it that this one lacks, and all

@@ -59,7 +59,9 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	if len(done.Timers) > 0 {
 		e.Timers = done.Timers
 		if t.Fired != nil && rc.env.Planted("timer-twice") {
-			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool { return c.GetName() == t.Fired.GetName() })
+			e.Timers = slices.DeleteFunc(slices.Clone(e.GetTimers()), func(c *messages.TimerChange) bool {
+				return c.GetName() == t.Fired.GetName()
+			})
 		}
 		rc.plantScheduleDefects(t.Fired, e.GetTimers())
 		a.timers = rc.sets.Change(a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
@@ -102,7 +104,8 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 // has a row too, so that lists show it. So does one with tasks, if an older version of its behavior
 // must not run them.
 func writesState(a *activation, done *actors.Effects) bool {
-	return done.Changed || a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
+	return done.Changed ||
+		a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
 }
 
 // warnLargeState logs a large state, once per activation.
@@ -202,14 +205,18 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 		e.Sends, e.Reply = append(slices.Clip(e.GetSends()), answerTo(d, method, e.GetReply())), nil
 	}
 	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
-		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(), GiveUp: d.GetGiveUp(),
+		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(),
+		GiveUp: d.GetGiveUp(),
 	}}}
 	return len(d.GetFromKey()) + len(d.GetGiveUp()) + deliveryOverhead
 }
 
 // answerTo is a send back to the sender of a delivery.
 func answerTo(d *messages.Delivery, method string, payload []byte) *messages.Send {
-	return &messages.Send{Kind: d.GetFromKind(), Key: d.GetFromKey(), Method: method, Payload: payload, CorrelationId: d.GetCorrelationId()}
+	return &messages.Send{
+		Kind: d.GetFromKind(), Key: d.GetFromKey(), Method: method, Payload: payload,
+		CorrelationId: d.GetCorrelationId(),
+	}
 }
 
 // otherEffectsBytes estimates what the rarer effects of a turn add to its entry.
@@ -219,7 +226,8 @@ func otherEffectsBytes(e *messages.Turn) int {
 		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + sendOverhead
 	}
 	for _, t := range e.GetTimers() {
-		n += len(t.GetName()) + len(t.GetTimer().GetPayload()) + len(t.GetTimer().GetCron()) + len(t.GetTimer().GetZone()) + timerOverhead
+		timer := t.GetTimer()
+		n += len(t.GetName()) + len(timer.GetPayload()) + len(timer.GetCron()) + len(timer.GetZone()) + timerOverhead
 	}
 	for _, v := range e.GetEvents() {
 		n += len(v.GetType()) + len(v.GetPayload()) + eventOverhead

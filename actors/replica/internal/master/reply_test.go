@@ -22,7 +22,8 @@ func TestReceiverSendsItsReply(t *testing.T) {
 		c := command("x", method, 5, 0)
 		c.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: uint64(i + 1), LowWater: 1}
 		c.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
-			Source: 2, Sequence: uint64(i + 1), LowWater: 1, FromKind: "counter", FromKey: "y", ReplyTo: "Known", CorrelationId: method,
+			Source: 2, Sequence: uint64(i + 1), LowWater: 1, FromKind: "counter", FromKey: "y", ReplyTo: "Known",
+			CorrelationId: method,
 		}}}
 		for range 2 {
 			if got := f.call(c); got.GetCode() != actors.CodeOK {
@@ -46,7 +47,8 @@ func TestReceiverSendsItsReply(t *testing.T) {
 	f.ticks(5)
 	ask := &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "counter", Key: "x"}}}
 	state := &messages.ActorState{}
-	if got := f.call(&messages.Call{Question: ask}); proto.Unmarshal(got.GetPayload(), state) != nil || got.GetCode() != actors.CodeOK {
+	if got := f.call(&messages.Call{Question: ask}); proto.Unmarshal(got.GetPayload(), state) != nil ||
+		got.GetCode() != actors.CodeOK {
 		t.Fatalf("read x: %v", got)
 	}
 	sends := state.GetSends()
@@ -69,7 +71,9 @@ func TestRepliesNeedTheLevel(t *testing.T) {
 	}{
 		{"no table", nil, actors.CodeFailed, "ringmaster upgrade finalize"},
 		{"not finalized", &messages.Table{Level: ring.FirstLevel}, actors.CodeFailed, "ringmaster upgrade finalize"},
-		{"finalized, stores not prepared", &messages.Table{Level: ring.FirstLevel, Upgrade: &messages.Upgrade{Finalized: ring.Level2}}, actors.CodeOverloaded, "retry"},
+		{"finalized, stores not prepared", &messages.Table{
+			Level: ring.FirstLevel, Upgrade: &messages.Upgrade{Finalized: ring.Level2},
+		}, actors.CodeOverloaded, "retry"},
 		{"in use", &messages.Table{Level: ring.Level2}, actors.CodeOK, ""},
 	} {
 		p := programs{shared.NewNode(shared.Config{Table: func() *messages.Table { return test.table }})}

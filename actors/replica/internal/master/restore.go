@@ -62,7 +62,8 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 		reply(state) // already applied
 		return
 	case p != nil && p.GetBackup() != step.GetBackup():
-		state.Refused = fmt.Sprintf("partition %d already has the backup %s, or a part of it; restore into a new cluster", pt.Number, p.GetBackup())
+		state.Refused = fmt.Sprintf("partition %d already has the backup %s, or a part of it; restore into a new cluster",
+			pt.Number, p.GetBackup())
 	case step.GetNumber() > p.GetNext():
 		state.Problem = fmt.Sprintf("the next chunk is %d", p.GetNext())
 	case m.log.NoSpace() != "":
@@ -108,7 +109,9 @@ func (m *Master) checkStep(pt *apply.Partition, s *messages.RestoreStep) (refuse
 }
 
 // discard deletes the partial state of a restore that was aborted.
-func (m *Master) discard(pt *apply.Partition, step *messages.RestoreStep, reply func(*messages.RestoreState), state *messages.RestoreState) {
+func (m *Master) discard(
+	pt *apply.Partition, step *messages.RestoreStep, reply func(*messages.RestoreState), state *messages.RestoreState,
+) {
 	p := pt.Restore
 	switch {
 	case p == nil:
@@ -117,7 +120,8 @@ func (m *Master) discard(pt *apply.Partition, step *messages.RestoreStep, reply 
 	case !ring.Allows(m.env.Table(), ring.Level2):
 		state.Problem = "this node does not know yet whether every member supports the deletion"
 	case !apply.Discards(p, step):
-		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept", pt.Number, p.GetBackup())
+		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept",
+			pt.Number, p.GetBackup())
 	case m.pipeline.busyFor(pt):
 		state.Problem = "its master is busy"
 	default:

@@ -328,7 +328,8 @@ func (rn *runner) returnSendsOf(a *activation, from actors.ActorID) {
 // results are retried, unless an operator discards them. The engine's own actors keep running,
 // so that nodes can be added.
 func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
-	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil || actors.ReservedKind(id.Kind) {
+	if t.Query() || t.Fired.GetGiveUp() || t.req.Call.GetDelete() || t.req.Call.GetQuestion() != nil ||
+		actors.ReservedKind(id.Kind) {
 		return nil
 	}
 	why := rn.log.NoSpace()

@@ -52,7 +52,8 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	s := ss.byID[sessionID{offset, string(client)}]
 	if s == nil {
 		stored := pt.StoredSession(string(client))
-		if stored == nil || !rows.IsSendSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
+		if stored == nil ||
+			!rows.IsSendSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
 			stored = apply.NewSession(string(client))
 		}
 		s = &session{Session: *stored}

@@ -31,22 +31,28 @@ func (m *Master) speculate() {
 	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
 	m.reads.pipeline = s.pipeline
 	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}
-	s.dedup = &dedup{env: env, state: state, ledger: ledger, clock: m.clock, reads: &m.reads, pipeline: s.pipeline, sessions: s.sessions}
+	s.dedup = &dedup{
+		env: env, state: state, ledger: ledger, clock: m.clock, reads: &m.reads, pipeline: s.pipeline,
+		sessions: s.sessions,
+	}
 	s.active = newActivations(env, state, m.host, ledger)
 	s.sets = timers.NewSets(env)
 	s.failing = failing.NewList(env, state, ledger.answer)
 	s.outbox = outbox.New(env, state, s.failing)
 	s.recorder = &recorder{
-		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets, outbox: s.outbox, lastTask: lastTask,
+		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets,
+		outbox: s.outbox, lastTask: lastTask,
 	}
 	for _, part := range ledger.parts {
 		s.recorder.indexes = append(s.recorder.indexes, indexes{
-			env: env, state: state, log: m.log, groups: m.host.groups, pipeline: s.pipeline, live: &s.active.live, pt: part.Partition,
+			env: env, state: state, log: m.log, groups: m.host.groups, pipeline: s.pipeline, live: &s.active.live,
+			pt: part.Partition,
 		})
 	}
 	s.runner = &runner{
-		env: env, log: m.log, mode: m.mode, reader: m.reader, host: m.host, ledger: ledger, clock: m.clock, reads: &m.reads, kinds: &m.kinds,
-		failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets, recorder: s.recorder,
+		env: env, log: m.log, mode: m.mode, reader: m.reader, host: m.host, ledger: ledger, clock: m.clock,
+		reads: &m.reads, kinds: &m.kinds, failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets,
+		recorder: s.recorder,
 	}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,

@@ -196,7 +196,10 @@ func (ts *tasks) deliverResult(t *task) {
 	}
 	method, ok := b.Method(c.GetMethod())
 	if !ok || method.Query {
-		ts.ledger.abandon(next, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no command %q to take the result", id.Kind, c.GetMethod())})
+		ts.ledger.abandon(next, &messages.Reply{
+			Code:    messages.Code_CODE_NOT_FOUND,
+			Message: fmt.Sprintf("%s has no command %q to take the result", id.Kind, c.GetMethod()),
+		})
 		return
 	}
 	next.Method = method

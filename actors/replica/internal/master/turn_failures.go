@@ -26,7 +26,8 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 // from its newest recorded state.
 func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 	text := fmt.Sprint(p.Value)
-	rn.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
+	rn.env.LoggerOf(t.req.Call).Error("handler panicked; effects discarded",
+		"actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(p.Stack))
 	rn.env.ObserveAt(a.pt.Number, shared.EventPanic, 0, a.ID.String(), text)
 	if f := rn.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
@@ -34,8 +35,9 @@ func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 	rn.countFailure(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
 	rn.active.release(a)
 	rn.reads.answerError(t, &messages.Reply{
-		Code:    messages.Code_CODE_FAILED,
-		Message: fmt.Sprintf("%s of %s panicked: %s; nothing was changed", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
+		Code: messages.Code_CODE_FAILED,
+		Message: fmt.Sprintf("%s of %s panicked: %s; nothing was changed",
+			t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
 	})
 }
 
@@ -99,5 +101,6 @@ func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 		return nil
 	}
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-		"request quarantined for %v: %s of %s panicked or timed out on it %d times; nothing was changed, fix the handler", turns.QuarantineTime, t.Name(), id, n)}
+		"request quarantined for %v: %s of %s panicked or timed out on it %d times; nothing was changed, fix the handler",
+		turns.QuarantineTime, t.Name(), id, n)}
 }

@@ -40,7 +40,9 @@ func (o *Outbox) Pump() {
 			o.env.Reached("the window of a stream was full")
 			inWindow = inWindow[:n-st.done]
 		}
-		first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int { return cmp.Compare(s.send.GetSequence(), n) })
+		first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int {
+			return cmp.Compare(s.send.GetSequence(), n)
+		})
 		for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
 			for _, s := range part {
 				if o.mayDeliver(st, s) {

@@ -197,7 +197,9 @@ func (o *Outbox) noteDelivered(id streamID) {
 func (o *Outbox) ReportDelivered(e *messages.Entry) {
 	for _, p := range sortedStreams(o.delivered) {
 		if st := o.streams[p]; st != nil && st.done > st.reported {
-			e.Delivered = append(e.Delivered, &messages.Delivered{Offset: p.from, Partition: p.to, Sequence: st.done, From: st.reported + 1})
+			e.Delivered = append(e.Delivered, &messages.Delivered{
+				Offset: p.from, Partition: p.to, Sequence: st.done, From: st.reported + 1,
+			})
 			o.logged(st, st.done)
 		}
 	}

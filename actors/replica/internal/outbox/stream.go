@@ -20,7 +20,9 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 	if len(m) == 0 {
 		return nil
 	}
-	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int {
+		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
 }
 
 // stream has sends in the order of their numbers.
@@ -72,7 +74,10 @@ type outgoingSend struct {
 }
 
 func (s *outgoingSend) pair() pair {
-	return pair{actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()}, actors.ActorID{Kind: s.send.GetKind(), Key: s.send.GetKey()}}
+	return pair{
+		from: actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()},
+		to:   actors.ActorID{Kind: s.send.GetKind(), Key: s.send.GetKey()},
+	}
 }
 
 // trim forgets the delivered sends at the head.

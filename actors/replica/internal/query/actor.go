@@ -31,7 +31,8 @@ func readActor(pt *apply.Partition, id actors.ActorID, budget *shared.Budget) (*
 		}
 	}
 	return &messages.ActorState{
-		State: row.GetState(), Version: row.GetVersion(), BehaviorVersion: row.GetBehaviorVersion(), Timers: timers, Buckets: buckets,
+		State: row.GetState(), Version: row.GetVersion(), BehaviorVersion: row.GetBehaviorVersion(), Timers: timers,
+		Buckets: buckets,
 	}, nil
 }
 

@@ -64,7 +64,8 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 	}
 	err := pt.ScanEvents(a.at, a.stored)
 	if err == nil {
-		err = l.eachWaiting(a.at.Index, func(offset uint32) bool { return offset == pt.Offset }, func(_ uint32, p apply.Position, e *messages.EventRow) error {
+		own := func(offset uint32) bool { return offset == pt.Offset }
+		err = l.eachWaiting(a.at.Index, own, func(_ uint32, p apply.Position, e *messages.EventRow) error {
 			return a.take(p, e)
 		})
 	}
@@ -94,7 +95,10 @@ func (l *eventLog) newAnswer(ask *messages.WatchEvents, after apply.Position) *e
 
 // eachWaiting visits the events of the waiting entries from an index on, for the
 // partitions that wants selects.
-func (l *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visit func(offset uint32, p apply.Position, e *messages.EventRow) error) error {
+func (l *eventLog) eachWaiting(
+	from uint64, wants func(offset uint32) bool,
+	visit func(offset uint32, p apply.Position, e *messages.EventRow) error,
+) error {
 	entries := l.state.WaitingFrom(from)
 	for i := range entries {
 		c := &entries[i]
@@ -104,7 +108,9 @@ func (l *eventLog) eachWaiting(from uint64, wants func(offset uint32) bool, visi
 				continue
 			}
 			for _, v := range t.GetEvents() {
-				row := &messages.EventRow{Kind: t.GetKind(), Key: t.GetKey(), Type: v.GetType(), Payload: v.GetPayload(), Time: e.GetTime()}
+				row := &messages.EventRow{
+					Kind: t.GetKind(), Key: t.GetKey(), Type: v.GetType(), Payload: v.GetPayload(), Time: e.GetTime(),
+				}
 				if err := visit(t.GetOffset(), apply.Position{Index: c.Index, Number: numbers[t.GetOffset()]}, row); err != nil {
 					return err
 				}

@@ -29,7 +29,9 @@ type fixture struct {
 
 func newFixture(t *testing.T, limits shared.Limits) *fixture {
 	k := &fixture{t: t, store: memstore.New(), now: 1e18, notified: true}
-	env := shared.NewEnv(shared.NewNode(shared.Config{NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Limits: limits}), 7, 1)
+	env := shared.NewEnv(shared.NewNode(shared.Config{
+		NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Limits: limits,
+	}), 7, 1)
 	env.Term, env.Woken = 2, true
 	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{Index: 10, Term: 1})

@@ -127,5 +127,7 @@ func listed(t *messages.Turn) *messages.ListedActor {
 	if d := change.GetDelta(); d != nil {
 		size = d.GetPrefix() + d.GetSuffix() + uint64(len(d.GetMiddle()))
 	}
-	return &messages.ListedActor{Key: t.GetKey(), Version: t.GetVersion(), StateBytes: size, BehaviorVersion: t.GetBehaviorVersion()}
+	return &messages.ListedActor{
+		Key: t.GetKey(), Version: t.GetVersion(), StateBytes: size, BehaviorVersion: t.GetBehaviorVersion(),
+	}
 }

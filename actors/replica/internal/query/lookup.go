@@ -31,7 +31,8 @@ func (l lookup) findActors(pt *apply.Partition, ask *messages.FindActors) (*mess
 	b := l.env.Cfg.Behaviors[ask.GetKind()]
 	if b == nil {
 		return nil, &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
-			"no behavior of kind %q on the node that serves partition %d; run the same program on every node", ask.GetKind(), pt.Number)}
+			"no behavior of kind %q on the node that serves partition %d; run the same program on every node",
+			ask.GetKind(), pt.Number)}
 	}
 	matching, err := b.Plan(ask)
 	if err != nil {
@@ -63,7 +64,9 @@ type lookupBudget struct {
 }
 
 // findIn returns the answer of one partition.
-func (l lookup) findIn(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget) (found *messages.FoundActors, err error) {
+func (l lookup) findIn(
+	pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget,
+) (found *messages.FoundActors, err error) {
 	found = &messages.FoundActors{}
 	if found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
 		return found, err
@@ -76,15 +79,19 @@ func (l lookup) findIn(pt *apply.Partition, ask *messages.FindActors, matching *
 }
 
 // collect adds the actors of a range to an answer. It returns rows.ErrStop if there are more.
-func (l lookup) collect(pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget, found *messages.FoundActors) error {
+func (l lookup) collect(
+	pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget,
+	found *messages.FoundActors,
+) error {
 	kind, limit := ask.GetKind(), ListMax
 	if n := int(ask.GetLimit()); n > 0 {
 		limit = min(n, ListMax)
 	}
 	head := len(rows.IndexEntryKey(kind, nil))
+	from, to := rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To)
 	var entries [][]byte
 	// States are read after the scan: a store need not allow reads during one.
-	scanned := pt.ScanIndex(rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To), func(key, _ []byte) error {
+	scanned := pt.ScanIndex(from, to, func(key, _ []byte) error {
 		if left.entries.Spent() || len(entries) == limit || left.bytes < 0 {
 			return rows.ErrStop
 		}
@@ -109,8 +116,8 @@ func (l lookup) collect(pt *apply.Partition, ask *messages.FindActors, matching 
 		left.states.Spend(len(row.GetState()))
 		found.Next = entry
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: entry, Actor: &messages.ListedActor{
-			Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),
-			Values: matching.Index.Values(row.GetState()),
+			Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())),
+			BehaviorVersion: row.GetBehaviorVersion(), Values: matching.Index.Values(row.GetState()),
 		}})
 	}
 	return scanned
@@ -130,7 +137,9 @@ func (l lookup) declaredIndex(pt *apply.Partition, kind string, x *index.Index) 
 	// A kind without actors has no IndexRows, and nothing to build.
 	first, err := ListActors(pt, &messages.ListActors{Kind: kind, Limit: 1}, l.env.Budget())
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
-	return &messages.IndexStatus{Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesLevel2()}, err
+	return &messages.IndexStatus{
+		Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesLevel2(),
+	}, err
 }
 
 // indexRow returns the committed row of an index; nil: there is none.
@@ -153,7 +162,10 @@ func (l lookup) indexRow(pt *apply.Partition, kind string, id uint64) (*messages
 }
 
 func indexStatus(id uint64, row *messages.IndexRow) *messages.IndexStatus {
-	return &messages.IndexStatus{Id: id, Name: row.GetName(), Ready: row.GetReady(), Built: row.GetBuilt(), Total: max(row.GetTotal(), row.GetBuilt())}
+	return &messages.IndexStatus{
+		Id: id, Name: row.GetName(), Ready: row.GetReady(), Built: row.GetBuilt(),
+		Total: max(row.GetTotal(), row.GetBuilt()),
+	}
 }
 
 // listIndexes returns the status of the declared and the stored indexes of a kind.

@@ -19,7 +19,8 @@ func Encode(answer proto.Message, index uint64) *messages.Reply {
 	}
 	if len(payload) > actors.TurnBytesMax {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-			"the answer has %d bytes, more than the %d that nodes can transfer; request less, or read the actor with one of its queries", len(payload), actors.TurnBytesMax)}
+			"the answer has %d bytes, more than the %d that nodes can transfer; request less, or read the actor with one of its queries",
+			len(payload), actors.TurnBytesMax)}
 	}
 	return &messages.Reply{Code: messages.Code_CODE_OK, Payload: payload, Index: index}
 }

@@ -84,7 +84,8 @@ func (r *Reader) Reject(req *call.Request) bool {
 	why := r.state.WaitsForRestore()
 	if why != "" {
 		req.Answer(&messages.Reply{
-			Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: shared.SlowRetryMs, Partition: r.env.PartitionOf(req), Term: r.env.Term,
+			Code: messages.Code_CODE_UNAVAILABLE, Message: why, RetryAfterMs: shared.SlowRetryMs,
+			Partition: r.env.PartitionOf(req), Term: r.env.Term,
 		})
 	}
 	return why != ""
@@ -132,7 +133,8 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	default:
 		var list *messages.EventList
 		list, err = r.events.read(pt, q.GetWatch(), r.master != nil)
-		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) && q.GetWatch().GetWaitMs() > 0 {
+		if err == nil && len(list.GetEvents()) == 0 && !list.GetGap() && r.events.atEnd(list.GetNext()) &&
+			q.GetWatch().GetWaitMs() > 0 {
 			return r.events.wait(req, anywhere, list.GetPassed())
 		}
 		answer = list

@@ -42,7 +42,9 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 					client := fmt.Sprintf("client%d", m.rng.IntN(5))
 					sequences[client]++
 					n := sequences[client]
-					turn.Request = &messages.RequestID{Client: []byte(client), Sequence: n, LowWater: n - min(n-1, uint64(m.rng.IntN(5)))}
+					turn.Request = &messages.RequestID{
+						Client: []byte(client), Sequence: n, LowWater: n - min(n-1, uint64(m.rng.IntN(5))),
+					}
 					turn.Reply = bytes.Repeat([]byte("r"), m.rng.IntN(50))
 				}
 				a.commit(turns...)

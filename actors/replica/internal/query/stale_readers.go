@@ -181,9 +181,13 @@ func (rs *staleReaders) end(a *staleReader) {
 func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 	if t.Panic != nil {
 		text := fmt.Sprint(t.Panic.Value)
-		rs.env.Logger.Error("handler panicked in a query", "actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
+		rs.env.Logger.Error("handler panicked in a query",
+			"actor", a.ID.String(), "method", t.Name(), "panic", text, "stack", string(t.Panic.Stack))
 		rs.env.Observe(shared.EventPanic, 0, a.ID.String(), text)
-		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax))}
+		return &messages.Reply{
+			Code:    messages.Code_CODE_FAILED,
+			Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
+		}
 	}
 	if t.Err != nil {
 		return actors.ToReply(t.Err)

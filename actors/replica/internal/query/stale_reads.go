@@ -134,7 +134,10 @@ func (r *Reader) takeStale(req *call.Request) bool {
 		rd.method = method
 	}
 	if len(s.waiting)+r.readers.queued >= r.state.ForAll(r.env.Cfg.Limits.QueuedRequests) {
-		s.answer(rd, &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs, Message: "too many reads are pending on this replica; retry later"}, 0, 0)
+		s.answer(rd, &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
+			Message: "too many reads are pending on this replica; retry later",
+		}, 0, 0)
 		return true
 	}
 	if req.Span == nil { // else the master has started one
@@ -197,6 +200,8 @@ func (r *Reader) runStale(rd *staleRead) {
 func (r *Reader) Query(req *call.Request, method *actors.Method) {
 	s := &r.stale
 	now := s.age.now()
-	s.waiting = append(s.waiting, &staleRead{req: req, method: method, since: now, slept: s.age.clock.slept, until: now + staleTimeout})
+	s.waiting = append(s.waiting, &staleRead{
+		req: req, method: method, since: now, slept: s.age.clock.slept, until: now + staleTimeout,
+	})
 	r.env.Wake()
 }

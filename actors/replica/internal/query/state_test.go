@@ -60,7 +60,10 @@ func (m *model) turn() *messages.Turn {
 		m.state(a, t)
 	}
 	if m.rng.IntN(4) == 0 {
-		w := &messages.BucketWrite{Bucket: fmt.Sprintf("b%d", m.rng.IntN(2)), Key: []byte{byte(m.rng.IntN(4))}, Value: []byte("v"), Deleted: m.rng.IntN(3) == 0}
+		w := &messages.BucketWrite{
+			Bucket: fmt.Sprintf("b%d", m.rng.IntN(2)), Key: []byte{byte(m.rng.IntN(4))}, Value: []byte("v"),
+			Deleted: m.rng.IntN(3) == 0,
+		}
 		t.Buckets = append(t.Buckets, w)
 		if a.buckets[w.GetBucket()] == nil {
 			a.buckets[w.GetBucket()] = map[string]string{}
@@ -122,7 +125,8 @@ func (m *model) listed(prefix string) []*messages.ListedActor {
 	for _, key := range slices.Sorted(maps.Keys(m.actors)) {
 		if row := m.actors[key].row; row != nil && strings.HasPrefix(key, prefix) {
 			want = append(want, &messages.ListedActor{
-				Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),
+				Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())),
+				BehaviorVersion: row.GetBehaviorVersion(),
 			})
 		}
 	}

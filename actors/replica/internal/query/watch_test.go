@@ -68,7 +68,8 @@ func TestWatchAnswersInPieces(t *testing.T) {
 	for _, e := range append(first.GetEvents(), rest.GetEvents()...) {
 		numbers = append(numbers, e.GetPosition().GetNumber())
 	}
-	if len(first.GetEvents()) != 3 || len(numbers) != 4 || numbers[0] != 0 || numbers[1] != 1 || numbers[2] != 3 || numbers[3] != 4 {
+	if len(first.GetEvents()) != 3 || len(numbers) != 4 || numbers[0] != 0 || numbers[1] != 1 || numbers[2] != 3 ||
+		numbers[3] != 4 {
 		t.Errorf("numbers %v, %d of them at first", numbers, len(first.GetEvents()))
 	}
 	// A watch that is ahead of this replica gets no event twice.
@@ -112,7 +113,10 @@ func TestGuardedBuckets(t *testing.T) {
 	k := newFixture(t, shared.Limits{})
 	id := actors.ActorID{Kind: "k", Key: "a"}
 	write := func(value string) {
-		k.commit(&messages.Turn{Kind: "k", Key: "a", Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}}})
+		k.commit(&messages.Turn{
+			Kind: "k", Key: "a",
+			Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}},
+		})
 	}
 	write("old")
 	p := turns.Guard(k.state.Partitions()[0].Buckets(id))

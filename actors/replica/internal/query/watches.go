@@ -37,7 +37,7 @@ type watch struct {
 const waitMax = 20000
 
 // passedShare ends a watch that counts unwanted events once it has passed a quarter of
-// Limits.EventsKept, so that the caller can advance its position before those events expire.
+// Limits.EventsKept, so that the caller advances its position before that position expires.
 const passedShare = 4
 
 // wait keeps a question for which there are no events yet. It returns nil, or a refusal if too many
@@ -47,7 +47,7 @@ func (l *eventLog) wait(req *call.Request, anywhere bool, passed uint64) *messag
 	if len(l.list) >= limit {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs,
-			Message: fmt.Sprintf("%d watches of partition %d are open, the limit; retry later", limit, l.env.PartitionOf(req)),
+			Message: fmt.Sprintf("group %d has reached its limit of %d open watches; retry later", l.env.Group, limit),
 		}
 	}
 	wait := min(req.Call.GetQuestion().GetWatch().GetWaitMs(), waitMax)

@@ -30,7 +30,8 @@ func (l *Log) Cut(index uint64, keep int) (ops []rows.Op, deleted uint64) {
 	shared.Invariant(err == nil || errors.Is(err, raft.ErrCompacted), "cut the log at %d: %v", index, err)
 	l.measure()
 	from, gone := l.keep(keep, first, index, before-l.Bytes)
-	ops = []rows.Op{rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept})}
+	truncated := &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept}
+	ops = []rows.Op{rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), truncated)}
 	if gone < from {
 		return ops, 0
 	}

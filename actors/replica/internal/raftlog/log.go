@@ -48,14 +48,17 @@ func Load(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 		env: env, tail: raft.NewMemoryStorage(), term: meta.Hard.GetTerm(), vote: meta.Hard.GetVote(),
 	}
 	l.RowsWritten(meta.Applied)
-	err := l.tail.ApplySnapshot(&pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &truncated.Index, Term: &truncated.Term, ConfState: conf}})
+	err := l.tail.ApplySnapshot(&pb.Snapshot{
+		Metadata: &pb.SnapshotMetadata{Index: &truncated.Index, Term: &truncated.Term, ConfState: conf},
+	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("group %d: %w", env.Group, err)
 	}
 	var entries []*pb.Entry
 	err = EachEntry(env.Cfg.Store, env.Group, l.Last+1, func(e *pb.Entry) error {
 		if e.GetIndex() != l.Last+1 {
-			return rows.Corrupt("log", rows.LogKey(env.Group.First(), e.GetIndex()), fmt.Errorf("entry %d follows entry %d", e.GetIndex(), l.Last))
+			return rows.Corrupt("log",
+				rows.LogKey(env.Group.First(), e.GetIndex()), fmt.Errorf("entry %d follows entry %d", e.GetIndex(), l.Last))
 		}
 		entries, l.Last = append(entries, e), e.GetIndex()
 		return nil
@@ -110,7 +113,9 @@ func (l *Log) Append(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 		l.env.Reached("entries of a dead term were removed")
 		// Entries of an earlier term remain after the new ones. Remove them, or a restart
 		// would load them.
-		ops = append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(g.First(), last+1), Value: rows.LogKey(g.First(), l.Last+1)})
+		ops = append(ops, rows.Op{
+			Kind: rows.DeleteRange, Key: rows.LogKey(g.First(), last+1), Value: rows.LogKey(g.First(), l.Last+1),
+		})
 	}
 	for _, e := range entries {
 		ops = append(ops, PutEntry(g, e))
@@ -131,7 +136,9 @@ func (l *Log) remember(entries []*pb.Entry) {
 
 // RowsWritten records that the store has the rows of an applied row.
 func (l *Log) RowsWritten(applied *messages.AppliedRow) {
-	l.written = &pb.SnapshotMetadata{Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: ConfStateOf(applied)}
+	l.written = &pb.SnapshotMetadata{
+		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: ConfStateOf(applied),
+	}
 }
 
 // Install replaces all entries with a snapshot. The caller deletes them from the store, in the write

@@ -64,7 +64,9 @@ func Creation(row *messages.ReplicaRow, term uint64, applied *messages.AppliedRo
 		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), row),
 		PutHardState(group.ID(p), term, 0, applied.GetIndex()),
 		rows.PutMessage(rows.MetaKey(p, rows.MetaApplied), applied),
-		rows.PutMessage(rows.MetaKey(p, rows.MetaTruncated), &messages.TruncatedRow{Index: applied.GetIndex(), Term: applied.GetTerm()}),
+		rows.PutMessage(rows.MetaKey(p, rows.MetaTruncated), &messages.TruncatedRow{
+			Index: applied.GetIndex(), Term: applied.GetTerm(),
+		}),
 	}
 }
 

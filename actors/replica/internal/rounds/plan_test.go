@@ -32,7 +32,10 @@ func TestRoundStart(t *testing.T) {
 		{name: "a fast turn among slow ones", last: 20, took: 2 * ms, slow: 5, fast: 1, backlog: 15, want: 12 * ms},
 	}
 	for _, test := range tests {
-		p := plan{limits: new(shared.WithDefaults(shared.Limits{})), inFlight: test.inFlight, latency: int64(test.took), concurrency: test.last}
+		p := plan{
+			limits: new(shared.WithDefaults(shared.Limits{})), inFlight: test.inFlight, latency: int64(test.took),
+			concurrency: test.last,
+		}
 		p.collect(test.slow, false, 0)
 		p.collect(test.fast, test.fast > 0, int64(10*ms))
 		if got := time.Duration(p.startsAt(test.backlog)); got != test.want {

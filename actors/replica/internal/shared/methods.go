@@ -20,7 +20,9 @@ func (n *Node) Method(c *messages.Call) (*actors.Behavior, *actors.Method, *mess
 		method, ok = b.Method(c.GetMethod())
 	}
 	if !ok {
-		return nil, nil, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no method %q", c.GetKind(), c.GetMethod())}
+		return nil, nil, &messages.Reply{
+			Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no method %q", c.GetKind(), c.GetMethod()),
+		}
 	}
 	if err := actors.ValidateKey(c.GetKey()); err != nil {
 		return nil, nil, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: err.Error()}

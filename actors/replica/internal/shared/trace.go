@@ -10,7 +10,9 @@ import (
 )
 
 // StartSpan starts a span below that of the caller; nil if the trace is not recorded.
-func (e *Env) StartSpan(partition uint64, caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan {
+func (e *Env) StartSpan(
+	partition uint64, caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any,
+) actors.TraceSpan {
 	if e.Cfg.Tracer == nil || !caller.GetSampled() {
 		return nil
 	}

@@ -103,7 +103,8 @@ func (q *Queue) refill(now int64) error {
 	q.state.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			for _, c := range t.GetTimers() {
-				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to && q.state.Serves(t.GetOffset()) {
+				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to &&
+					q.state.Serves(t.GetOffset()) {
 					heap.Push(&q.near, Hint{due, actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
 				}
 			}
