@@ -42,13 +42,6 @@ const (
 	stepLeave
 )
 
-var stepNames = [...]string{
-	"done", "waiting", "add a replica", "remove a replica", "change the voters", "transfer the mastership",
-	"settle the voters",
-}
-
-func (k stepKind) String() string { return stepNames[k] }
-
 // step is one step of a group toward where the table wants it.
 type step struct {
 	kind stepKind
@@ -57,8 +50,6 @@ type step struct {
 	// add and remove are the voters that change with stepJoin; candidates those that may
 	// take over with stepTransfer, the best first.
 	add, remove, candidates []uint64
-	// why is the reason of stepWait.
-	why string
 }
 
 // next decides the next step. After each one the group still works as long as a majority of
@@ -89,7 +80,7 @@ func (s *groupState) next() step {
 		return step{kind: stepNone}
 	}
 	if !majorityOf(s.want, func(id uint64) bool { return s.live[id] }) {
-		return step{kind: stepWait, why: "most of the remaining replicas are away"}
+		return step{kind: stepWait} // most of the remaining replicas are away
 	}
 	st.kind = stepJoin
 	return st
@@ -99,7 +90,7 @@ func (s *groupState) next() step {
 func (s *groupState) promotions() (st step) {
 	for _, id := range s.learners {
 		if !s.caught[id] {
-			return step{kind: stepWait, id: id, why: "a replica is being created"}
+			return step{kind: stepWait} // a replica is being created
 		}
 		st.add = append(st.add, id)
 	}
@@ -115,7 +106,7 @@ func (s *groupState) nextInJoint() step {
 	if candidates := s.candidates(); len(candidates) > 0 {
 		return step{kind: stepTransfer, candidates: candidates}
 	}
-	return step{kind: stepWait, why: "no remaining replica can take over the mastership"}
+	return step{kind: stepWait} // no remaining replica can take over the mastership
 }
 
 // candidates are the voters that stay and could be the master.
@@ -139,7 +130,7 @@ func (s *groupState) candidates() []uint64 {
 // false if there are none. Those that have to wait for another replica's removal come last:
 // the others may have to take over from it.
 func (s *groupState) nextMissing() (st step, missing bool) {
-	st = step{kind: stepWait, why: "the node of a new replica is away"}
+	st = step{kind: stepWait} // the node of a new replica is away
 	before := uint64(0)
 	for _, id := range s.want {
 		if slices.Contains(s.incoming, id) || slices.Contains(s.learners, id) {
@@ -153,7 +144,6 @@ func (s *groupState) nextMissing() (st step, missing bool) {
 		if s.reached(s.node[id]) {
 			return step{kind: stepLearner, id: id}, true
 		}
-		st.id = id
 	}
 	if before != 0 {
 		return s.removePredecessor(before), true
@@ -191,17 +181,17 @@ func (s *groupState) removePredecessor(id uint64) step {
 	}
 	for _, other := range s.incoming {
 		if other != id && !s.live[other] {
-			return step{kind: stepWait, id: id, why: "a replica cannot be replaced on its own node while another one is away"}
+			return step{kind: stepWait} // a replica cannot be replaced on its own node while another one is away
 		}
 	}
 	switch {
 	case len(s.incoming) == 1:
-		return step{kind: stepWait, id: id, why: "a single replica cannot be replaced on its own node"}
+		return step{kind: stepWait} // a single replica cannot be replaced on its own node
 	case id != s.self:
 		return step{kind: stepRemove, id: id}
 	}
 	if candidates := s.candidates(); len(candidates) > 0 {
 		return step{kind: stepTransfer, candidates: candidates}
 	}
-	return step{kind: stepWait, id: id, why: "no other replica can take over the mastership"}
+	return step{kind: stepWait} // no other replica can take over the mastership
 }
