@@ -23,7 +23,7 @@ func (m *Master) Propose() {
 		p.closeOpen()
 	}
 	for len(p.queue) > 0 && !p.full() {
-		// The batch stays in the queue until then, so that the end of the term answers its requests.
+		// Advancing may end the term, which answers only the batches that are in the pipeline.
 		if !m.advance() {
 			return
 		}

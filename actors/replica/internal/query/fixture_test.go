@@ -28,15 +28,15 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, limits shared.Limits) *fixture {
-	k := &fixture{t: t, store: memstore.New(), now: 1e18, notified: true}
+	f := &fixture{t: t, store: memstore.New(), now: 1e18, notified: true}
 	env := shared.NewEnv(shared.NewNode(shared.Config{
-		NodeID: "N1", Store: k.store, Clock: func() int64 { return k.now }, Limits: limits,
+		NodeID: "N1", Store: f.store, Clock: func() int64 { return f.now }, Limits: limits,
 	}), 7, 1)
 	env.Term, env.Woken = 2, true
 	state := apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{Index: 10, Term: 1})
-	k.Reader = New(env, state, noMaster{}, nil)
-	return k
+	f.Reader = New(env, state, noMaster{}, nil)
+	return f
 }
 
 // noMaster is the log of a replica that knows no master.
@@ -45,36 +45,36 @@ type noMaster struct{ Log }
 func (noMaster) MasterNode() string { return "" }
 
 // commit applies an entry.
-func (k *fixture) commit(turns ...*messages.Turn) {
-	k.t.Helper()
-	k.state.Applied++
-	data, err := proto.Marshal(&messages.Entry{Term: k.env.Term, Time: k.now, Leap: k.leap, Turns: turns})
+func (f *fixture) commit(turns ...*messages.Turn) {
+	f.t.Helper()
+	f.state.Applied++
+	data, err := proto.Marshal(&messages.Entry{Term: f.env.Term, Time: f.now, Leap: f.leap, Turns: turns})
 	if err != nil {
-		k.t.Fatal(err)
+		f.t.Fatal(err)
 	}
-	k.leap = 0
-	k.state.Add(k.env.Term, data, nil)
-	k.state.Fold()
-	k.Applied()
+	f.leap = 0
+	f.state.Add(f.env.Term, data, nil)
+	f.state.Fold()
+	f.Applied()
 }
 
 // step takes the next step of a write of rows: it is submitted, the store shows it, the replica
 // learns that.
-func (k *fixture) step() {
+func (f *fixture) step() {
 	switch {
-	case k.submitted != nil:
-		k.store.Edit(k.submitted...)
-		k.submitted = nil
-	case !k.notified:
-		k.notified = k.state.Written(k.state.Base.GetIndex())
-	case k.state.Applied > k.state.Base.GetIndex():
-		k.submitted, k.notified = append(k.state.Build(k.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
+	case f.submitted != nil:
+		f.store.Edit(f.submitted...)
+		f.submitted = nil
+	case !f.notified:
+		f.notified = f.state.Written(f.state.Base.GetIndex())
+	case f.state.Applied > f.state.Base.GetIndex():
+		f.submitted, f.notified = append(f.state.Build(f.env.Term), rows.Op{Kind: rows.Delete, Key: []byte{0}}), false
 	}
 }
 
 // flush writes all rows.
-func (k *fixture) flush() {
-	for k.submitted != nil || !k.notified || k.state.Applied > k.state.Base.GetIndex() {
-		k.step()
+func (f *fixture) flush() {
+	for f.submitted != nil || !f.notified || f.state.Applied > f.state.Base.GetIndex() {
+		f.step()
 	}
 }

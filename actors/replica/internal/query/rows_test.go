@@ -22,7 +22,7 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			a, b := newFixture(t, limits), newFixture(t, limits)
-			m := &model{k: a, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
+			m := &model{f: a, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			sequences := map[string]uint64{}
 			for range 200 {
 				pause := int64(m.rng.IntN(40)) * 1e9
@@ -49,9 +49,9 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 				}
 				a.commit(turns...)
 				b.commit(turns...)
-				for _, k := range []*fixture{a, b} {
+				for _, f := range []*fixture{a, b} {
 					if m.rng.IntN(8) == 0 {
-						k.flush()
+						f.flush()
 					}
 				}
 			}
@@ -61,8 +61,8 @@ func TestRowsFollowFromTheLog(t *testing.T) {
 				t.Errorf("the applied rows differ:\n%v\n%v", a.state.Base, b.state.Base)
 			}
 			keys := map[string]bool{}
-			for _, k := range []*fixture{a, b} {
-				for key := range k.store.All() {
+			for _, f := range []*fixture{a, b} {
+				for key := range f.store.All() {
 					keys[key] = true
 				}
 			}

@@ -22,7 +22,7 @@ import (
 
 // model is a simple model of what a partition holds.
 type model struct {
-	k      *fixture
+	f      *fixture
 	rng    *rand.Rand
 	actors map[string]*trueActor
 	events []*messages.Event
@@ -78,7 +78,7 @@ func (m *model) turn() *messages.Turn {
 		c := &messages.TimerChange{Name: name, WasDue: a.timers[name].GetTimer().GetDue()}
 		delete(a.timers, name)
 		if m.rng.IntN(3) > 0 {
-			c.Timer = &messages.Timer{Due: m.k.now + int64(m.rng.IntN(9)), Method: "Wake"}
+			c.Timer = &messages.Timer{Due: m.f.now + int64(m.rng.IntN(9)), Method: "Wake"}
 			a.timers[name] = c
 		}
 		t.Timers = append(t.Timers, c)
@@ -98,12 +98,12 @@ func (m *model) state(a *trueActor, t *messages.Turn) {
 	a.row = &messages.ActorRow{State: after, Version: t.GetVersion(), BehaviorVersion: t.GetBehaviorVersion()}
 }
 
-func (m *model) commit() { m.k.commit(m.entry()...) }
+func (m *model) commit() { m.f.commit(m.entry()...) }
 
 // entry draws the turns of the next entry.
 func (m *model) entry() []*messages.Turn {
 	turns := make([]*messages.Turn, 0, 4)
-	index, number := m.k.state.Applied+1, uint32(0)
+	index, number := m.f.state.Applied+1, uint32(0)
 	for range 1 + m.rng.IntN(4) {
 		t := m.turn()
 		for range m.rng.IntN(3) {
@@ -111,7 +111,7 @@ func (m *model) entry() []*messages.Turn {
 			t.Events = append(t.Events, e)
 			m.events = append(m.events, &messages.Event{
 				Position: apply.Position{Index: index, Number: number}.Message(),
-				Event:    &messages.EventRow{Kind: "k", Key: t.GetKey(), Type: "x", Payload: e.GetPayload(), Time: m.k.now},
+				Event:    &messages.EventRow{Kind: "k", Key: t.GetKey(), Type: "x", Payload: e.GetPayload(), Time: m.f.now},
 			})
 			number++
 		}
@@ -142,52 +142,52 @@ func difference(want, got proto.Message) string {
 
 // checkList lists in pages and counts.
 func (m *model) checkList() {
-	k := m.k
-	k.t.Helper()
+	f := m.f
+	f.t.Helper()
 	prefix := []string{"", "a", "b1", "c"}[m.rng.IntN(4)]
 	ask := &messages.ListActors{Kind: "k", Prefix: prefix, Limit: uint32(1 + m.rng.IntN(5))}
 	var got []*messages.ListedActor
 	for {
-		page, err := ListActors(k.state.Partitions()[0], ask, k.env.Budget())
+		page, err := ListActors(f.state.Partitions()[0], ask, f.env.Budget())
 		if err != nil {
-			k.t.Fatal(err)
+			f.t.Fatal(err)
 		}
 		if len(page.GetActors()) > int(ask.GetLimit()) {
-			k.t.Fatalf("a page of %d, want at most %d", len(page.GetActors()), ask.GetLimit())
+			f.t.Fatalf("a page of %d, want at most %d", len(page.GetActors()), ask.GetLimit())
 		}
 		got = append(got, page.GetActors()...)
 		if !page.GetMore() {
 			break
 		}
 		if page.GetNextAfter() <= ask.GetAfter() {
-			k.t.Fatalf("no progress after %q: %v", ask.GetAfter(), page)
+			f.t.Fatalf("no progress after %q: %v", ask.GetAfter(), page)
 		}
 		ask.After = page.GetNextAfter()
 	}
 	want := m.listed(prefix)
 	if diff := difference(&messages.ActorList{Actors: want}, &messages.ActorList{Actors: got}); diff != "" {
-		k.t.Fatalf("list of %q (-want +got):\n%s", prefix, diff)
+		f.t.Fatalf("list of %q (-want +got):\n%s", prefix, diff)
 	}
 	ask = &messages.ListActors{Kind: "k", Prefix: prefix, Count: true}
 	count := uint64(0)
 	for more := true; more; {
-		page, err := ListActors(k.state.Partitions()[0], ask, k.env.Budget())
+		page, err := ListActors(f.state.Partitions()[0], ask, f.env.Budget())
 		if err != nil {
-			k.t.Fatal(err)
+			f.t.Fatal(err)
 		}
 		count += page.GetCount()
 		ask.After, more = page.GetNextAfter(), page.GetMore()
 	}
 	if count != uint64(len(want)) {
-		k.t.Fatalf("count of %q is %d, want %d", prefix, count, len(want))
+		f.t.Fatalf("count of %q is %d, want %d", prefix, count, len(want))
 	}
 }
 
 func (m *model) checkRead() {
-	k := m.k
-	k.t.Helper()
+	f := m.f
+	f.t.Helper()
 	key := fmt.Sprintf("%c%d", 'a'+rune(m.rng.IntN(3)), m.rng.IntN(12))
-	got, err := readActor(k.state.Partitions()[0], actors.ActorID{Kind: "k", Key: key}, k.env.Budget())
+	got, err := readActor(f.state.Partitions()[0], actors.ActorID{Kind: "k", Key: key}, f.env.Budget())
 	want := &messages.ActorState{}
 	a := m.actors[key]
 	if a != nil {
@@ -203,19 +203,19 @@ func (m *model) checkRead() {
 	}
 	if a == nil || a.row == nil && len(want.GetTimers()) == 0 && len(want.GetBuckets()) == 0 {
 		if err == nil {
-			k.t.Fatalf("read of %s: %v, want no actor", key, got)
+			f.t.Fatalf("read of %s: %v, want no actor", key, got)
 		}
 		return
 	}
 	if diff := difference(want, got); err != nil || diff != "" {
-		k.t.Fatalf("read of %s, %v (-want +got):\n%s", key, err, diff)
+		f.t.Fatalf("read of %s, %v (-want +got):\n%s", key, err, diff)
 	}
 }
 
 // checkEvents reads all events from some position on, of one actor or of all.
 func (m *model) checkEvents() {
-	k := m.k
-	k.t.Helper()
+	f := m.f
+	f.t.Helper()
 	ask := &messages.WatchEvents{Kind: "k", Limit: uint32(1 + m.rng.IntN(9)), After: &messages.EventPosition{}}
 	if n := m.rng.IntN(len(m.events) + 1); n > 0 {
 		ask.After = m.events[n-1].GetPosition()
@@ -223,7 +223,7 @@ func (m *model) checkEvents() {
 	if m.rng.IntN(2) == 0 {
 		ask.Key = "a1"
 	}
-	cut := apply.EventsCut(k.state.Base)
+	cut := apply.EventsCut(f.state.Base)
 	from := apply.PositionOf(ask.GetAfter())
 	gap := cut.After(from)
 	if gap {
@@ -235,39 +235,39 @@ func (m *model) checkEvents() {
 			want = append(want, e)
 		}
 	}
-	for first := true; first || !k.events.atEnd(ask.GetAfter()); first = false {
-		list, err := k.events.read(k.state.Partitions()[0], ask, false)
+	for first := true; first || !f.events.atEnd(ask.GetAfter()); first = false {
+		list, err := f.events.read(f.state.Partitions()[0], ask, false)
 		if err != nil {
-			k.t.Fatal(err)
+			f.t.Fatal(err)
 		}
 		if list.GetGap() != (gap && first) {
-			k.t.Fatalf("after %v: gap is %v, and events up to %v have expired", ask.GetAfter(), list.GetGap(), cut)
+			f.t.Fatalf("after %v: gap is %v, and events up to %v have expired", ask.GetAfter(), list.GetGap(), cut)
 		}
-		if !apply.PositionOf(list.GetNext()).After(apply.PositionOf(ask.GetAfter())) && !k.events.atEnd(ask.GetAfter()) {
-			k.t.Fatalf("no progress after %v: %v", ask.GetAfter(), list)
+		if !apply.PositionOf(list.GetNext()).After(apply.PositionOf(ask.GetAfter())) && !f.events.atEnd(ask.GetAfter()) {
+			f.t.Fatalf("no progress after %v: %v", ask.GetAfter(), list)
 		}
 		got = append(got, list.GetEvents()...)
 		ask.After = list.GetNext()
 	}
 	if diff := difference(&messages.EventList{Events: want}, &messages.EventList{Events: got}); diff != "" {
-		k.t.Fatalf("events (-want +got):\n%s", diff)
+		f.t.Fatalf("events (-want +got):\n%s", diff)
 	}
 }
 
 // checkKept compares the count of events with the rows, when all are written.
 func (m *model) checkKept() {
-	k := m.k
-	k.t.Helper()
-	stored := k.countEvents()
-	if kept := k.state.Base.GetEvents(); k.notified && k.state.Base.GetIndex() == k.state.Applied && kept != stored {
-		k.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
+	f := m.f
+	f.t.Helper()
+	stored := f.countEvents()
+	if kept := f.state.Base.GetEvents(); f.notified && f.state.Base.GetIndex() == f.state.Applied && kept != stored {
+		f.t.Fatalf("the applied row counts %d events, and the store has %d", kept, stored)
 	}
 }
 
 // countEvents counts the events in the store.
-func (k *fixture) countEvents() (n uint64) {
-	if err := k.state.Partitions()[0].ScanEvents(apply.Position{}, func(apply.Position, []byte) error { n++; return nil }); err != nil {
-		k.t.Fatal(err)
+func (f *fixture) countEvents() (n uint64) {
+	if err := f.state.Partitions()[0].ScanEvents(apply.Position{}, func(apply.Position, []byte) error { n++; return nil }); err != nil {
+		f.t.Fatal(err)
 	}
 	return n
 }
@@ -277,13 +277,13 @@ func (k *fixture) countEvents() (n uint64) {
 func TestCommittedState(t *testing.T) {
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			k := newFixture(t, shared.Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
-			m := &model{k: k, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
+			f := newFixture(t, shared.Limits{EventsKept: 60, EventTTL: int64(600e9), ScanRows: 7})
+			m := &model{f: f, rng: rand.New(rand.NewPCG(seed, 0)), actors: map[string]*trueActor{}}
 			for range 150 {
-				k.now += int64(m.rng.IntN(30)) * 1e9
+				f.now += int64(m.rng.IntN(30)) * 1e9
 				switch m.rng.IntN(5) {
 				case 0, 1:
-					k.step()
+					f.step()
 				default:
 					m.commit()
 				}
@@ -298,26 +298,26 @@ func TestCommittedState(t *testing.T) {
 
 // TestEventsKept checks both bounds: events expire by their number and by their age.
 func TestEventsKept(t *testing.T) {
-	k := newFixture(t, shared.Limits{EventsKept: 100, EventTTL: int64(3600e9)})
-	m := &model{k: k, rng: rand.New(rand.NewPCG(1, 1)), actors: map[string]*trueActor{}}
+	f := newFixture(t, shared.Limits{EventsKept: 100, EventTTL: int64(3600e9)})
+	m := &model{f: f, rng: rand.New(rand.NewPCG(1, 1)), actors: map[string]*trueActor{}}
 	for len(m.events) < 1000 {
 		m.commit()
-		k.flush()
+		f.flush()
 	}
-	if kept := k.state.Base.GetEvents(); kept != 100 {
+	if kept := f.state.Base.GetEvents(); kept != 100 {
 		t.Errorf("%d events are kept, want 100", kept)
 	}
-	k.now += int64(3661e9)
-	k.commit(&messages.Turn{Kind: "k", Key: "a", Events: []*messages.Emitted{{Type: "x"}}})
-	k.flush()
-	if kept := k.state.Base.GetEvents(); kept != 1 {
+	f.now += int64(3661e9)
+	f.commit(&messages.Turn{Kind: "k", Key: "a", Events: []*messages.Emitted{{Type: "x"}}})
+	f.flush()
+	if kept := f.state.Base.GetEvents(); kept != 1 {
 		t.Errorf("%d events are kept when all but one are too old", kept)
 	}
-	list, err := k.events.read(k.state.Partitions()[0], &messages.WatchEvents{Kind: "k"}, false)
+	list, err := f.events.read(f.state.Partitions()[0], &messages.WatchEvents{Kind: "k"}, false)
 	if err != nil || !list.GetGap() || len(list.GetEvents()) != 1 {
 		t.Errorf("from the beginning: %v, %v", list, err)
 	}
-	if last := m.events[len(m.events)-1]; cmp.Compare(k.state.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
-		t.Errorf("the cut is at %d, and the newest expired event at %v", k.state.Base.GetEventsCutIndex(), last.GetPosition())
+	if last := m.events[len(m.events)-1]; cmp.Compare(f.state.Base.GetEventsCutIndex(), last.GetPosition().GetIndex()) != 0 {
+		t.Errorf("the cut is at %d, and the newest expired event at %v", f.state.Base.GetEventsCutIndex(), last.GetPosition())
 	}
 }

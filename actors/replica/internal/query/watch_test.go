@@ -21,12 +21,12 @@ type asked struct {
 	reply *messages.Reply
 }
 
-func (k *fixture) watch(ask *messages.WatchEvents) *asked {
+func (f *fixture) watch(ask *messages.WatchEvents) *asked {
 	ask.Kind = "k"
 	a := &asked{}
 	a.Call = &messages.Call{Question: &messages.Question{Question: &messages.Question_Watch{Watch: ask}}}
 	a.Done = func(r *messages.Reply) { a.reply = r }
-	if reply := k.answer(&a.Request, true); reply != nil {
+	if reply := f.answer(&a.Request, true); reply != nil {
 		a.Answer(reply)
 	}
 	return a
@@ -55,15 +55,15 @@ func emitting(key string, n int) *messages.Turn {
 // TestWatchAnswersInPieces commits more events than fit into one answer: the rest follows after the
 // position that the answer names.
 func TestWatchAnswersInPieces(t *testing.T) {
-	k := newFixture(t, shared.Limits{})
-	a := k.watch(&messages.WatchEvents{Key: "a", Limit: 3, WaitMs: 1000})
-	b := k.watch(&messages.WatchEvents{Key: "b", WaitMs: 1000})
-	k.commit(emitting("a", 2), emitting("c", 1), emitting("a", 2))
+	f := newFixture(t, shared.Limits{})
+	a := f.watch(&messages.WatchEvents{Key: "a", Limit: 3, WaitMs: 1000})
+	b := f.watch(&messages.WatchEvents{Key: "b", WaitMs: 1000})
+	f.commit(emitting("a", 2), emitting("c", 1), emitting("a", 2))
 	if b.reply != nil {
 		t.Errorf("a watch of another actor was answered %v", b.reply)
 	}
 	first := a.list(t)
-	rest := k.watch(&messages.WatchEvents{Key: "a", After: first.GetNext(), WaitMs: 1000}).list(t)
+	rest := f.watch(&messages.WatchEvents{Key: "a", After: first.GetNext(), WaitMs: 1000}).list(t)
 	var numbers []uint32
 	for _, e := range append(first.GetEvents(), rest.GetEvents()...) {
 		numbers = append(numbers, e.GetPosition().GetNumber())
@@ -73,36 +73,36 @@ func TestWatchAnswersInPieces(t *testing.T) {
 		t.Errorf("numbers %v, %d of them at first", numbers, len(first.GetEvents()))
 	}
 	// A watch that is ahead of this replica gets no event twice.
-	ahead := k.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: k.state.Applied + 1}, WaitMs: 1000})
-	k.commit(emitting("a", 2))
+	ahead := f.watch(&messages.WatchEvents{After: &messages.EventPosition{Index: f.state.Applied + 1}, WaitMs: 1000})
+	f.commit(emitting("a", 2))
 	if list := ahead.list(t); len(list.GetEvents()) != 1 || list.GetEvents()[0].GetPosition().GetNumber() != 1 {
 		t.Errorf("a watch from a position ahead of this replica: %v", list)
 	}
-	k.now += 2e9
-	k.events.ticked()
-	if list := b.list(t); len(list.GetEvents()) != 0 || !k.events.atEnd(list.GetNext()) {
+	f.now += 2e9
+	f.events.ticked()
+	if list := b.list(t); len(list.GetEvents()) != 0 || !f.events.atEnd(list.GetNext()) {
 		t.Errorf("at its timeout: %v", list)
 	}
 }
 
 // TestWatchAcrossSnapshot lets a snapshot bring what a waiting watch has not seen.
 func TestWatchAcrossSnapshot(t *testing.T) {
-	k := newFixture(t, shared.Limits{})
-	k.commit(emitting("a", 1))
-	k.flush()
-	a := k.watch(&messages.WatchEvents{FromNow: true, WaitMs: 1000})
-	from := k.events.lastPosition()
+	f := newFixture(t, shared.Limits{})
+	f.commit(emitting("a", 1))
+	f.flush()
+	a := f.watch(&messages.WatchEvents{FromNow: true, WaitMs: 1000})
+	from := f.events.lastPosition()
 
-	base := proto.CloneOf(k.state.Base)
+	base := proto.CloneOf(f.state.Base)
 	base.Index += 10
 	base.Events++
-	k.store.Edit(rows.PutMessage(rows.EventKey(k.state.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
-	k.state.Reset(base)
-	k.RowsReplaced()
+	f.store.Edit(rows.PutMessage(rows.EventKey(f.state.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
+	f.state.Reset(base)
+	f.RowsReplaced()
 	if next := a.list(t).GetNext(); apply.PositionOf(next) != from {
 		t.Fatalf("the watch continues after %v, want %v", next, from)
 	}
-	list := k.watch(&messages.WatchEvents{After: from.Message(), WaitMs: 1000}).list(t)
+	list := f.watch(&messages.WatchEvents{After: from.Message(), WaitMs: 1000}).list(t)
 	if len(list.GetEvents()) != 1 || list.GetEvents()[0].GetEvent().GetType() != "y" {
 		t.Errorf("after the snapshot: got %v", list)
 	}
@@ -110,24 +110,24 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 
 // TestGuardedBuckets closes the buckets while a handler reads: the handler sees no newer entry.
 func TestGuardedBuckets(t *testing.T) {
-	k := newFixture(t, shared.Limits{})
+	f := newFixture(t, shared.Limits{})
 	id := actors.ActorID{Kind: "k", Key: "a"}
 	write := func(value string) {
-		k.commit(&messages.Turn{
+		f.commit(&messages.Turn{
 			Kind: "k", Key: "a",
 			Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte("x"), Value: []byte(value)}},
 		})
 	}
 	write("old")
-	p := turns.Guard(k.state.Partitions()[0].Buckets(id))
-	k.flush()
+	p := turns.Guard(f.state.Partitions()[0].Buckets(id))
+	f.flush()
 	if v, found, err := p.Get("b", []byte("x")); string(v) != "old" || !found || err != nil || p.Stale() {
 		t.Errorf("Get: %q, %v, %v", v, found, err)
 	}
 	err := p.Scan("b", nil, nil, false, func(_, _ []byte) bool {
 		write("new")
 		p.Close()
-		k.flush()
+		f.flush()
 		return true
 	})
 	if !errors.Is(err, turns.ErrActorChanged) || !p.Stale() {
