@@ -10,24 +10,24 @@ import (
 
 // checkDirectory lists the actors of each partition and compares them with what was
 // committed before the question and after the answer, because periodic timers still fire.
-func (w *World) checkDirectory() {
-	if w.committed.Empty() {
+func (f *finalChecks) checkDirectory() {
+	if f.committed.Empty() {
 		return
 	}
-	c := w.newClient(w.director)
-	c.patience = w.cfg.Deadline
-	for p := range uint64(w.cfg.Partitions) {
-		for _, b := range w.cfg.Behaviors {
-			w.checkKind(c, p+1, b.Kind())
+	c := f.clients.add(f.director)
+	c.patience = f.cfg.Deadline
+	for p := range uint64(f.cfg.Partitions) {
+		for _, b := range f.cfg.Behaviors {
+			f.checkKind(c, p+1, b.Kind())
 		}
 	}
 }
 
-func (w *World) checkKind(c *Client, partition uint64, kind string) {
+func (f *finalChecks) checkKind(c *Client, partition uint64, kind string) {
 	const guarantee = "actor lists match the committed state"
-	before := w.committed.StateRows(partition, kind)
-	got, answered := w.list(c, partition, kind)
-	after := w.committed.StateRows(partition, kind)
+	before := f.committed.StateRows(partition, kind)
+	got, answered := f.list(c, partition, kind)
+	after := f.committed.StateRows(partition, kind)
 	if !answered {
 		return
 	}
@@ -37,27 +37,28 @@ func (w *World) checkKind(c *Client, partition uint64, kind string) {
 			continue // it was created in the meantime
 		}
 		if a == nil || a.GetVersion() < least.GetVersion() || a.GetVersion() > most.GetVersion() {
-			w.violate(guarantee, "partition %d lists %s/%s as %v; it has version %d", partition, kind, key, a, most.GetVersion())
+			f.journal.Violate(guarantee, "partition %d lists %s/%s as %v; it has version %d", partition, kind, key, a, most.GetVersion())
 		} else if a.GetVersion() == most.GetVersion() && a.GetStateBytes() != uint64(len(most.GetState())) {
-			w.violate(guarantee, "partition %d lists %s/%s as %v; its state has %d bytes", partition, kind, key, a, len(most.GetState()))
+			f.journal.Violate(guarantee, "partition %d lists %s/%s as %v; its state has %d bytes",
+				partition, kind, key, a, len(most.GetState()))
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(got)) {
 		if before[key] == nil && after[key] == nil {
-			w.violate(guarantee, "partition %d lists %s/%s, which is not there", partition, kind, key)
+			f.journal.Violate(guarantee, "partition %d lists %s/%s, which is not there", partition, kind, key)
 		}
 	}
-	w.readOne(c, kind, after)
+	f.readOne(c, kind, after)
 }
 
 // list requests the actors of a kind, page by page.
-func (w *World) list(c *Client, partition uint64, kind string) (found map[string]*messages.ListedActor, answered bool) {
+func (f *finalChecks) list(c *Client, partition uint64, kind string) (found map[string]*messages.ListedActor, answered bool) {
 	found = map[string]*messages.ListedActor{}
 	q := &messages.ListActors{Kind: kind, Limit: uint32(1 + c.rng.IntN(40))}
 	for range 10000 {
 		page := &messages.ActorList{}
 		if err := c.Ask(partition, &messages.Question{Question: &messages.Question_List{List: q}}, page); err != nil {
-			w.violate("a healed cluster answers", "which %s has partition %d: %v", kind, partition, err)
+			f.journal.Violate("a healed cluster answers", "which %s has partition %d: %v", kind, partition, err)
 			return found, false
 		}
 		for _, a := range page.GetActors() {
@@ -68,12 +69,12 @@ func (w *World) list(c *Client, partition uint64, kind string) (found map[string
 		}
 		q.After = page.GetNextAfter()
 	}
-	w.violate("lists are finite", "partition %d, %s", partition, kind)
+	f.journal.Violate("lists are finite", "partition %d, %s", partition, kind)
 	return found, false
 }
 
 // readOne reads the state of one of the actors.
-func (w *World) readOne(c *Client, kind string, want map[string]*messages.ActorRow) {
+func (f *finalChecks) readOne(c *Client, kind string, want map[string]*messages.ActorRow) {
 	keys := slices.Sorted(maps.Keys(want))
 	if len(keys) == 0 {
 		return
@@ -81,15 +82,16 @@ func (w *World) readOne(c *Client, kind string, want map[string]*messages.ActorR
 	id := actors.ActorID{Kind: kind, Key: keys[c.rng.IntN(len(keys))]}
 	state := &messages.ActorState{}
 	q := &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: kind, Key: id.Key}}}
-	err := c.Ask(w.partitionOf(id), q, state)
-	now := w.committed.StateRows(w.partitionOf(id), kind)[id.Key]
+	err := c.Ask(f.cfg.partitionOf(id), q, state)
+	now := f.committed.StateRows(f.cfg.partitionOf(id), kind)[id.Key]
 	switch version := state.GetVersion(); {
 	case err != nil && now == nil:
 		// it was deleted in the meantime
 	case err != nil || version < want[id.Key].GetVersion() && now != nil && now.GetVersion() >= want[id.Key].GetVersion():
-		w.violate("an actor's state can be read", "%s: got version %d, %v; want version %d", id, version, err, want[id.Key].GetVersion())
-	case version == now.GetVersion() && (string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != w.committed.Timers(id)):
-		w.violate("an actor's state can be read", "%s: version %d is %x with %d timers; want %x with %d", id, version,
-			state.GetState(), len(state.GetTimers()), now.GetState(), w.committed.Timers(id))
+		f.journal.Violate("an actor's state can be read", "%s: got version %d, %v; want version %d",
+			id, version, err, want[id.Key].GetVersion())
+	case version == now.GetVersion() && (string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != f.committed.Timers(id)):
+		f.journal.Violate("an actor's state can be read", "%s: version %d is %x with %d timers; want %x with %d", id, version,
+			state.GetState(), len(state.GetTimers()), now.GetState(), f.committed.Timers(id))
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +23,7 @@ const (
 )
 
 // startLookups starts a client for each kind with indexes. It checks lookups throughout the run.
-func (w *World) startLookups() {
+func startLookups(w *World) {
 	for _, b := range w.cfg.Behaviors {
 		indexes := b.Indexes()
 		if len(indexes) == 0 {
@@ -32,7 +32,7 @@ func (w *World) startLookups() {
 		w.Go(func(c *Client) {
 			for c.Running() {
 				c.checkLookup(uint64(1+c.rng.IntN(w.cfg.Partitions)), b, indexes[c.rng.IntN(len(indexes))])
-				c.Sleep(between(c.rng, 0, 200*time.Millisecond))
+				c.Sleep(random.Between(c.rng, 0, 200*time.Millisecond))
 			}
 		})
 		w.AtEnd(func(c *Client) {
@@ -59,7 +59,7 @@ func (c *Client) randomFilter(x *index.Index, state []byte) string {
 // checkLookup reads the pages of a random lookup. Each must match the committed states at the
 // log entry that its reply names.
 func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Index) {
-	states, least := c.w.committed.StatesAt(partition, b.Kind(), math.MaxUint64)
+	states, least := c.env.committed.StatesAt(partition, b.Kind(), math.MaxUint64)
 	keys := append(slices.Sorted(maps.Keys(states)), "")
 	ask := &messages.FindActors{
 		Kind: b.Kind(), Where: c.randomFilter(x, states[keys[c.rng.IntN(len(keys))]].GetState()), Limit: uint32(1 + c.rng.IntN(20)),
@@ -79,22 +79,23 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 		}
 		if status := found.GetIndex(); !status.GetReady() {
 			if status.GetBuilt() > 0 {
-				c.w.probe(probeBuilding)
+				c.env.journal.Probe(probeBuilding)
 			}
 			return
 		}
 		if reply.GetIndex() < least {
-			c.w.violate("a lookup sees every earlier command", "partition %d answered at entry %d, after entry %d was committed", partition, reply.GetIndex(), least)
+			c.env.journal.Violate("a lookup sees every earlier command", "partition %d answered at entry %d, after entry %d was committed",
+				partition, reply.GetIndex(), least)
 		}
-		c.w.compareLookup(partition, reply.GetIndex(), ask, matching, found)
+		c.env.compareLookup(partition, reply.GetIndex(), ask, matching, found)
 		if ask.After = found.GetNext(); len(ask.GetAfter()) == 0 {
 			return
 		}
 	}
 }
 
-func (w *World) compareLookup(partition, at uint64, ask *messages.FindActors, matching *index.Range, found *messages.FoundActors) {
-	states, _ := w.committed.StatesAt(partition, ask.GetKind(), at)
+func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActors, matching *index.Range, found *messages.FoundActors) {
+	states, _ := env.committed.StatesAt(partition, ask.GetKind(), at)
 	var entries [][]byte
 	for key, row := range states {
 		entry := index.Entry(matching.Index.ID, matching.Index.Fields, key, row.GetState())
@@ -109,16 +110,17 @@ func (w *World) compareLookup(partition, at uint64, ask *messages.FindActors, ma
 	}
 	for _, f := range found.GetActors() {
 		got = append(got, fmt.Sprintf("%s@%d", f.GetActor().GetKey(), f.GetActor().GetVersion()))
-		w.probe(probeFound)
+		env.journal.Probe(probeFound)
 	}
 	if !slices.Equal(got, want) {
-		w.violate("lookups match the committed state", "partition %d at entry %d, %s where %s: got %v, want %v", partition, at, ask.GetKind(), ask.GetWhere(), got, want)
+		env.journal.Violate("lookups match the committed state", "partition %d at entry %d, %s where %s: got %v, want %v",
+			partition, at, ask.GetKind(), ask.GetWhere(), got, want)
 	}
 }
 
 // awaitIndexes waits until the declared indexes of a kind are ready, while builds advance.
 func (c *Client) awaitIndexes(partition uint64, kind string) {
-	c.patience = c.w.cfg.Deadline
+	c.patience = c.env.cfg.Deadline
 	question := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: kind}}}
 	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
 		list := &messages.IndexList{}
@@ -127,22 +129,9 @@ func (c *Client) awaitIndexes(partition uint64, kind string) {
 			return
 		}
 		if err != nil || proto.Equal(list, before) {
-			c.w.violate("the build of an index ends", "partition %d, %s: %v, error %v", partition, kind, list, err)
+			c.env.journal.Violate("the build of an index ends", "partition %d, %s: %v, error %v", partition, kind, list, err)
 			return
 		}
 		before = list
-	}
-}
-
-// checkIndexRows compares the indexes on a replica's disk with its states.
-func (w *World) checkIndexRows(partition uint64, stored map[string][]byte) {
-	var check rows.IndexCheck
-	for _, key := range slices.Sorted(maps.Keys(stored)) {
-		if parsed, err := rows.Parse(&messages.Row{Key: []byte(key), Value: stored[key]}); err == nil {
-			check.Add([]byte(key), parsed)
-		}
-	}
-	if err := check.Err(); err != nil {
-		w.violate("indexes match the states", "partition %d: %v", partition, err)
 	}
 }

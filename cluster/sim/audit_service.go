@@ -14,25 +14,25 @@ const guaranteeAnswers = "a healed cluster answers"
 // checkService checks that every member gets a command committed in every partition, including
 // those that the workload left alone. It deletes actors that don't exist: that works for any kind,
 // and changes nothing that a test can see.
-func (w *World) checkService() {
-	served := slices.DeleteFunc(slices.Clone(w.cfg.Behaviors), func(b *actors.Behavior) bool { return actors.ReservedKind(b.Kind()) })
+func (f *finalChecks) checkService() {
+	served := slices.DeleteFunc(slices.Clone(f.cfg.Behaviors), func(b *actors.Behavior) bool { return actors.ReservedKind(b.Kind()) })
 	if len(served) == 0 {
 		return
 	}
-	c := w.newClient(w.director)
+	c := f.clients.add(f.director)
 	c.Typical()
 	c.Patience(answerTime)
-	for _, h := range w.hosts {
-		if ring.MemberByID(w.ring.table, h.id) == nil || !w.takes(w.ring.table, h.id) {
+	for _, h := range f.fleet.Hosts {
+		if ring.MemberByID(f.fleet.Ring.Table(), h.ID) == nil || !f.fleet.Ring.Takes(f.fleet.Ring.Table(), h.ID) {
 			continue
 		}
-		c.Only(h.index)
-		for i := range w.cfg.Partitions {
-			kind, partition := served[(h.index+i)%len(served)].Kind(), uint64(i+1)
-			reply := c.ask(&messages.Call{Kind: kind, Key: w.keyIn("sim.unused", kind, partition), Delete: true})
+		c.Only(h.Index)
+		for i := range f.cfg.Partitions {
+			kind, partition := served[(h.Index+i)%len(served)].Kind(), uint64(i+1)
+			reply := c.ask(&messages.Call{Kind: kind, Key: f.cfg.keyIn("sim.unused", kind, partition), Delete: true})
 			if reply.GetCode() != messages.Code_CODE_OK {
-				w.violate(guaranteeAnswers, "node %d does not serve a new %s in partition %d: %v; last answer: %s",
-					h.index, kind, partition, actors.FromReply(reply), c.heard.GetMessage())
+				f.journal.Violate(guaranteeAnswers, "node %d does not serve a new %s in partition %d: %v; last answer: %s",
+					h.Index, kind, partition, actors.FromReply(reply), c.heard.GetMessage())
 				return
 			}
 		}

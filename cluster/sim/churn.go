@@ -7,6 +7,10 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,7 +33,7 @@ const nodesMax = 7
 
 // churn adds, removes and replaces nodes in the first phase of a run. Each seed draws which
 // changes occur and how often. A disk is lost only while every other replica is in place,
-// so that no partition loses its majority for good.
+// so that no partition loses its majority for good. It uses the World as the body of a test does.
 type churn struct {
 	w       *World
 	c       *Client
@@ -71,28 +75,28 @@ func ChurnFaults() []string {
 }
 
 // startChurn changes the membership until the first phase ends.
-func (w *World) startChurn() {
-	w.moving = true
-	w.spawn(func(p *process) {
-		s := &churn{w: w, rng: w.rng.moves, c: w.newClient(p)}
-		s.every = between(s.rng, 3*time.Second, 15*time.Second)
+func startChurn(w *World) {
+	w.fleet.Ring.Moving = true
+	w.scheduler.Spawn(func(p *virtual.Process) {
+		s := &churn{w: w, rng: w.fleet.Random.Moves, c: w.clients.add(p)}
+		s.every = random.Between(s.rng, 3*time.Second, 15*time.Second)
 		for _, action := range churnActions() {
 			if s.rng.IntN(3) > 0 {
 				s.actions = append(s.actions, action)
 			}
 		}
 		s.c.patience = 5 * time.Second
-		for n := 1; !w.faults.over; n++ {
-			one := w.faults.one(FaultMove, n)
-			s.rng = one.rng
-			p.sleep(time.Duration(s.rng.ExpFloat64() * float64(s.every)))
-			if w.faults.over || w.ring.table == nil || len(s.actions) == 0 || !one.wanted() {
+		for n := 1; !w.faults.Over(); n++ {
+			one := w.faults.One(FaultMove, n)
+			s.rng = one.Rand
+			p.Sleep(time.Duration(s.rng.ExpFloat64() * float64(s.every)))
+			if w.faults.Over() || w.fleet.Ring.Table() == nil || len(s.actions) == 0 || !one.Wanted() {
 				continue
 			}
 			s.addCrashPoint()
 			action := s.actions[s.rng.IntN(len(s.actions))]
 			if report := action.do(s); report != "" {
-				one.record(action.name, report)
+				one.Record(action.name, report)
 			}
 		}
 	})
@@ -100,7 +104,7 @@ func (w *World) startChurn() {
 
 // addCrashPoint adds a crash point for the move that may follow.
 func (c *churn) addCrashPoint() {
-	if c.rng.IntN(2) == 0 || len(c.w.crashPoints) > 1 {
+	if c.rng.IntN(2) == 0 || len(c.w.crashPoints.waiting) > 1 {
 		return
 	}
 	a := &CrashPoint{Role: Roles()[c.rng.IntN(len(Roles()))], Nth: c.rng.IntN(12), Silent: c.rng.IntN(3) == 0}
@@ -108,21 +112,21 @@ func (c *churn) addCrashPoint() {
 		a.Step, a.Nth = steps[c.rng.IntN(len(steps))], c.rng.IntN(3)
 	}
 	if c.rng.IntN(2) == 0 {
-		a.After = between(c.rng, 0, 300*time.Millisecond)
+		a.After = random.Between(c.rng, 0, 300*time.Millisecond)
 	}
 	c.w.AddCrashPoint(a)
 }
 
 // members returns the machines whose nodes are members and take replicas.
-func (c *churn) members() []*host {
-	t := c.w.ring.table
-	return slices.DeleteFunc(slices.Clone(c.w.hosts), func(h *host) bool {
-		return h.gone || ring.MemberByID(t, h.id) == nil || !c.w.takes(t, h.id)
+func (c *churn) members() []*machine.Host {
+	t := c.w.fleet.Ring.Table()
+	return slices.DeleteFunc(slices.Clone(c.w.fleet.Hosts), func(h *machine.Host) bool {
+		return h.Gone || ring.MemberByID(t, h.ID) == nil || !c.w.fleet.Ring.Takes(t, h.ID)
 	})
 }
 
 // expendable returns a machine whose disk may be lost; nil if there is none.
-func (c *churn) expendable() *host {
+func (c *churn) expendable() *machine.Host {
 	list := c.members()
 	if !c.mayLose(list) {
 		return nil
@@ -132,15 +136,15 @@ func (c *churn) expendable() *host {
 
 // mayLose reports whether one more disk may be lost: every partition has all its replicas,
 // and none is on a disk that was replaced by an older copy, which will be discarded.
-func (c *churn) mayLose(members []*host) bool {
-	back := slices.ContainsFunc(c.w.hosts, func(h *host) bool { return h.restored && !h.gone })
+func (c *churn) mayLose(members []*machine.Host) bool {
+	back := slices.ContainsFunc(c.w.fleet.Hosts, func(h *machine.Host) bool { return h.Restored && !h.Gone })
 	return !back && c.w.cfg.Replicas >= 3 && len(members) >= 3 && c.w.Placed() == ""
 }
 
 func (c *churn) add() string {
 	there := 0
-	for _, h := range c.w.hosts {
-		if !h.gone {
+	for _, h := range c.w.fleet.Hosts {
+		if !h.Gone {
 			there++
 		}
 	}
@@ -149,7 +153,7 @@ func (c *churn) add() string {
 	}
 	n := c.w.AddNode()
 	if c.rng.IntN(2) == 0 && c.w.cfg.Expect > 1 { // a node that expects only itself would form another cluster
-		c.w.hosts[n].expect = c.w.cfg.Expect // like the others
+		c.w.fleet.Hosts[n].Expect = c.w.cfg.Expect // like the others
 	}
 	return fmt.Sprintf("node %d", n)
 }
@@ -161,12 +165,12 @@ func (c *churn) decommission() string {
 	}
 	h := list[c.rng.IntN(len(list))]
 	err := c.c.Ring("Stand", &messages.StandRequest{
-		Node: h.id, State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "decommissioned by the test",
+		Node: h.ID, State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "decommissioned by the test",
 	})
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("node %d", h.index)
+	return fmt.Sprintf("node %d", h.Index)
 }
 
 func (c *churn) destroy() string {
@@ -174,60 +178,60 @@ func (c *churn) destroy() string {
 	if h == nil || len(c.members()) <= max(3, c.w.cfg.Replicas) {
 		return ""
 	}
-	c.w.Destroy(h.index)
-	return fmt.Sprintf("node %d", h.index)
+	c.w.Destroy(h.Index)
+	return fmt.Sprintf("node %d", h.Index)
 }
 
 func (c *churn) wipe() string {
 	h := c.expendable()
-	for _, other := range c.w.hosts {
-		if !other.gone && isFormer(c.w.ring.table, other.id) {
+	for _, other := range c.w.fleet.Hosts {
+		if !other.Gone && ringaudit.IsFormer(c.w.fleet.Ring.Table(), other.ID) {
 			h = other // a machine that was taken out of the cluster comes back to it
 		}
 	}
 	if h == nil {
 		return ""
 	}
-	c.w.Wipe(h.index)
-	c.w.faults.restartLater(h)
-	return fmt.Sprintf("node %d", h.index)
+	c.w.Wipe(h.Index)
+	h.RestartLater(c.w.fleet.Random.Faults)
+	return fmt.Sprintf("node %d", h.Index)
 }
 
 // oldCopy copies a disk, or restores the previous copy.
 func (c *churn) oldCopy() string {
-	if c.old == nil || c.w.hosts[c.oldNode].gone || c.w.hosts[c.oldNode].id != c.oldID {
-		h := c.w.hosts[c.rng.IntN(len(c.w.hosts))]
-		if !h.gone {
-			c.old, c.oldNode, c.oldID = c.w.CopyDisk(h.index), h.index, h.id
+	if c.old == nil || c.w.fleet.Hosts[c.oldNode].Gone || c.w.fleet.Hosts[c.oldNode].ID != c.oldID {
+		h := c.w.fleet.Hosts[c.rng.IntN(len(c.w.fleet.Hosts))]
+		if !h.Gone {
+			c.old, c.oldNode, c.oldID = c.w.CopyDisk(h.Index), h.Index, h.ID
 		}
 		return ""
 	}
-	h := c.w.hosts[c.oldNode]
+	h := c.w.fleet.Hosts[c.oldNode]
 	if !c.mayLose(c.members()) {
 		return ""
 	}
-	at := c.old.at
-	c.w.RestoreDisk(h.index, c.old)
+	at := c.old.disk.At
+	c.w.RestoreDisk(h.Index, c.old)
 	c.old = nil
-	c.w.faults.restartLater(h)
-	return fmt.Sprintf("node %d has its disk of %v", h.index, at)
+	h.RestartLater(c.w.fleet.Random.Faults)
+	return fmt.Sprintf("node %d has its disk of %v", h.Index, at)
 }
 
 // rename restarts a node with another name or address.
 func (c *churn) rename() string {
-	h := c.w.hosts[c.rng.IntN(len(c.w.hosts))]
-	if h.gone {
+	h := c.w.fleet.Hosts[c.rng.IntN(len(c.w.fleet.Hosts))]
+	if h.Gone {
 		return ""
 	}
 	c.names++
-	name, address := h.name, fmt.Sprintf("%s-%d", h.name, c.names)
+	name, address := h.Name, fmt.Sprintf("%s-%d", h.Name, c.names)
 	if c.rng.IntN(2) == 0 {
 		name = address
 	}
-	c.w.Rename(h.index, name, address)
-	h.crash("renamed")
-	c.w.faults.restartLater(h)
-	return fmt.Sprintf("node %d is %s at %s", h.index, name, address)
+	c.w.Rename(h.Index, name, address)
+	h.Crash("renamed")
+	h.RestartLater(c.w.fleet.Random.Faults)
+	return fmt.Sprintf("node %d is %s at %s", h.Index, name, address)
 }
 
 // toggleDrain drains a node, or ends its drain.
@@ -237,11 +241,11 @@ func (c *churn) toggleDrain() string {
 		return ""
 	}
 	h, state := list[c.rng.IntN(len(list))], messages.StandingState_STANDING_STATE_DRAINED
-	if memberState(c.w.ring.table, h.id) == state || c.rng.IntN(3) == 0 {
+	if ringaudit.MemberState(c.w.fleet.Ring.Table(), h.ID) == state || c.rng.IntN(3) == 0 {
 		state = messages.StandingState_STANDING_STATE_UNSPECIFIED
 	}
-	if c.c.Ring("Stand", &messages.StandRequest{Node: h.id, State: state, Reason: "requested by the test"}) != nil {
+	if c.c.Ring("Stand", &messages.StandRequest{Node: h.ID, State: state, Reason: "requested by the test"}) != nil {
 		return ""
 	}
-	return fmt.Sprintf("node %d: %v", h.index, state)
+	return fmt.Sprintf("node %d: %v", h.Index, state)
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,8 +27,8 @@ import (
 // It implements actors.Directory, so the methods of a behavior's contract and functions such
 // as actors.List accept it. It ignores the context of Invoke: deadlines are virtual.
 type Client struct {
-	w       *World
-	p       *process
+	env     *clientEnv
+	p       *virtual.Process
 	index   int
 	rng     *rand.Rand
 	session *session
@@ -100,56 +102,14 @@ type attempt struct {
 	node int
 }
 
-func (w *World) newClient(p *process) *Client {
-	c := &Client{
-		w: w, p: p, index: len(w.clients), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
-		rng: rand.New(rand.NewPCG(w.rng.workload.Uint64(), w.rng.workload.Uint64())),
-	}
-	if c.choices = c.rng; w.cfg.stableChoices || w.cfg.script != nil {
-		c.choices = stream(w.cfg.Seed, fmt.Sprint("choices ", w.cfg.Shuffle, c.index))
-	}
-	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}
-	if c.index%3 == 2 {
-		// Clients that share a session have two commands in flight at a time.
-		c.session = w.clients[c.index-1].session
-	}
-	if c.rng.IntN(3) == 0 {
-		c.hedge = c.rng.Float64() * 0.3
-	}
-	switch c.index % 6 {
-	case 4:
-		c.style = plain
-	case 5:
-		c.style = keyed
-	}
-	c.home = -1
-	if c.index%4 == 3 {
-		c.home = c.rng.IntN(len(w.hosts))
-	}
-	c.patience = w.cfg.Deadline
-	if c.index%3 == 1 {
-		c.patience = min(c.patience, between(c.rng, 200*time.Millisecond, 3*time.Second))
-	}
-	c.asks = c.rng.IntN(2) == 0
-	w.clients = append(w.clients, c)
-	return c
-}
-
-// Go runs body as a client until it returns. [Client.Running] turns false near the end of
-// the run, and the body should then return. Operations that it starts later are refused, so
-// that the final checks see a stable cluster.
-func (w *World) Go(body func(c *Client)) {
-	w.spawn(func(p *process) { body(w.newClient(p)) })
-}
-
 // Running reports whether the client should continue.
-func (c *Client) Running() bool { return !c.w.draining }
+func (c *Client) Running() bool { return !c.env.draining }
 
 // Rand returns the client's own random numbers.
 func (c *Client) Rand() *rand.Rand { return c.choices }
 
 // Sleep waits for virtual time to pass.
-func (c *Client) Sleep(d time.Duration) { c.p.sleep(d) }
+func (c *Client) Sleep(d time.Duration) { c.p.Sleep(d) }
 
 // Context returns a context for the methods of a contract; it is never canceled.
 func (c *Client) Context() context.Context { return context.Background() }
@@ -162,14 +122,16 @@ func (c *Client) Patience(d time.Duration) { c.patience = d }
 
 // Typical makes the client behave like the Go client: it numbers its commands and retries
 // them on any node until its deadline. Other clients differ, to test more.
-func (c *Client) Typical() { c.style, c.home, c.hedge, c.patience = numbered, -1, 0, c.w.cfg.Deadline }
+func (c *Client) Typical() {
+	c.style, c.home, c.hedge, c.patience = numbered, -1, 0, c.env.cfg.Deadline
+}
 
 // Index is the client's number, starting at 0.
 func (c *Client) Index() int { return c.index }
 
 // Invoke calls one method of an actor and records it in the history.
 func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error) {
-	m, err := c.w.method(inv.Actor.Kind, inv.Method)
+	m, err := c.env.cfg.method(inv.Actor.Kind, inv.Method)
 	if err != nil {
 		return nil, err
 	}
@@ -182,11 +144,11 @@ func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error
 	var op *consistency.Op
 	var call *messages.Call
 	var reply *messages.Reply
-	c.busySince = c.w.now
+	c.busySince = c.env.scheduler.Now()
 	if inv.IdempotencyKey != "" && !m.Query {
 		op, call, reply = c.completeKeyed(m, inv)
 	} else {
-		op = c.w.history.Begin(c.index, inv.Actor, m, inv.Payload, c.w.now)
+		op = c.env.history.Begin(c.index, inv.Actor, m, inv.Payload, c.env.scheduler.Now())
 		call, reply = c.complete(op)
 	}
 	c.busySince = -1
@@ -203,7 +165,7 @@ func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error
 
 // complete runs one operation to its outcome.
 func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) {
-	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.w.cfg.Partitions))
+	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.env.cfg.Partitions))
 	call := &messages.Call{Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes}
 	switch {
 	case op.Method.Query:
@@ -229,43 +191,43 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 		op.Reply, op.Rejection = reply.GetPayload(), reply.GetRejection()
 		op.Failed = reply.GetCode() == messages.Code_CODE_FAILED
 		op.Partition, op.Term, op.Index = reply.GetPartition(), reply.GetTerm(), reply.GetIndex()
-		c.w.history.End(op, consistency.Acked, c.w.now)
+		c.env.history.End(op, consistency.Acked, c.env.scheduler.Now())
 		c.acked++
-		c.w.answered(op, reply)
+		c.env.answered(op, reply)
 	case messages.Code_CODE_OUTCOME_UNKNOWN:
-		c.w.history.End(op, consistency.Unknown, c.w.now)
+		c.env.history.End(op, consistency.Unknown, c.env.scheduler.Now())
 	default:
-		c.w.history.End(op, consistency.Refused, c.w.now)
+		c.env.history.End(op, consistency.Refused, c.env.scheduler.Now())
 	}
 	return call, reply
 }
 
 // try sends the call until an answer settles it or the time is up.
 func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) *messages.Reply {
-	if c.w.draining && c.p != c.w.director && op.Attempts == 0 {
-		c.p.sleep(time.Second) // the client may loop without checking Running
+	if c.env.draining && c.p != c.env.director && op.Attempts == 0 {
+		c.p.Sleep(time.Second) // the client may loop without checking Running
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the simulated clients have finished"}
 	}
-	deadline := c.w.now + int64(c.patience)
+	deadline := c.env.scheduler.Now() + int64(c.patience)
 	// doubt: an earlier attempt may have run or may still run.
 	doubt := false
 	query := call.GetQuery() || call.GetQuestion() != nil
 	c.request, c.inFlight, c.answers = call, nil, nil
 	defer func() { c.request, c.inFlight, c.answers = nil, nil, nil }()
 	target := c.choose(partition)
-	for c.w.now < deadline {
+	for c.env.scheduler.Now() < deadline {
 		op.Attempts++
-		call.TimeoutMs = uint32(between(c.rng, 200, 2000))
+		call.TimeoutMs = uint32(random.Between(c.rng, 200, 2000))
 		if c.home >= 0 {
-			call.TimeoutMs = uint32(between(c.rng, 2000, 12000))
+			call.TimeoutMs = uint32(random.Between(c.rng, 2000, 12000))
 		}
 		call.TimeoutMs += call.GetQuestion().GetWatch().GetWaitMs()
 		c.send(target)
 		noteRequest(op, call.GetRequest())
-		if (c.style != plain || query) && chance(c.rng, c.hedge) {
-			c.send(c.rng.IntN(len(c.w.hosts)))
+		if (c.style != plain || query) && random.Chance(c.rng, c.hedge) {
+			c.send(c.rng.IntN(len(c.env.fleet.Hosts)))
 		}
-		wait := time.Duration(call.TimeoutMs)*time.Millisecond + between(c.rng, 0, 300*time.Millisecond)
+		wait := time.Duration(call.TimeoutMs)*time.Millisecond + random.Between(c.rng, 0, 300*time.Millisecond)
 		reply := c.settle(wait, query, &doubt)
 		if reply != nil {
 			return reply
@@ -275,7 +237,7 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 			break
 		}
 		target = c.choose(partition)
-		c.p.sleep(between(c.rng, time.Millisecond, 30*time.Millisecond))
+		c.p.Sleep(random.Between(c.rng, time.Millisecond, 30*time.Millisecond))
 	}
 	if doubt || len(c.inFlight) > 0 {
 		return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "the client's time limit expired"}
@@ -285,7 +247,7 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 
 // settle waits for an answer that ends the operation; nil: try again.
 func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.Reply {
-	until := c.w.now + int64(wait)
+	until := c.env.scheduler.Now() + int64(wait)
 	for {
 		for len(c.answers) > 0 {
 			reply := c.answers[0]
@@ -317,7 +279,7 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 				}
 				fallthrough
 			default:
-				c.w.violate("valid calls are not refused as invalid", "client %d: %s for %s of %s/%s: %s", c.index,
+				c.env.journal.Violate("valid calls are not refused as invalid", "client %d: %s for %s of %s/%s: %s", c.index,
 					reply.GetCode(), c.request.GetMethod(), c.request.GetKind(), c.request.GetKey(), reply.GetMessage())
 				return reply
 			}
@@ -325,8 +287,8 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 		if len(c.inFlight) == 0 {
 			return nil // all attempts were refused, or the connections broke
 		}
-		left := time.Duration(until - c.w.now)
-		if left <= 0 || !c.p.await(left) {
+		left := time.Duration(until - c.env.scheduler.Now())
+		if left <= 0 || !c.p.Await(left) {
 			return nil
 		}
 	}
@@ -343,92 +305,99 @@ func (c *Client) hint(reply *messages.Reply) {
 
 // choose selects the node for an attempt, usually the presumed master.
 func (c *Client) choose(partition uint64) int {
-	if c.home >= 0 && c.w.hosts[c.home].running() && c.rng.IntN(20) > 0 {
+	if c.home >= 0 && c.env.fleet.Hosts[c.home].Running() && c.rng.IntN(20) > 0 {
 		return c.home
 	}
-	if h := c.w.byID(c.masters[partition]); h != nil && c.rng.IntN(8) > 0 {
-		return h.index
+	if h := c.env.fleet.ByID(c.masters[partition]); h != nil && c.rng.IntN(8) > 0 {
+		return h.Index
 	}
-	return c.rng.IntN(len(c.w.hosts))
+	return c.rng.IntN(len(c.env.fleet.Hosts))
 }
 
 // send encodes the call and delivers it to a node, and the reply back.
 func (c *Client) send(node int) {
-	w, h := c.w, c.w.hosts[node]
-	w.callID++
-	id := w.callID
+	env, h := c.env, c.env.fleet.Hosts[node]
+	env.callID++
+	id := env.callID
 	c.request.Id = id
 	b, err := proto.Marshal(c.request)
 	if err != nil {
-		w.violate("message of a client", "%v", err)
+		env.journal.Violate("message of a client", "%v", err)
 		return
 	}
-	if !h.running() {
+	if !h.Running() {
 		// The connection is refused.
-		delete(c.masters, ring.Partition(c.request.GetKind(), c.request.GetKey(), uint32(w.cfg.Partitions)))
+		delete(c.masters, ring.Partition(c.request.GetKind(), c.request.GetKey(), uint32(env.cfg.Partitions)))
 		return
 	}
 	c.inFlight = append(c.inFlight, attempt{id: id, node: node})
-	r := w.rng.network
-	if chance(r, w.net.conditions.loss/4) {
+	r := env.fleet.Random.Network
+	if random.Chance(r, env.fleet.Network.Conditions.Loss/4) {
 		return
 	}
-	boot := h.boot
-	w.schedule(event{at: w.now + c.delay(), kind: evCall, node: node, boot: boot, size: len(b), digest: xxhash.Sum64(b), run: func() {
-		call := &messages.Call{}
-		if err := proto.Unmarshal(b, call); err != nil {
-			w.violate("message of a client", "%v", err)
-			return
-		}
-		answered := false
-		h.program.Submit(call, func(reply *messages.Reply) {
-			if answered {
-				w.violate("a call gets one answer", "node %d answered %s of %s/%s twice", node, call.GetMethod(), call.GetKind(), call.GetKey())
+	boot := h.Boot
+	env.scheduler.Schedule(virtual.Event{
+		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindCall, Node: node, Boot: boot, Size: len(b), Digest: xxhash.Sum64(b),
+		Run: func() {
+			call := &messages.Call{}
+			if err := proto.Unmarshal(b, call); err != nil {
+				env.journal.Violate("message of a client", "%v", err)
+				return
 			}
-			answered = true
-			if h.boot == boot && !h.late(func() { c.answer(id, reply) }) {
-				c.answer(id, reply)
-			}
-		})
-	}})
+			answered := false
+			h.Program.Submit(call, func(reply *messages.Reply) {
+				if answered {
+					env.journal.Violate("a call gets one answer", "node %d answered %s of %s/%s twice",
+						node, call.GetMethod(), call.GetKind(), call.GetKey())
+				}
+				answered = true
+				if h.Boot == boot && !h.Late(func() { c.answer(id, reply) }) {
+					c.answer(id, reply)
+				}
+			})
+		},
+	})
 }
 
 // answer delivers a reply from a node to the client.
 func (c *Client) answer(id uint64, reply *messages.Reply) {
-	w := c.w
+	env := c.env
 	b, err := proto.Marshal(reply)
 	if err != nil {
-		w.violate("message to a client", "%v", err)
+		env.journal.Violate("message to a client", "%v", err)
 		return
 	}
-	if chance(w.rng.network, w.net.conditions.loss/4) {
+	if random.Chance(env.fleet.Random.Network, env.fleet.Network.Conditions.Loss/4) {
 		return
 	}
-	w.schedule(event{at: w.now + c.delay(), kind: evReply, node: -1, size: len(b), digest: xxhash.Sum64(b), run: func() {
-		for i, a := range c.inFlight {
-			if a.id != id {
-				continue
-			}
-			reply := &messages.Reply{}
-			if err := proto.Unmarshal(b, reply); err != nil {
-				w.violate("message to a client", "%v", err)
+	env.scheduler.Schedule(virtual.Event{
+		At: env.scheduler.Now() + c.delay(), Kind: virtual.KindReply, Node: -1, Size: len(b), Digest: xxhash.Sum64(b),
+		Run: func() {
+			for i, a := range c.inFlight {
+				if a.id != id {
+					continue
+				}
+				reply := &messages.Reply{}
+				if err := proto.Unmarshal(b, reply); err != nil {
+					env.journal.Violate("message to a client", "%v", err)
+					return
+				}
+				c.inFlight = append(c.inFlight[:i], c.inFlight[i+1:]...)
+				c.answers = append(c.answers, reply)
+				c.p.Wake()
 				return
 			}
-			c.inFlight = append(c.inFlight[:i], c.inFlight[i+1:]...)
-			c.answers = append(c.answers, reply)
-			c.p.wake()
-			return
-		}
-	}})
+		},
+	})
 }
 
 // delay draws the travel time of a message between client and node. A few messages take
 // seconds.
 func (c *Client) delay() int64 {
-	r, air := c.w.rng.network, c.w.net.conditions
-	d := between(r, int64(air.delayMin), int64(air.delayMax))
-	if air.reorder > 0 && chance(r, 0.005) {
-		d += between(r, int64(100*time.Millisecond), int64(4*time.Second))
+	r, air := c.env.fleet.Random.Network, c.env.fleet.Network.Conditions
+	d := random.Between(r, int64(air.DelayMin), int64(air.DelayMax))
+	if air.Reorder > 0 && random.Chance(r, 0.005) {
+		d += random.Between(r, int64(100*time.Millisecond), int64(4*time.Second))
 	}
 	return d
 }
@@ -439,13 +408,13 @@ func (c *Client) connectionLost(node int, silent bool) {
 	if len(c.inFlight) == 0 {
 		return
 	}
-	r := c.w.rng.network
-	wait := between(r, int64(c.w.net.conditions.delayMin), int64(c.w.net.conditions.delayMax))
+	r := c.env.fleet.Random.Network
+	wait := random.Between(r, int64(c.env.fleet.Network.Conditions.DelayMin), int64(c.env.fleet.Network.Conditions.DelayMax))
 	if silent {
-		wait = between(r, int64(500*time.Millisecond), int64(1500*time.Millisecond))
+		wait = random.Between(r, int64(500*time.Millisecond), int64(1500*time.Millisecond))
 	}
 	attempts := slices.Clone(c.inFlight)
-	c.w.schedule(event{at: c.w.now + wait, kind: evReply, node: -1, run: func() { c.disconnect(node, attempts) }})
+	c.env.scheduler.Schedule(virtual.Event{At: c.env.scheduler.Now() + wait, Kind: virtual.KindReply, Node: -1, Run: func() { c.disconnect(node, attempts) }})
 }
 
 // disconnect ends the unanswered attempts at a node.
@@ -457,7 +426,7 @@ func (c *Client) disconnect(node int, attempts []attempt) {
 		}
 		c.inFlight = slices.Delete(c.inFlight, i, i+1)
 		c.answers = append(c.answers, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: fmt.Sprintf("the connection to node %d broke", node)})
-		c.p.wake()
+		c.p.Wake()
 	}
 }
 
@@ -470,7 +439,7 @@ func (c *Client) renew(partition uint64) {
 		delete(c.session.numbers, partition)
 	}
 	c.session.begin(partition, c.request)
-	c.w.probe(probeRenewed)
+	c.env.journal.Probe(probeRenewed)
 }
 
 // begin numbers a command.

@@ -1,10 +1,8 @@
 package sim
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,10 +47,10 @@ func (c *Client) CountActors(_ context.Context, kind, prefix string) (n uint64, 
 
 // listAll visits all answers of all partitions to a question for a list.
 func (c *Client) listAll(first *messages.ListActors, visit func(*messages.ActorList)) error {
-	if err := c.w.knows(first.GetKind()); err != nil {
+	if err := c.env.cfg.knows(first.GetKind()); err != nil {
 		return err
 	}
-	for p := range uint64(c.w.cfg.Partitions) {
+	for p := range uint64(c.env.cfg.Partitions) {
 		for q, more := proto.CloneOf(first), true; more; {
 			list := &messages.ActorList{}
 			if err := c.Ask(p+1, &messages.Question{Question: &messages.Question_List{List: q}}, list); err != nil {
@@ -66,13 +65,13 @@ func (c *Client) listAll(first *messages.ListActors, visit func(*messages.ActorL
 
 // ReadActor returns an actor's committed state; see [actors.Inspect].
 func (c *Client) ReadActor(_ context.Context, id actors.ActorID) (*messages.ActorState, error) {
-	if err := c.w.validActor(id); err != nil {
+	if err := c.env.cfg.validActor(id); err != nil {
 		return nil, err
 	}
 	c.uses(id)
 	state := &messages.ActorState{}
 	q := &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: id.Kind, Key: id.Key}}}
-	if err := c.Ask(c.w.partitionOf(id), q, state); err != nil {
+	if err := c.Ask(c.env.cfg.partitionOf(id), q, state); err != nil {
 		return nil, err
 	}
 	return state, nil
@@ -80,7 +79,7 @@ func (c *Client) ReadActor(_ context.Context, id actors.ActorID) (*messages.Acto
 
 // DeleteActor deletes an actor with its state, buckets and timers.
 func (c *Client) DeleteActor(_ context.Context, id actors.ActorID) error {
-	if err := c.w.validActor(id); err != nil {
+	if err := c.env.cfg.validActor(id); err != nil {
 		return err
 	}
 	return c.Delete(id)
@@ -90,13 +89,13 @@ func (c *Client) DeleteActor(_ context.Context, id actors.ActorID) error {
 // send commands without IDs, and their errors have no Request. Call [Client.Typical] first.
 func (c *Client) Outcome(_ context.Context, r actors.Request) (*messages.OutcomeOf, error) {
 	id := actors.ActorID{Kind: r.Kind, Key: r.Key}
-	if err := c.w.validActor(id); err != nil {
+	if err := c.env.cfg.validActor(id); err != nil {
 		return nil, err
 	}
-	age := max(0, time.Unix(0, startOfTime+c.w.now).Sub(r.Made))
+	age := max(0, time.Unix(0, machine.StartOfTime+c.env.scheduler.Now()).Sub(r.Made))
 	q := &messages.Question{Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: r.Number(), AgeMs: uint64(age.Milliseconds())}}}
 	out := &messages.OutcomeOf{}
-	if err := c.Ask(c.w.partitionOf(id), q, out); err != nil {
+	if err := c.Ask(c.env.cfg.partitionOf(id), q, out); err != nil {
 		return nil, err
 	}
 	return out, nil
@@ -108,19 +107,8 @@ func errorOf(op *consistency.Op, call *messages.Call, reply *messages.Reply) err
 	if e, ok := errors.AsType[*actors.Error](err); ok && e.Code == actors.CodeOutcomeUnknown && id != nil {
 		e.Request = &actors.Request{
 			Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(),
-			Client: id.GetClient(), Sequence: id.GetSequence(), LowWater: id.GetLowWater(), Made: time.Unix(0, startOfTime+op.CallTime),
+			Client: id.GetClient(), Sequence: id.GetSequence(), LowWater: id.GetLowWater(), Made: time.Unix(0, machine.StartOfTime+op.CallTime),
 		}
 	}
 	return err
-}
-
-func (w *World) knows(kind string) error {
-	if w.behavior(kind) == nil {
-		return &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf("no behavior %q; add it to sim.Config.Behaviors", kind)}
-	}
-	return nil
-}
-
-func (w *World) validActor(id actors.ActorID) error {
-	return cmp.Or(w.knows(id.Kind), actors.ValidateKey(id.Key))
 }

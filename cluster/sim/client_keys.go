@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,15 +19,15 @@ type keyedRequest struct {
 // are one operation of the history. Unless the first one is answered, its outcome stays unknown,
 // because a later call may run it.
 func (c *Client) completeKeyed(m *actors.Method, inv actors.Invocation) (*consistency.Op, *messages.Call, *messages.Reply) {
-	w := c.w
-	op := &consistency.Op{Actor: inv.Actor, Method: m, Payload: inv.Payload, CallTime: w.now}
-	if request := (keyedRequest{inv.IdempotencyKey, op.Digest()}); !w.keyed[request] {
-		w.keyed[request] = true
-		op = w.history.Begin(c.index, inv.Actor, m, inv.Payload, w.now)
+	env := c.env
+	op := &consistency.Op{Actor: inv.Actor, Method: m, Payload: inv.Payload, CallTime: env.scheduler.Now()}
+	if request := (keyedRequest{inv.IdempotencyKey, op.Digest()}); !env.keyed[request] {
+		env.keyed[request] = true
+		op = env.history.Begin(c.index, inv.Actor, m, inv.Payload, env.scheduler.Now())
 	}
 	defer func(s style, asks bool) { c.style, c.asks, c.key = s, asks, nil }(c.style, c.asks)
 	// Asking for the outcome would fence the key.
-	c.style, c.asks, c.key = keyed, false, (&session{rng: stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
+	c.style, c.asks, c.key = keyed, false, (&session{rng: random.Stream(0, inv.Actor.String()+"\x00"+inv.IdempotencyKey)}).newID()
 	call, reply := c.complete(op)
 	if op.Outcome != consistency.Acked || op.Failed {
 		op.Outcome, op.Return, op.Requests, op.Failed = consistency.Unknown, math.MaxInt64, nil, false

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -10,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -37,7 +36,7 @@ func (c *Client) Ring(method string, request proto.Message) error {
 
 // ask sends a question until it is answered.
 func (c *Client) ask(call *messages.Call) *messages.Reply {
-	c.busySince = c.w.now
+	c.busySince = c.env.scheduler.Now()
 	reply := c.try(&consistency.Op{}, call, call.GetPartition())
 	c.busySince = -1
 	if reply.GetCode() == messages.Code_CODE_OK {
@@ -52,9 +51,9 @@ func (c *Client) Delete(id actors.ActorID) error {
 		return err
 	}
 	nothing := (&emptypb.Empty{}).ProtoReflect().Type()
-	op := c.w.history.Begin(c.index, id, &actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.w.now)
+	op := c.env.history.Begin(c.index, id, &actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.env.scheduler.Now())
 	op.Deletes = true
-	c.busySince = c.w.now
+	c.busySince = c.env.scheduler.Now()
 	call, reply := c.complete(op)
 	c.busySince = -1
 	return errorOf(op, call, reply)
@@ -74,7 +73,7 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 		return unknown
 	}
 	last := op.Requests[len(op.Requests)-1]
-	age := uint64(c.w.now-op.CallTime) / 1e6
+	age := uint64(c.env.scheduler.Now()-op.CallTime) / 1e6
 	// It continues the operation, which may finish after clients were asked to stop.
 	reply := c.try(&consistency.Op{Attempts: op.Attempts}, &messages.Call{
 		Partition: partition,
@@ -84,8 +83,8 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 	if reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(reply.GetPayload(), out) != nil {
 		return unknown
 	}
-	c.w.outcomes = append(c.w.outcomes, reportedOutcome{op: op, partition: partition, request: last, outcome: out})
-	c.w.probe("outcome: " + out.GetState().String())
+	c.env.audit.AddOutcome(answers.Outcome{Op: op, Partition: partition, Request: last, Outcome: out})
+	c.env.journal.Probe("outcome: " + out.GetState().String())
 	settled := &messages.Reply{
 		Code: messages.Code_CODE_OK, Payload: out.GetReply(), Rejection: out.GetRejection(), Partition: partition, Index: out.GetIndex(), Replayed: true,
 	}
@@ -105,51 +104,9 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 // case.
 func (c *Client) notKept(op *consistency.Op, partition uint64, id *messages.RequestID, reply *messages.Reply) *messages.Reply {
 	if id != nil {
-		c.w.outcomes = append(c.w.outcomes, reportedOutcome{op: op, partition: partition, request: id, outcome: &messages.OutcomeOf{
+		c.env.audit.AddOutcome(answers.Outcome{Op: op, Partition: partition, Request: id, Outcome: &messages.OutcomeOf{
 			State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, ReplyDropped: true,
 		}})
 	}
 	return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage(), Partition: partition, Index: reply.GetIndex()}
-}
-
-// reportedOutcome is the answer to a question about a command's outcome.
-type reportedOutcome struct {
-	op        *consistency.Op
-	partition uint64
-	request   *messages.RequestID
-	outcome   *messages.OutcomeOf
-}
-
-// checkOutcomes compares reported outcomes with the committed log.
-func (w *World) checkOutcomes() {
-	for _, o := range w.outcomes {
-		r := w.committed.Request(o.partition, o.request)
-		ran := r != nil && !r.Message.GetFenced()
-		var sound bool
-		switch o.outcome.GetState() {
-		case messages.OutcomeState_OUTCOME_STATE_FENCED:
-			sound = r != nil && !ran
-		case messages.OutcomeState_OUTCOME_STATE_REJECTED:
-			sound = ran && r.Message.GetRejection().GetCode() == o.outcome.GetRejection().GetCode()
-		case messages.OutcomeState_OUTCOME_STATE_COMMITTED:
-			sound = ran && r.Message.GetRejection() == nil && (o.outcome.GetReplyDropped() || bytes.Equal(r.Message.GetReply(), o.outcome.GetReply()))
-		default:
-			sound = true // the outcome is reported as unknown
-		}
-		if !sound {
-			w.violate("reported outcomes are correct", "%s, number %d: reported %v, committed %s", o.op, o.request.GetSequence(), o.outcome, describeTurn(r))
-		}
-	}
-}
-
-func describeTurn(r *committed.Turn) string {
-	if r == nil {
-		return "nothing"
-	}
-	return r.Place()
-}
-
-// partitionOf returns the partition of an actor.
-func (w *World) partitionOf(id actors.ActorID) uint64 {
-	return ring.Partition(id.Kind, id.Key, uint32(w.cfg.Partitions))
 }

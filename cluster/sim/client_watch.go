@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,7 +21,7 @@ const watchPause = 100 * time.Millisecond
 // in checks, the iteration ends after the newest event.
 func (c *Client) WatchEvents(ctx context.Context, kind, key string, from actors.Position) iter.Seq2[actors.Event, error] {
 	return func(yield func(actors.Event, error) bool) {
-		follows := !c.checks && c.p != c.w.director
+		follows := !c.checks && c.p != c.env.director
 		s, err := c.openStream(kind, key, from)
 		for err == nil {
 			var events []actors.Event
@@ -50,12 +51,12 @@ func (c *Client) WatchEvents(ctx context.Context, kind, key string, from actors.
 type eventStream []*Watcher
 
 func (c *Client) openStream(kind, key string, from actors.Position) (s eventStream, err error) {
-	if err := c.w.validActor(actors.ActorID{Kind: kind, Key: cmp.Or(key, "any")}); err != nil {
+	if err := c.env.cfg.validActor(actors.ActorID{Kind: kind, Key: cmp.Or(key, "any")}); err != nil {
 		return nil, err
 	}
-	for p := uint64(1); p <= uint64(c.w.cfg.Partitions); p++ {
-		if key == "" || p == c.w.partitionOf(actors.ActorID{Kind: kind, Key: key}) {
-			s = append(s, &Watcher{w: c.w, partition: p, kind: kind, key: key, after: &messages.EventPosition{}})
+	for p := uint64(1); p <= uint64(c.env.cfg.Partitions); p++ {
+		if key == "" || p == c.env.cfg.partitionOf(actors.ActorID{Kind: kind, Key: key}) {
+			s = append(s, &Watcher{env: c.env, partition: p, kind: kind, key: key, after: &messages.EventPosition{}})
 		}
 	}
 	invalid := &actors.Error{Code: actors.CodeInvalid, Message: fmt.Sprintf("%q is not a position of this stream", from)}
@@ -64,7 +65,7 @@ func (c *Client) openStream(kind, key string, from actors.Position) (s eventStre
 		switch {
 		case from == actors.FromStart || from == "":
 		case from == actors.FromNow:
-			if events := c.w.committed.Events(wa.partition); len(events) > 0 {
+			if events := c.env.committed.Events(wa.partition); len(events) > 0 {
 				wa.after = events[len(events)-1].Position
 			}
 		case len(parts) != len(s):
@@ -83,7 +84,7 @@ func (s eventStream) poll(c *Client) (events []actors.Event, more bool, err erro
 	for _, wa := range s {
 		list, before := &messages.EventList{}, wa.after
 		q := &messages.WatchEvents{Kind: wa.kind, Key: wa.key, After: before}
-		committed := c.w.committed.Events(wa.partition)
+		known := c.env.committed.Events(wa.partition)
 		if err := c.Ask(wa.partition, &messages.Question{Question: &messages.Question_Watch{Watch: q}}, list); err != nil {
 			return events, false, err
 		}
@@ -99,7 +100,7 @@ func (s eventStream) poll(c *Client) (events []actors.Event, more bool, err erro
 		}
 		wa.after = before
 		wa.check(list)
-		more = more || len(committed) > 0 && comparePositions(wa.after, committed[len(committed)-1].Position) < 0
+		more = more || len(known) > 0 && committed.ComparePositions(wa.after, known[len(known)-1].Position) < 0
 	}
 	return events, more, nil
 }

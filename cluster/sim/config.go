@@ -7,9 +7,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/replica"
-	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
 
@@ -146,7 +147,7 @@ func (c Config) withDefaults() Config {
 	set(&c.OpsMax, 400)
 	set(&c.Deadline, 30*time.Second)
 	if c.Faults.Swarm && c.Limits == (replica.Limits{}) && c.CoordinatorLimits == (coordinator.Limits{}) {
-		c.Limits, c.CoordinatorLimits = drawLimits(stream(c.Seed, "limits"))
+		c.Limits, c.CoordinatorLimits = random.Limits(random.Stream(c.Seed, "limits"))
 	}
 	set(&c.OwnerLimits.JoinStable, time.Second)
 	set(&c.OwnerLimits.JoinStableMax, 5*time.Second)
@@ -158,7 +159,10 @@ func (c Config) withDefaults() Config {
 		c.Workload = Explore
 	}
 	if c.Engine == nil {
-		c.Engine = func(int) (Engine, error) { return model{memstore.NewRows()}, nil }
+		c.Engine = func(node int) (Engine, error) {
+			e, err := disk.InMemory(node)
+			return ownEngine{e}, err
+		}
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

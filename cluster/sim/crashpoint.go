@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/faults"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,18 +48,29 @@ type CrashPoint struct {
 }
 
 // AddCrashPoint crashes a node at a future step of a move.
-func (w *World) AddCrashPoint(a *CrashPoint) { w.crashPoints = append(w.crashPoints, a) }
+func (w *World) AddCrashPoint(a *CrashPoint) {
+	w.crashPoints.waiting = append(w.crashPoints.waiting, a)
+}
 
 // Fired reports whether the crash happened.
 func (p *CrashPoint) Fired() bool { return p.fired }
 
 // Steps returns the steps of moves that have occurred so far, sorted.
-func (w *World) Steps() []string { return slices.Sorted(maps.Keys(w.steps)) }
+func (w *World) Steps() []string { return slices.Sorted(maps.Keys(w.crashPoints.steps)) }
+
+// crashPoints fires crash points at the steps of moves.
+type crashPoints struct {
+	fleet   *machine.Fleet
+	faults  *faults.Injector
+	waiting []*CrashPoint
+	// steps are those that have occurred.
+	steps map[string]bool
+}
 
 // step records a step of a move on h. The partition is known for some steps only.
-func (w *World) step(name string, h *host, partition uint64, known bool) {
-	w.steps[name]++
-	for _, a := range w.crashPoints {
+func (p *crashPoints) step(name string, h *machine.Host, partition uint64, known bool) {
+	p.steps[name] = true
+	for _, a := range p.waiting {
 		if a.fired || a.Step != "" && a.Step != name {
 			continue
 		}
@@ -65,44 +78,44 @@ func (w *World) step(name string, h *host, partition uint64, known bool) {
 			a.Nth--
 			continue
 		}
-		victim := w.victim(a.Role, h, partition, known)
-		if victim == nil || !victim.running() {
+		victim := p.victim(a.Role, h, partition, known)
+		if victim == nil || !victim.Running() {
 			continue
 		}
 		a.fired = true
-		w.crashLater(a, name, victim)
+		p.crashLater(a, name, victim)
 	}
-	w.crashPoints = slices.DeleteFunc(w.crashPoints, func(a *CrashPoint) bool { return a.fired })
+	p.waiting = slices.DeleteFunc(p.waiting, func(a *CrashPoint) bool { return a.fired })
 }
 
 // crashLater crashes the victim as a separate event and restarts it later.
-func (w *World) crashLater(a *CrashPoint, step string, victim *host) {
-	life := victim.boot
-	w.after(a.After, func() {
-		if victim.boot != life || w.faults.over {
+func (p *crashPoints) crashLater(a *CrashPoint, step string, victim *machine.Host) {
+	life := victim.Boot
+	p.fleet.Scheduler.After(a.After, func() {
+		if victim.Boot != life || p.faults.Over() {
 			return
 		}
-		victim.silent = a.Silent
+		victim.Silent = a.Silent
 		what := "process"
 		if a.Silent {
 			what = "machine"
 		}
-		w.faults.record(FaultMoveCrash, fmt.Sprintf("node %d, %s, %s, %v after %s", victim.index, what, a.Role, a.After, step))
-		w.probe(fmt.Sprintf("move crash: %s at %s", a.Role, step))
-		victim.crash("crash point at " + step)
-		w.faults.restartLater(victim)
+		p.fleet.Journal.Injected("", FaultMoveCrash, fmt.Sprintf("node %d, %s, %s, %v after %s", victim.Index, what, a.Role, a.After, step))
+		p.fleet.Journal.Probe(fmt.Sprintf("move crash: %s at %s", a.Role, step))
+		victim.Crash("crash point at " + step)
+		victim.RestartLater(p.fleet.Random.Faults)
 	})
 }
 
 // victim returns the running node that has a role in a move; nil if there is none.
-func (w *World) victim(role Role, h *host, partition uint64, known bool) *host {
+func (p *crashPoints) victim(role Role, h *machine.Host, partition uint64, known bool) *machine.Host {
 	switch role {
 	case RoleSelf:
 		return h
 	case RoleOwner:
-		return w.masterOf(0)
+		return p.fleet.MasterOf(0)
 	}
-	table := w.ring.table
+	table := p.fleet.Ring.Table()
 	if table == nil {
 		return nil
 	}
@@ -114,7 +127,7 @@ func (w *World) victim(role Role, h *host, partition uint64, known bool) *host {
 		partition = uint64(i)
 	}
 	if role == RoleMaster {
-		return w.masterOf(partition)
+		return p.fleet.MasterOf(partition)
 	}
 	if partition >= uint64(len(table.GetAssignments())) {
 		return nil
@@ -126,28 +139,10 @@ func (w *World) victim(role Role, h *host, partition uint64, known bool) *host {
 	}
 	for _, r := range from {
 		if !slices.ContainsFunc(to, func(o *messages.ReplicaAddress) bool { return o.GetReplicaId() == r.GetReplicaId() }) {
-			if v := w.byID(r.GetNodeId()); v != nil && v.running() {
+			if v := p.fleet.ByID(r.GetNodeId()); v != nil && v.Running() {
 				return v
 			}
 		}
 	}
 	return nil
-}
-
-// masterOf returns the master of a partition; of two claimed masters, the one with the
-// newest term.
-func (w *World) masterOf(partition uint64) *host {
-	for _, m := range slices.Backward(w.masterships) {
-		if h := w.hosts[m.Node]; m.Partition == partition && h.running() && h.masters[partition] {
-			return h
-		}
-	}
-	return nil
-}
-
-// routineEvents are the replica events that are not steps of a move.
-var routineEvents = map[string]bool{
-	"request": true, "turn": true, "propose": true, "append": true, "durable": true, "commit": true, "reply": true,
-	"became master": true, "became slave": true, "handler panicked": true, "handler overstayed": true, "rows written": true,
-	"send delivered": true, "request fenced": true,
 }

@@ -3,30 +3,9 @@ package sim
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 )
-
-// culprit is what the first violation of a run is about.
-type culprit struct {
-	// at is when the mistake happened, which may be long before a check finds it.
-	at time.Duration
-	// actors are those that the failed check looked at; none: unknown.
-	actors []actors.ActorID
-	// text is the violation without its guarantee.
-	text string
-	// client ran the user's check that failed, from since on; it may be nil.
-	client *Client
-	since  int64
-}
-
-// blame names the subject of the next violation, if that is the first.
-func (w *World) blame(c culprit) {
-	if w.culprit == nil {
-		w.culprit = &c
-	}
-}
 
 // uses records that the client's check looks at an actor.
 func (c *Client) uses(id actors.ActorID) {
@@ -46,7 +25,7 @@ func (r *Result) suspects() []actors.ActorID {
 		all = append(all, ops[0].Actor)
 	}
 	named := func(among []actors.ActorID, name func(actors.ActorID) string) []actors.ActorID {
-		at := func(id actors.ActorID) int { return nameIn(r.culprit.text, name(id)) }
+		at := func(id actors.ActorID) int { return nameIn(r.culprit.Text, name(id)) }
 		list := slices.DeleteFunc(slices.Clone(among), func(id actors.ActorID) bool { return at(id) < 0 })
 		slices.SortStableFunc(list, func(a, b actors.ActorID) int { return at(a) - at(b) })
 		return list
@@ -54,8 +33,8 @@ func (r *Result) suspects() []actors.ActorID {
 	if list := named(all, actors.ActorID.String); len(list) > 0 {
 		return list
 	}
-	seen := r.culprit.actors
-	if len(seen) == 0 && (r.culprit.client != nil || r.violated[0] == testGuarantee) {
+	seen := r.culprit.Actors
+	if len(seen) == 0 && (r.culprit.Check != nil || r.violated[0] == testGuarantee) {
 		seen = all
 	}
 	if list := named(seen, func(id actors.ActorID) string { return id.Key }); len(list) > 0 {
@@ -78,7 +57,7 @@ func (r *Result) involved() []actors.ActorID {
 		}
 	}
 	for _, t := range r.log.Ordered() {
-		if o := t.Origin; o != nil && t.At <= int64(r.culprit.at) && (slices.Contains(suspects, t.Actor) || slices.Contains(suspects, o.Actor)) {
+		if o := t.Origin; o != nil && t.At <= int64(r.culprit.At) && (slices.Contains(suspects, t.Actor) || slices.Contains(suspects, o.Actor)) {
 			add(o.Actor)
 			add(t.Actor)
 		}

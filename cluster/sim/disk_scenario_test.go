@@ -29,28 +29,28 @@ func TestDisksFillUp(t *testing.T) {
 					t.Errorf("seed %d, %s: %v, %v; want %d", seed, when, got, err, want)
 				}
 			}
-			w.hosts[0].disk.reserveOnly = true
+			w.fleet.Hosts[0].Disk.ReserveOnly = true
 			w.Sleep(5 * time.Second)
 			add("one disk at its reserve", messages.Code_CODE_OK)
 			if masters := w.Masters(0); len(masters) > 0 {
 				t.Errorf("seed %d: the full node is still the master of %v", seed, masters)
 			}
 
-			w.hosts[1].disk.reserveOnly = true
+			w.fleet.Hosts[1].Disk.ReserveOnly = true
 			w.Sleep(2 * time.Second)
 			add("two disks at their reserves", messages.Code_CODE_UNAVAILABLE) // the client retries the refusal until its time limit
 			count("two disks at their reserves", 1)
 
-			for _, h := range w.hosts {
-				h.disk.full = true
+			for _, h := range w.fleet.Hosts {
+				h.Disk.Full = true
 			}
 			if err := actors.Delete(c.Context(), c, id.Kind, "other"); err == nil {
 				t.Errorf("seed %d: a deletion was acknowledged without any space", seed)
 			}
-			for _, h := range w.hosts {
-				h.crash("killed with a full disk")
-				h.disk.full, h.disk.reserveOnly = false, false
-				h.start()
+			for _, h := range w.fleet.Hosts {
+				h.Crash("killed with a full disk")
+				h.Disk.Full, h.Disk.ReserveOnly = false, false
+				h.Start()
 			}
 			w.Sleep(5 * time.Second)
 			add("with space again", messages.Code_CODE_OK)
@@ -61,13 +61,13 @@ func TestDisksFillUp(t *testing.T) {
 
 // fillDisks brings one disk after the other to its reserve, and then frees them.
 func fillDisks(w *World) {
-	hosts := slices.Clone(w.hosts)
+	hosts := slices.Clone(w.fleet.Hosts)
 	for _, h := range hosts {
-		h.disk.reserveOnly = true
+		h.Disk.ReserveOnly = true
 		w.Sleep(time.Second)
 	}
 	for _, h := range hosts {
-		h.disk.reserveOnly = false
+		h.Disk.ReserveOnly = false
 	}
 }
 

@@ -1,28 +1,31 @@
 package sim
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 )
 
 // idle is a program that does nothing.
-type idle struct{ program }
+type idle struct{ machine.Program }
 
 func (idle) Tick()                  {}
 func (idle) PeerEvent(string, bool) {}
 
-func launchIdle(*host, *life) (program, error) { return idle{}, nil }
+func launchIdle(*World, *machine.Host, *machine.Life) (machine.Program, error) { return idle{}, nil }
 
 // contents returns all rows of a disk.
-func contents(t *testing.T, d *disk) map[string]string {
+func contents(t *testing.T, d *disk.Disk) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
-	err := d.engine.Scan([]byte("k"), []byte("l"), func(key, value []byte) error {
+	err := d.Engine().Scan([]byte("k"), []byte("l"), func(key, value []byte) error {
 		rows[string(key)] = string(value)
 		return nil
 	})
@@ -43,24 +46,24 @@ func TestDiskKeepsAPrefix(t *testing.T) {
 func testPrefix(t *testing.T, cfg Config) {
 	t.Helper()
 	w := newWorld(cfg.withDefaults(), launchIdle)
-	h := w.hosts[0]
-	h.start()
-	r := stream(cfg.Seed, "test")
-	before := contents(t, h.disk)
+	h := w.fleet.Hosts[0]
+	h.Start()
+	r := random.Stream(cfg.Seed, "test")
+	before := contents(t, h.Disk)
 	for range 3 {
 		before = diskLife(t, w, h, r.IntN(60), before)
-		h.start()
+		h.Start()
 	}
-	if err := h.disk.close(); err != nil {
+	if err := h.Disk.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
 // diskLife makes n writes, crashes, and returns what the disk then holds.
-func diskLife(t *testing.T, w *World, h *host, n int, before map[string]string) map[string]string {
+func diskLife(t *testing.T, w *World, h *machine.Host, n int, before map[string]string) map[string]string {
 	t.Helper()
-	r := stream(w.cfg.Seed+uint64(n), "life")
-	s := h.life.store
+	r := random.Stream(w.cfg.Seed+uint64(n), "life")
+	s := h.Life.Store
 	states := []map[string]string{before}
 	acknowledged := 0
 	for i := range n {
@@ -73,22 +76,19 @@ func diskLife(t *testing.T, w *World, h *host, n int, before map[string]string) 
 			if write.Sync {
 				acknowledged = i + 1
 			}
-			got := contents(t, h.disk)
+			got := contents(t, h.Disk)
 			if !slices.ContainsFunc(states[i+1:], func(s map[string]string) bool { return maps.Equal(s, got) }) {
 				t.Errorf("seed %d: after write %d the rows match neither it nor a later write", w.cfg.Seed, i)
 			}
 		}
 		states = append(states, after)
 		s.Submit(write)
-		stop := w.now + r.Int64N(2_000_000)
-		for w.eventQueue.len() > 0 && w.eventQueue.heap[0].at < stop {
-			e := w.eventQueue.pop()
-			w.now = e.at
-			w.deliver(&e)
-		}
+		passed := false
+		w.scheduler.After(time.Duration(r.Int64N(2_000_000)), func() { passed = true })
+		w.scheduler.Run(func() bool { return passed }, time.Hour)
 	}
-	h.crash("test")
-	got := contents(t, h.disk)
+	h.Crash("test")
+	got := contents(t, h.Disk)
 	for _, state := range states[acknowledged:] {
 		if maps.Equal(got, state) {
 			return got
@@ -99,12 +99,12 @@ func diskLife(t *testing.T, w *World, h *host, n int, before map[string]string) 
 }
 
 // randomWrite returns a write of up to three steps, and the rows after it.
-func randomWrite(random, i int, before map[string]string) (*rows.Write, map[string]string) {
+func randomWrite(bits, i int, before map[string]string) (*rows.Write, map[string]string) {
 	after := maps.Clone(before)
 	w := &rows.Write{}
-	for step := range 1 + random%3 {
-		key := fmt.Sprintf("k%d", (random>>3+step*5)%8)
-		switch (random >> (8 + step)) % 4 {
+	for step := range 1 + bits%3 {
+		key := fmt.Sprintf("k%d", (bits>>3+step*5)%8)
+		switch (bits >> (8 + step)) % 4 {
 		case 0:
 			w.Ops = append(w.Ops, rows.Op{Kind: rows.Delete, Key: []byte(key)})
 			delete(after, key)
@@ -118,44 +118,4 @@ func randomWrite(random, i int, before map[string]string) (*rows.Write, map[stri
 		}
 	}
 	return w, after
-}
-
-func TestDiskOfAnEarlierLifeIsFrozen(t *testing.T) {
-	w := newWorld(Config{Nodes: 1}.withDefaults(), launchIdle)
-	h := w.hosts[0]
-	h.start()
-	old := h.life.store
-	h.crash("test")
-	h.start()
-	old.Submit(&rows.Write{Ops: []rows.Op{{Kind: rows.Put, Key: []byte("k"), Value: []byte("v")}}, Sync: true})
-	w.run(func() bool { return w.now > 1e9 }, 1e10)
-	if rows := contents(t, h.disk); len(rows) > 0 {
-		t.Errorf("a crashed node wrote %v", rows)
-	}
-}
-
-func TestBrokenDiskTellsEveryone(t *testing.T) {
-	w := newWorld(Config{Nodes: 1}.withDefaults(), launchIdle)
-	h := w.hosts[0]
-	h.start()
-	s := h.life.store
-	h.disk.broken = true
-	failures := 0
-	for range 3 {
-		s.Submit(&rows.Write{Sync: true, Done: func(err error) {
-			if errors.Is(err, errDiskBroken) {
-				failures++
-			}
-		}})
-	}
-	w.run(func() bool { return failures == 3 }, 1e10)
-	if failures != 3 {
-		t.Errorf("%d of 3 writes failed", failures)
-	}
-	// What is submitted after a failure must not be there, or the disk has a hole.
-	s.Submit(&rows.Write{Ops: []rows.Op{{Kind: rows.Put, Key: []byte("k"), Value: []byte("v")}}})
-	h.crash("test")
-	if rows := contents(t, h.disk); len(rows) > 0 {
-		t.Errorf("after a failure the disk took %v", rows)
-	}
 }

@@ -16,28 +16,28 @@ import (
 //
 // In a run with this workload, overflows and runtime errors in handlers are violations.
 func Explore(c *Client) {
-	w := c.w
+	env := c.env
 	c.generated = true
-	w.startExplorer()
-	if w.cfg.script != nil {
+	env.startExplorer()
+	if env.cfg.script != nil {
 		c.play()
 		return
 	}
 	for c.Running() {
-		for _, t := range w.committed.Ordered()[w.explored:] {
-			w.explorer.Committed(t.Actor, t.Message)
-			w.explored++
+		for _, t := range env.committed.Ordered()[env.explored:] {
+			env.explorer.Committed(t.Actor, t.Message)
+			env.explored++
 		}
-		r, ok := w.explorer.Next(time.Unix(0, w.epoch+w.now))
+		r, ok := env.explorer.Next(time.Unix(0, env.fleet.Clocks.True()))
 		if !ok {
 			return
 		}
 		if reply, err := c.perform(script.Step{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload}); err == nil {
-			w.explorer.Replied(r, reply)
+			env.explorer.Replied(r, reply)
 		}
-		if w.rng.requests.IntN(jumpOneIn) == 0 && c.Running() {
-			if waits := w.timerWaits(true); len(waits) > 0 {
-				_, _ = c.perform(script.Step{Jump: waits[w.rng.requests.IntN(len(waits))]})
+		if env.fleet.Random.Requests.IntN(jumpOneIn) == 0 && c.Running() {
+			if waits := env.timerWaits(true); len(waits) > 0 {
+				_, _ = c.perform(script.Step{Jump: waits[env.fleet.Random.Requests.IntN(len(waits))]})
 			}
 		}
 		c.Think()
@@ -47,21 +47,26 @@ func Explore(c *Client) {
 // jumpOneIn is the mean number of requests between two jumps of the clocks.
 const jumpOneIn = 400
 
-func (w *World) startExplorer() {
-	if w.explorer == nil {
-		w.explorer = explore.New(explore.Config{
-			Behaviors: w.cfg.Behaviors, Rand: w.rng.requests, Actors: w.cfg.Actors, RequestsMax: w.cfg.OpsMax,
-			Keys: w.restoredKeys, Hints: w.cfg.hints, Coverage: w.committed.Coverage,
+// timerWaits returns the times by which the clocks can advance to make a timer due, sorted.
+func (env *clientEnv) timerWaits(periodic bool) []time.Duration {
+	return env.committed.Waits(env.fleet.Clocks.Latest(), min(jumpMax, advanceMax-env.fleet.Clocks.Advanced()), periodic)
+}
+
+func (env *clientEnv) startExplorer() {
+	if env.explorer == nil {
+		env.explorer = explore.New(explore.Config{
+			Behaviors: env.cfg.Behaviors, Rand: env.fleet.Random.Requests, Actors: env.cfg.Actors, RequestsMax: env.cfg.OpsMax,
+			Keys: env.restoredKeys, Hints: env.cfg.hints, Coverage: env.committed.Coverage,
 		})
 	}
 }
 
 // perform records a generated step and carries it out.
 func (c *Client) perform(s script.Step) ([]byte, error) {
-	s.At, s.Client = c.w.Now(), c.index
-	c.w.script = append(c.w.script, s)
+	s.At, s.Client = c.env.scheduler.Elapsed(), c.index
+	c.env.script = append(c.env.script, s)
 	if s.Jump > 0 {
-		c.w.advanceClocks(s.Jump)
+		c.env.fleet.Clocks.Advance(s.Jump)
 		return nil, nil
 	}
 	return c.Invoke(c.Context(), actors.Invocation{Actor: s.Actor(), Method: s.Method, Payload: s.Payload})
@@ -69,9 +74,9 @@ func (c *Client) perform(s script.Step) ([]byte, error) {
 
 // play repeats the client's part of a script.
 func (c *Client) play() {
-	for _, s := range c.w.cfg.script {
+	for _, s := range c.env.cfg.script {
 		if s.Client == c.index {
-			if c.Sleep(s.At - c.w.Now()); c.Running() {
+			if c.Sleep(s.At - c.env.scheduler.Elapsed()); c.Running() {
 				_, _ = c.perform(s) // the history has the outcome
 			}
 		}
@@ -81,22 +86,22 @@ func (c *Client) play() {
 // admit records a request of a client with its own code. If the run follows a script, it delays
 // the request until its time, or refuses it if the script omits it.
 func (c *Client) admit(actor actors.ActorID, method string) error {
-	w := c.w
+	env := c.env
 	c.uses(actor)
-	if c.generated || c.checks || c.p == w.director || !c.Running() {
+	if c.generated || c.checks || c.p == env.director || !c.Running() {
 		return nil
 	}
 	c.requests++
-	if w.cfg.script != nil {
-		i := slices.IndexFunc(w.cfg.script, func(s script.Step) bool { return s.Client == c.index && s.Number >= c.requests })
+	if env.cfg.script != nil {
+		i := slices.IndexFunc(env.cfg.script, func(s script.Step) bool { return s.Client == c.index && s.Number >= c.requests })
 		if i < 0 {
 			c.Sleep(time.Second) // the client may loop without a pause
 		}
-		if i < 0 || w.cfg.script[i].Number != c.requests {
+		if i < 0 || env.cfg.script[i].Number != c.requests {
 			return &actors.Error{Code: actors.CodeUnavailable, Message: "the shrunk run omits this request"}
 		}
-		c.Sleep(w.cfg.script[i].At - w.Now())
+		c.Sleep(env.cfg.script[i].At - env.scheduler.Elapsed())
 	}
-	w.script = append(w.script, script.Step{At: w.Now(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method})
+	env.script = append(env.script, script.Step{At: env.scheduler.Elapsed(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method})
 	return nil
 }

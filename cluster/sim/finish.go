@@ -25,100 +25,111 @@ const (
 	catchUpRounds = 8
 )
 
+// finalChecks runs the second phase, and checks the histories after it.
+type finalChecks struct {
+	*core
+	clients *clientPool
+	settler *settler
+	// atEnd are the test's own checks, and watchers those that must get all events.
+	atEnd    []func(c *Client)
+	watchers []*Watcher
+}
+
 // conclude ends all faults and checks that the cluster makes progress, answers for every
 // actor, and ends with equal replicas.
-func (w *World) conclude() {
-	w.faults.stop()
-	w.operate(graceTime)
-	before := make([]int, len(w.clients))
-	for i, c := range w.clients {
+func (f *finalChecks) conclude() {
+	f.faults.Stop()
+	f.settler.operate(graceTime)
+	before := make([]int, len(f.clients.all))
+	for i, c := range f.clients.all {
 		before[i] = c.acked
 	}
-	w.operate(progressTime)
-	for i, c := range w.clients[:len(before)] {
+	f.settler.operate(progressTime)
+	for i, c := range f.clients.all[:len(before)] {
 		if c.busySince >= 0 && c.acked == before[i] {
-			w.violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v", i, progressTime, time.Duration(c.busySince), c.request, c.heard)
+			f.journal.Violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v",
+				i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
 	}
-	w.awaitPlacement()
-	w.checkService() // while clients work: a last write to every group would hide differences between replicas
-	w.draining = true
-	w.finishClients()
-	w.settleClocks()
-	if w.explorer != nil {
-		w.expireTimers()
+	f.settler.awaitPlacement()
+	f.checkService() // while clients work: a last write to every group would hide differences between replicas
+	f.clients.env.draining = true
+	f.finishClients()
+	f.fleet.SettleClocks()
+	if f.clients.env.explorer != nil {
+		f.settler.expireTimers()
 	} else {
-		w.Settle()
+		f.settler.settle()
 	}
-	w.finalQuestions()
-	for _, f := range w.atEnd {
-		f(w.newClient(w.director))
+	f.finalQuestions()
+	for _, check := range f.atEnd {
+		check(f.clients.add(f.director))
 	}
-	w.finishWatchers()
-	w.checkDirectory()
-	w.freezeClocks()
-	if w.explorer != nil {
-		w.awaitPending(catchUpTime) // timers may have started tasks until now
+	f.finishWatchers()
+	f.checkDirectory()
+	f.fleet.FreezeClocks()
+	if f.clients.env.explorer != nil {
+		f.settler.awaitPending(catchUpTime) // timers may have started tasks until now
 	}
-	w.awaitCatchUp()
-	w.compareReplicas()
-	w.compareConfigurations()
+	f.awaitCatchUp()
+	f.fleet.Ring.CompareReplicas(f.committed)
+	f.fleet.Ring.CompareConfigurations()
 }
 
 // awaitCatchUp waits until no snapshot has been installed for catchUpTime. A node receives few at a
 // time, so a replica may wait for those of other groups.
-func (w *World) awaitCatchUp() {
+func (f *finalChecks) awaitCatchUp() {
 	const installed = "replica: " + replica.EventSnapshot
 	for range catchUpRounds {
-		before := w.probes[installed]
-		if w.Sleep(catchUpTime); w.probes[installed] == before {
+		before := f.journal.Probes[installed]
+		if f.director.Sleep(catchUpTime); f.journal.Probes[installed] == before {
 			return
 		}
 	}
 }
 
 // finishClients waits until every client has ended its operation.
-func (w *World) finishClients() {
-	until := w.now + int64(w.cfg.Deadline+5*time.Second)
-	for w.now < until {
+func (f *finalChecks) finishClients() {
+	until := f.scheduler.Now() + int64(f.cfg.Deadline+5*time.Second)
+	for f.scheduler.Now() < until {
 		busy := false
-		for _, c := range w.clients {
+		for _, c := range f.clients.all {
 			busy = busy || c.busySince >= 0
 		}
 		if !busy {
 			return
 		}
-		w.operate(100 * time.Millisecond)
+		f.settler.operate(100 * time.Millisecond)
 	}
-	w.violate("every operation ends", "clients still wait %v after the end of work", w.cfg.Deadline+5*time.Second)
+	f.journal.Violate("every operation ends", "clients still wait %v after the end of work", f.cfg.Deadline+5*time.Second)
 }
 
 // finalQuestions runs all queries of every actor of the history: acknowledged changes must
 // be there.
-func (w *World) finalQuestions() {
-	c := w.newClient(w.director)
-	c.patience, c.checks = w.cfg.Deadline, true
+func (f *finalChecks) finalQuestions() {
+	c := f.clients.add(f.director)
+	c.patience, c.checks = f.cfg.Deadline, true
 	asked := map[actors.ActorID]bool{}
-	for _, op := range slices.Concat(w.history.Ops(), w.history.Internal()) {
+	for _, op := range slices.Concat(f.history.Ops(), f.history.Internal()) {
 		if asked[op.Actor] {
 			continue
 		}
 		asked[op.Actor] = true
-		for _, m := range w.behavior(op.Actor.Kind).Methods() {
+		for _, m := range f.cfg.behavior(op.Actor.Kind).Methods() {
 			if m.Query && !m.Internal {
-				w.finalQuestion(c, op.Actor, m)
+				f.finalQuestion(c, op.Actor, m)
 			}
 		}
 	}
 }
 
-func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method) {
-	failures := func() int { return w.committed.Coverage.Method(m.String()).Failed }
+func (f *finalChecks) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method) {
+	failures := func() int { return f.committed.Coverage.Method(m.String()).Failed }
 	for try := 1; ; try++ {
-		began, failed := w.now, failures()
+		began, failed := f.scheduler.Now(), failures()
 		_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Query: true})
-		if took := time.Duration(w.now - began); took > answerTime {
-			w.violate(guaranteeAnswers, "%s of %s took %v: %v", m.Name, actor, took, err)
+		if took := time.Duration(f.scheduler.Now() - began); took > answerTime {
+			f.journal.Violate(guaranteeAnswers, "%s of %s took %v: %v", m.Name, actor, took, err)
 			return
 		}
 		if err == nil || actors.RejectionOf(err) != nil {
@@ -128,10 +139,10 @@ func (w *World) finalQuestion(c *Client, actor actors.ActorID, m *actors.Method)
 			return // the handler ran, and fails for the empty request
 		}
 		if actors.CodeOf(err) != messages.Code_CODE_FAILED || try == 10 {
-			w.violate(guaranteeAnswers, "%s of %s: %v", m.Name, actor, err)
+			f.journal.Violate(guaranteeAnswers, "%s of %s: %v", m.Name, actor, err)
 			return
 		}
-		w.Sleep(5 * time.Second) // an actor that panicked often backs off for a while
+		f.director.Sleep(5 * time.Second) // an actor that panicked often backs off for a while
 	}
 }
 
@@ -147,4 +158,19 @@ func describeOps(ops []*consistency.Op) []string {
 			op.Call, op.Return, time.Duration(op.CallTime).Seconds(), returned, op.Attempts, op.Partition, op.Term, op.Index, op))
 	}
 	return lines
+}
+
+// checkHistories replays the committed turns, and checks the clients' answers against them.
+func (f *finalChecks) checkHistories() {
+	if f.fleet.Points.Passed["replica.deliver"] > f.committed.Sends() {
+		f.journal.Probe(probeRedelivered)
+	}
+	paths := f.committed.Replay()
+	if f.clients.env.explorer != nil && !f.cfg.AllowOverflow {
+		f.committed.CheckOverflows(paths)
+	}
+	for _, kind := range f.cfg.Unjudged {
+		f.committed.Coverage.Unchecked[kind] = "Config.Unjudged names the kind"
+	}
+	f.clients.env.audit.Check(paths)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -17,7 +18,7 @@ func TestFinalStateIsStable(t *testing.T) {
 		for range 5 {
 			w.Go(func(c *Client) {
 				for c.Running() {
-					c.Sleep(between(c.Rand(), 0, 3*time.Second))
+					c.Sleep(random.Between(c.Rand(), 0, 3*time.Second))
 					_, _ = counter.Add.Call(c.Context(), c, "a", &counterpb.AddRequest{Delta: 1})
 				}
 			})

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -93,20 +92,18 @@ func stageMissedSplit(logged bool) func(seed uint64) (Config, func(w *World)) {
 	return func(seed uint64) (Config, func(w *World)) {
 		return stageSplit(seed, func(w *World) {
 			awaitSplit(w, true)
-			slave := w.hosts[(w.MasterOf(0)+1)%3]
+			slave := w.fleet.Hosts[(w.MasterOf(0)+1)%3]
 			for other := range 3 {
-				w.Cut(slave.index, other) // or its master would tell it of the commit when it returns
+				w.Cut(slave.Index, other) // or its master would tell it of the commit when it returns
 			}
-			has := func(s loggedSplit) bool {
-				return !slave.masters[s.group] && s.replica == w.ring.held[groupOnDisk{slave.store, s.group}]
-			}
-			for logged && !slices.ContainsFunc(slices.Collect(maps.Keys(w.ring.logged)), has) {
+			follows := func(group uint64) bool { return !slave.Masters[group] }
+			for logged && !slices.ContainsFunc(w.fleet.Ring.LoggedSplits(slave.Store), follows) {
 				w.Sleep(10 * time.Microsecond)
 			}
-			w.Crash(slave.index)
+			w.Crash(slave.Index)
 			w.Heal()
 			w.Sleep(4 * time.Second)
-			w.Start(slave.index)
+			w.Start(slave.Index)
 		})
 	}
 }

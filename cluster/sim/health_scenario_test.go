@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -58,8 +60,8 @@ func TestAcceptedCopyOfDisk(t *testing.T) {
 		w.RestoreDisk(1, old)
 		w.Heal()
 		w.Start(1)
-		w.sleepUntil(probeCopyAccepted)
-		for before := w.probes[probeCanLose]; w.probes[probeCanLose] == before && w.Now() < stageTime; {
+		w.sleepUntil(machine.ProbeCopyAccepted)
+		for before := w.journal.Probes[ringaudit.ProbeCanLose]; w.journal.Probes[ringaudit.ProbeCanLose] == before && w.Now() < stageTime; {
 			w.Sleep(time.Second)
 		}
 		if w.Now() >= stageTime {
@@ -79,10 +81,10 @@ func TestCopyOfIdleDisk(t *testing.T) {
 		w.Crash(1)
 		w.RestoreDisk(1, w.CopyDisk(1))
 		w.Start(1)
-		w.Sleep(verdictAge) // until then, no verdict is compared
-		before := w.probes[probeCanLose]
+		w.Sleep(ringaudit.HealthAge) // until then, no verdict is compared
+		before := w.journal.Probes[ringaudit.ProbeCanLose]
 		w.Sleep(5 * time.Second)
-		if w.probes[probeCanLose] == before {
+		if w.journal.Probes[ringaudit.ProbeCanLose] == before {
 			w.Fail("no node says that one can be lost")
 		}
 	})

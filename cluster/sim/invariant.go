@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,8 +20,8 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 		for c.Running() {
 			c.Sleep(every)
 			if seen, err := c.check(check); err != nil && !unreachable(err) {
-				w.blame(seen)
-				w.violate(name, "%v", err)
+				w.journal.Blame(seen)
+				w.journal.Violate(name, "%v", err)
 				return
 			}
 		}
@@ -37,18 +38,18 @@ func (w *World) Finally(name string, check func(c *Client) error) {
 			seen, err = c.check(check)
 		}
 		if err != nil {
-			w.blame(seen)
-			w.violate(name, "%v", err)
+			w.journal.Blame(seen)
+			w.journal.Violate(name, "%v", err)
 		}
 	})
 }
 
 // check runs a user's check, and returns what it looked at.
-func (c *Client) check(f func(c *Client) error) (culprit, error) {
-	since := c.w.now
+func (c *Client) check(f func(c *Client) error) (journal.Culprit, error) {
+	since := c.env.scheduler.Now()
 	c.checks, c.used = true, nil
 	err := f(c)
-	return culprit{at: c.w.Now(), actors: c.used, client: c, since: since}, err
+	return journal.Culprit{At: c.env.scheduler.Elapsed(), Actors: c.used, Check: &journal.Check{Client: c.index, Since: since}}, err
 }
 
 // unreachable reports whether an error only means that no node answered, or that an actor

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
@@ -79,7 +80,7 @@ func TestFailuresAreShrunk(t *testing.T) {
 		t.Errorf("shrunk to %v, %d clients, faults %v: %v", small.Duration, small.Clients, r.faultNames(), r)
 	}
 	timeline := strings.Join(r.Timeline(), "\n")
-	for _, part := range []string{"node 0 starts", "client 0", "committed: ", violation} {
+	for _, part := range []string{"node 0 starts", "client 0", "committed: ", journal.ViolationPrefix} {
 		if !strings.Contains(timeline, part) {
 			t.Errorf("the timeline does not have %q:\n%s", part, timeline)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 )
 
@@ -27,7 +28,7 @@ func openPebble(disk *storage.Disk) (Engine, error) {
 		// Compactions run when they like, which no seed decides.
 		DisableCompactions: true,
 		Logger:             slog.New(slog.DiscardHandler),
-		Now:                func() time.Time { return time.Unix(0, startOfTime) },
+		Now:                func() time.Time { return time.Unix(0, machine.StartOfTime) },
 	})
 	if err != nil {
 		return nil, err

@@ -1,6 +1,11 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
+)
 
 // Probe is a state in which guarantees are most easily violated. A run that never reaches
 // it proves little about it.
@@ -42,7 +47,7 @@ var probes = []Probe{
 	{"a new master waited for a write of rows", false},
 	{"a new master was asked what is committed before it knew", false},
 	{"a node could not start because its disk was full", false},
-	{probeDamage, false},
+	{machine.ProbeDamage, false},
 	{"a node started before enough others confirmed its data", false},
 	{"a partition had too many requests", true},
 	{"a partition moved", false},
@@ -112,7 +117,7 @@ var probes = []Probe{
 	{"an operation needed several attempts", true},
 	{"an outcome was asked for while the request ran", false},
 	{"an overloaded master refused a request that may have run", false},
-	{probeCanLose, true},
+	{ringaudit.ProbeCanLose, true},
 	{"coordinator: failed", true},
 	{"coordinator: master learned", true},
 	{"coordinator: master lost", true},
@@ -156,7 +161,7 @@ var probes = []Probe{
 	{"ring owner: transfer_failed", false},
 	{"states were read after their mastership", false},
 	{"the answer to a retry was too large to be kept", false},
-	{probeRemovable, false},
+	{ringaudit.ProbeRemovable, false},
 	{"the receiver of a send was busy", false},
 	{"the ring owner did not learn the outcome of its command", false},
 	{"the ring table answered a former ring owner", false},

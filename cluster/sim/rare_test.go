@@ -7,6 +7,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -26,7 +29,7 @@ var rare = []struct {
 	{stageLostReplies, []string{"outcome: OUTCOME_STATE_REJECTED", "the answer to a retry was too large to be kept"}},
 	{stageTableChanges, []string{"ring owner: refused"}},
 	{stageFrequentFaults, []string{
-		probeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
+		machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
 	{stageGaps, []string{probeGap}},
 }
@@ -60,7 +63,7 @@ const stageTime = 3 * time.Minute
 
 // met reports whether all these states were reached, or the time is up.
 func (w *World) met(states ...string) bool {
-	return w.Now() > stageTime || !slices.ContainsFunc(states, func(s string) bool { return w.probes[s] == 0 })
+	return w.Now() > stageTime || !slices.ContainsFunc(states, func(s string) bool { return w.journal.Probes[s] == 0 })
 }
 
 // sleepUntil waits for that.
@@ -78,8 +81,8 @@ func stageFormation(seed uint64) (Config, func(w *World)) {
 		w.Cut(1, 2)
 		w.Sleep(4 * time.Second)
 		for other := 1; other < w.Nodes(); other++ {
-			w.net.setCut(0, other, -1)
-			w.net.setCut(other, 0, -1)
+			w.fleet.Network.SetCut(0, other, -1)
+			w.fleet.Network.SetCut(other, 0, -1)
 		}
 		w.Sleep(3 * time.Second)
 		w.Heal()
@@ -100,18 +103,18 @@ func stageCanceledReplacement(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(RandomCalls)
 		}
-		c, owner := w.Client(), w.masterOf(0).index
+		c, owner := w.Client(), w.fleet.MasterOf(0).Index
 		p := uint64(1)
-		for w.masterOf(p).index == owner {
+		for w.fleet.MasterOf(p).Index == owner {
 			p++
 		}
-		master := w.masterOf(p).index
+		master := w.fleet.MasterOf(p).Index
 		slave := 3 - master - owner
 		w.Crash(slave)
 		w.CorruptReplica(slave, p)
 		w.Start(slave)
 		w.SlowLink(master, slave, 3*time.Second)
-		for told := w.points["replica.beforeGone"]; w.points["replica.beforeGone"] == told && w.Now() < stageTime; {
+		for told := w.fleet.Points.Passed["replica.beforeGone"]; w.fleet.Points.Passed["replica.beforeGone"] == told && w.Now() < stageTime; {
 			w.Sleep(10 * time.Millisecond)
 		}
 		stand := func(state messages.StandingState) {
@@ -135,7 +138,7 @@ func stageFormer(seed uint64) (Config, func(w *World)) {
 		node := w.AddNode()
 		w.Sleep(5 * time.Second)
 		w.Crash(node)
-		for !isFormer(w.ring.table, w.NodeID(node)) && w.Now() < stageTime {
+		for !ringaudit.IsFormer(w.fleet.Ring.Table(), w.NodeID(node)) && w.Now() < stageTime {
 			w.Sleep(100 * time.Millisecond)
 		}
 		w.Start(node)
@@ -148,8 +151,8 @@ func stageFormer(seed uint64) (Config, func(w *World)) {
 func stageBurst(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Partitions: 2, Behaviors: both()}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		for i, h := range w.hosts {
-			h.failing = &failing{"replica.refuseProposal", 0.2}
+		for i, h := range w.fleet.Hosts {
+			h.Failing = &machine.Failing{Point: "replica.refuseProposal", Rate: 0.2}
 			w.Slow(i, 20, 1)
 		}
 		for range 12 {
@@ -168,10 +171,10 @@ func stageTransfers(seed uint64) (Config, func(w *World)) {
 			w.Go(RandomCalls)
 		}
 		r := w.Client().Rand()
-		w.net.conditions.replay = 0.05
+		w.fleet.Network.Conditions.Replay = 0.05
 		for n := 0; !w.met("the target of a mastership transfer became unreachable", "a frame of an earlier process was dropped"); n++ {
 			w.Retire(n % 3)
-			w.Sleep(between(r, 0, 3*time.Millisecond))
+			w.Sleep(random.Between(r, 0, 3*time.Millisecond))
 			w.Crash((n + 1) % 3)
 			w.Sleep(time.Second)
 			for i := range w.Nodes() {
@@ -195,11 +198,11 @@ func stageLateSnapshots(seed uint64) (Config, func(w *World)) {
 		r := w.Client().Rand()
 		for n := 0; !w.met("a received snapshot was not needed", "a snapshot arrived while rows were written"); n++ {
 			slave := n % 3
-			w.Slow(slave, 1, float64(between(r, 100, 2000)))
-			w.Sleep(between(r, 100*time.Millisecond, time.Second))
+			w.Slow(slave, 1, float64(random.Between(r, 100, 2000)))
+			w.Sleep(random.Between(r, 100*time.Millisecond, time.Second))
 			w.Isolate(slave)
 			w.Sleep(2 * time.Second)
-			late := between(r, 0, 400*time.Millisecond)
+			late := random.Between(r, 0, 400*time.Millisecond)
 			for from := range w.Nodes() {
 				w.SlowLink(from, slave, late)
 			}
@@ -223,7 +226,7 @@ func stageLostReplies(seed uint64) (Config, func(w *World)) {
 	cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{shelf()}, Limits: replica.Limits{StoredReplyBytes: 20}}
 	return cfg, func(w *World) {
 		w.Sleep(5 * time.Second)
-		w.net.conditions.loss = 0.4
+		w.fleet.Network.Conditions.Loss = 0.4
 		for range 12 {
 			w.Go(func(c *Client) {
 				c.Patience(time.Second)
@@ -259,7 +262,7 @@ func stageFrequentFaults(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(shelving)
 		}
-		w.sleepUntil(probeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same")
+		w.sleepUntil(machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same")
 	}
 }
 

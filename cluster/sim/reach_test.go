@@ -31,7 +31,7 @@ func TestPointsAndProbesAreListed(t *testing.T) {
 		t.Errorf("only %d fault points", n)
 	}
 
-	states := named(t, regexp.MustCompile(`(?:fault\.Reached\([^"\n]*|\b[rR]eached(?:If)?\([^"\n]*|\.probe\()"([^"]+[^ ])"`))
+	states := named(t, regexp.MustCompile(`(?:fault\.Reached\([^"\n]*|\b[rR]eached(?:If)?\([^"\n]*|\.Probe\()"([^"]+[^ ])"`))
 	var names []string
 	for _, p := range Probes() {
 		names = append(names, p.Name)

@@ -26,52 +26,48 @@ type restorer interface {
 	Restore(partition uint64, s *replica.Restore)
 }
 
-// restore restores the run's backup, as 'ringmaster restore' does, while faults are already
-// injected.
-func (w *World) restore() {
-	b := w.cfg.Backup
-	if b == nil {
-		return
-	}
-	c := w.newClient(w.director)
+// restore restores a backup, as 'ringmaster restore' does, while faults are already injected.
+func restore(c *Client, b Backup) {
+	env := c.env
 	id := b.Manifest().GetId()
-	w.restoredKeys = w.committed.Expect(b)
-	err := w.mark(c, &messages.RestoreRequest{Backup: id})
-	epoch := w.ring.table.GetEpoch()
-	for p := uint64(1); err == nil && p <= uint64(w.cfg.Partitions); p++ {
+	env.restoredKeys = env.committed.Expect(b)
+	err := markRestore(c, &messages.RestoreRequest{Backup: id})
+	epoch := env.fleet.Ring.Table().GetEpoch()
+	for p := uint64(1); err == nil && p <= uint64(env.cfg.Partitions); p++ {
 		err = b.Chunks(p, func(chunk *messages.BackupChunk) error {
 			raw, err := proto.Marshal(chunk)
 			if err != nil {
 				return err
 			}
-			return w.bring(p, &messages.RestoreStep{
+			return restoreStep(env, p, &messages.RestoreStep{
 				Backup: id, Epoch: epoch, Number: chunk.GetNumber(), Chunk: raw, Last: chunk.GetLast(), Partition: p,
 			})
 		})
 	}
 	if err == nil {
-		err = w.mark(c, &messages.RestoreRequest{Backup: id, Done: true})
+		err = markRestore(c, &messages.RestoreRequest{Backup: id, Done: true})
 	}
 	// Clients start at once and retry until their partitions are open.
 	if err != nil {
-		w.violate("a backup can be restored", "%v", err)
+		env.journal.Violate("a backup can be restored", "%v", err)
 	}
 }
 
-// mark records in the ring's table that the restore begins or ends.
-func (w *World) mark(c *Client, m *messages.RestoreRequest) error {
-	for until := w.now + int64(restorePatience); ; w.Sleep(100 * time.Millisecond) {
-		if err := c.Ring("Restore", m); err == nil || actors.RejectionOf(err) != nil || w.now > until {
+// markRestore records in the ring's table that the restore begins or ends.
+func markRestore(c *Client, m *messages.RestoreRequest) error {
+	env := c.env
+	for until := env.scheduler.Now() + int64(restorePatience); ; env.director.Sleep(100 * time.Millisecond) {
+		if err := c.Ring("Restore", m); err == nil || actors.RejectionOf(err) != nil || env.scheduler.Now() > until {
 			return err
 		}
 	}
 }
 
-// bring sends a step to the master of a partition until it is committed.
-func (w *World) bring(partition uint64, step *messages.RestoreStep) error {
+// restoreStep sends a step to the master of a partition until it is committed.
+func restoreStep(env *clientEnv, partition uint64, step *messages.RestoreStep) error {
 	var state *messages.RestoreState
-	for until := w.now + int64(restorePatience); w.now < until; w.Sleep(20 * time.Millisecond) {
-		state = w.offer(partition, step)
+	for until := env.scheduler.Now() + int64(restorePatience); env.scheduler.Now() < until; env.director.Sleep(20 * time.Millisecond) {
+		state = offerStep(env, partition, step)
 		switch {
 		case state.GetRefused() != "":
 			return fmt.Errorf("partition %d: %s", partition, state.GetRefused())
@@ -83,17 +79,17 @@ func (w *World) bring(partition uint64, step *messages.RestoreStep) error {
 	return fmt.Errorf("partition %d: nothing happened for %v: %v", partition, restorePatience, state)
 }
 
-// offer sends a step to one node after the other until one is the master; nil: none is.
-func (w *World) offer(partition uint64, step *messages.RestoreStep) *messages.RestoreState {
-	for _, h := range w.hosts {
-		if !h.running() || h.paused {
+// offerStep sends a step to one node after the other until one is the master; nil: none is.
+func offerStep(env *clientEnv, partition uint64, step *messages.RestoreStep) *messages.RestoreState {
+	for _, h := range env.fleet.Hosts {
+		if !h.Running() || h.Paused {
 			continue
 		}
 		var state *messages.RestoreState
-		h.program.(restorer).Restore(partition, &replica.Restore{Step: step, Reply: func(s *messages.RestoreState) { state = s }})
-		h.wakeUp()
-		for until := w.now + int64(time.Second); state == nil && w.now < until; {
-			w.Sleep(time.Millisecond)
+		h.Program.(restorer).Restore(partition, &replica.Restore{Step: step, Reply: func(s *messages.RestoreState) { state = s }})
+		h.WakeUp()
+		for until := env.scheduler.Now() + int64(time.Second); state == nil && env.scheduler.Now() < until; {
+			env.director.Sleep(time.Millisecond)
 		}
 		if state != nil && !state.GetElsewhere() {
 			return state

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
@@ -20,7 +21,7 @@ func steady(c *Client) {
 	for c.Running() {
 		// The history has it, whatever comes of it.
 		_, _ = counter.Add.Call(c.Context(), c, key, &counterpb.AddRequest{Delta: 1})
-		if c.Sleep(10 * time.Millisecond); c.w.faults.over {
+		if c.Sleep(10 * time.Millisecond); c.env.faults.Over() {
 			c.Sleep(200 * time.Millisecond)
 		}
 	}
@@ -209,7 +210,7 @@ func TestIsolatedMaster(t *testing.T) {
 				w.Sleep(3 * time.Second)
 			}
 		})
-		two += r.Probes[probeTwoMasters]
+		two += r.Probes[launch.ProbeTwoMasters]
 	}
 	if two == 0 {
 		t.Error("there were never two masters at a time; the test proves nothing")

@@ -37,7 +37,7 @@ func (s *shrinker) reduceScript() {
 		return
 	}
 	for _, unneeded := range []func(script.Step) bool{
-		func(step script.Step) bool { return step.At > culprit.at },
+		func(step script.Step) bool { return step.At > culprit.At },
 		func(step script.Step) bool { return step.Jump == 0 && !slices.Contains(involved, step.Actor()) },
 	} {
 		if rest := slices.DeleteFunc(slices.Clone(steps), unneeded); len(rest) > 0 && len(rest) < len(steps) && fails(rest) {

@@ -29,9 +29,9 @@ func TestLostAnswerIsRequestedAgain(t *testing.T) {
 			c := w.Client()
 			lose := func() {
 				w.SlowLink(master, home, 50*time.Millisecond)
-				w.after(25*time.Millisecond, func() {
+				w.scheduler.After(25*time.Millisecond, func() {
 					w.SlowLink(master, home, 0)
-					w.net.reset(master, home)
+					w.fleet.Network.Reset(master, home)
 				})
 			}
 			lose()

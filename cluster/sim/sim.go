@@ -3,18 +3,20 @@ package sim
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // Result is the outcome of a run.
@@ -60,9 +62,9 @@ type Result struct {
 	verdicts []consistency.Verdict
 	// violated are the names of the violated guarantees.
 	violated []string
-	lines    []line
+	lines    []journal.Line
 	log      *committed.Log
-	culprit  *culprit
+	culprit  *journal.Culprit
 	script   []script.Step
 	clients  []*Client
 	cfg      Config
@@ -99,62 +101,73 @@ func (r *Result) String() string {
 // virtualMax limits the time after the first phase; a run that exceeds it hangs.
 const virtualMax = 30 * time.Minute
 
+// Run runs one simulation and checks it. body controls the first phase and may block in
+// virtual time; with nil, the clients of the Config run for its Duration. Only one
+// simulation runs at a time in a process.
+func Run(cfg Config, body func(w *World)) *Result {
+	return run(cfg, body, launchNode)
+}
+
 // run is Run for any program.
-func run(cfg Config, body func(w *World), launch launcher) *Result {
+func run(cfg Config, body func(w *World), program launcher) *Result {
 	cfg = cfg.withDefaults()
 	start := time.Now()
 	defer lazyCollector()()
 	invalid := cfg.parse()
-	w := newWorld(cfg, launch)
+	w := newWorld(cfg, program)
 	if invalid != nil {
-		w.violate("the configuration is valid", "%v", invalid)
+		w.journal.Violate("the configuration is valid", "%v", invalid)
 		return w.result()
 	}
-	release := replaceEntropy(w.rng.entropy)
+	release := random.ReplaceEntropy(w.fleet.Random.Entropy)
 	defer release()
 	apart := 200 * time.Millisecond
 	if cfg.Expect < cfg.Nodes {
-		apart, w.moving = time.Second, true
+		apart, w.fleet.Ring.Moving = time.Second, true
 	}
-	for _, h := range w.hosts {
-		w.after(between(w.rng.clocks, 0, apart), h.start)
+	for _, h := range w.fleet.Hosts {
+		w.scheduler.After(random.Between(w.fleet.Random.Clocks, 0, apart), h.Start)
 	}
-	w.watchVerdicts()
+	watchHealth(w.fleet, w.settler)
 	if body == nil {
 		body = (*World).RunWorkload
 	}
-	w.director = w.spawn(func(*process) {
-		w.faults.begin()
+	w.director = w.scheduler.Spawn(func(*virtual.Process) {
+		w.faults.Begin()
 		if cfg.Moves {
-			w.startChurn()
+			startChurn(w)
 		}
-		w.restore()
-		w.startLookups()
+		if cfg.Backup != nil {
+			restore(w.Client(), cfg.Backup)
+		}
+		startLookups(w)
 		body(w)
-		w.conclude()
+		w.final.conclude()
 	})
-	w.run(func() bool { return w.director.done || w.failFast() }, cfg.Duration+virtualMax)
-	for _, p := range w.procs {
-		p.stop()
+	failedFast := func() bool { return cfg.failFast && len(w.journal.Violations) > 0 }
+	if o := w.scheduler.Run(func() bool { return w.director.Done() || failedFast() }, cfg.Duration+virtualMax); o != nil {
+		w.journal.Violate(o.Guarantee, "%s", o.Text)
 	}
-	for _, h := range w.hosts {
-		if err := h.disk.close(); err != nil {
-			w.violate("a disk closes", "node %d: %v", h.index, err)
-		}
-	}
-	for _, c := range w.copies {
-		if c.engine != nil {
-			if err := c.engine.Close(); err != nil {
-				w.violate("a disk closes", "a disk copy: %v", err)
-			}
-		}
-	}
-	if !w.failFast() {
-		w.checkHistories()
+	w.scheduler.Stop()
+	w.fleet.Close()
+	if !failedFast() {
+		w.final.checkHistories()
 	}
 	r := w.result()
 	r.Wall = time.Since(start)
 	return r
+}
+
+// watchHealth asks one node after the other for its status, once a second, and checks its claims.
+func watchHealth(fleet *machine.Fleet, s *settler) {
+	fleet.Scheduler.After(time.Second, func() {
+		h := fleet.Hosts[int(fleet.Scheduler.Now()/int64(time.Second))%len(fleet.Hosts)]
+		h.AskStatus(func(status *node.Status) {
+			fleet.Reported(h, status)
+			s.noteFailing(status.Health)
+		})
+		watchHealth(fleet, s)
+	})
 }
 
 // collectorPercent is Go's GOGC during a run, unless that is set: a simulation has much
@@ -169,27 +182,25 @@ func lazyCollector() (restore func()) {
 	return func() { debug.SetGCPercent(before) }
 }
 
-// failFast reports whether the run may end because it has failed.
-func (w *World) failFast() bool { return w.cfg.failFast && len(w.violations) > 0 }
-
-// RunWorkload starts the clients of the Config and waits for its Duration, as a test without a
-// body does. Call it at the end of a body that only adds checks.
-func (w *World) RunWorkload() {
-	for range w.cfg.Clients {
-		w.Go(w.cfg.Workload)
-	}
-	w.Sleep(w.cfg.Duration)
-}
-
 // result collects the results of the run.
 func (w *World) result() *Result {
+	j, env, lines := w.journal, w.clients.env, w.journal.Lines()
 	r := &Result{
-		Seed: w.cfg.Seed, Faults: w.faults.counts, Schedule: w.faults.records, Points: w.points, Failed: w.failed, Probes: w.probes,
-		Trace: w.trace.Sum64(), Events: w.events, Virtual: time.Duration(w.now), Violations: w.violations,
-		Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Log: logText(w.newestLines()), lines: w.newestLines(), log: w.committed, cfg: w.cfg, violated: w.violated, History: &w.history, Masterships: w.masterships, Replayed: w.committed.Replayed(), verdicts: w.verdicts,
-		Coverage: w.committed.Coverage, culprit: w.culprit, script: w.script, clients: w.clients,
+		Seed: w.cfg.Seed, Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Virtual: w.Now(), History: w.history,
+		Faults: map[string]int{}, Points: w.fleet.Points.Passed, Failed: w.fleet.Points.Failed, Probes: j.Probes,
+		Violations: j.Violations, Log: journal.Text(lines), Replayed: w.committed.Replayed(), Coverage: w.committed.Coverage,
+		verdicts: env.audit.Verdicts, violated: j.Violated, lines: lines, culprit: j.Culprit,
+		log: w.committed, script: env.script, clients: w.clients.all, cfg: w.cfg,
 	}
-	for _, s := range w.script {
+	r.Trace, r.Events = w.scheduler.Trace()
+	for _, f := range j.Faults {
+		r.Faults[f.Class]++
+		r.Schedule = append(r.Schedule, FaultRecord(f))
+	}
+	for _, m := range w.fleet.Ring.Masters.List {
+		r.Masterships = append(r.Masterships, Mastership(m))
+	}
+	for _, s := range env.script {
 		if s.Jump == 0 {
 			r.Requests++
 		}
@@ -206,87 +217,4 @@ func (w *World) result() *Result {
 		}
 	}
 	return r
-}
-
-// Sleep waits for virtual time to pass; for the body of a test.
-func (w *World) Sleep(d time.Duration) { w.director.sleep(d) }
-
-// AtEnd runs f at the end of the second phase, when the cluster is healthy, before
-// histories are checked.
-func (w *World) AtEnd(f func(c *Client)) { w.atEnd = append(w.atEnd, f) }
-
-// History returns the operations so far.
-func (w *World) History() *consistency.History { return &w.history }
-
-// Client returns a client for the body of a test.
-func (w *World) Client() *Client { return w.newClient(w.director) }
-
-// Crash kills a node, which stays down until Start.
-func (w *World) Crash(node int) { w.hosts[node].crash("requested by the test") }
-
-// Lose stops a node like a power failure of its machine: its connections stay open and
-// silent. It stays down until Start.
-func (w *World) Lose(node int) {
-	w.hosts[node].silent = true
-	w.hosts[node].crash("the test stops its machine")
-}
-
-// Start starts a node that is down.
-func (w *World) Start(node int) { w.hosts[node].start() }
-
-// Retire shuts a node down gracefully, as SIGTERM does: it transfers its masterships first.
-// It stays down until Start.
-func (w *World) Retire(node int) { w.hosts[node].retire(func() {}) }
-
-// Running reports whether a node runs.
-func (w *World) Running(node int) bool { return w.hosts[node].running() }
-
-// Masters returns the partitions that a node believes it masters, sorted.
-func (w *World) Masters(node int) []uint64 {
-	return slices.Sorted(maps.Keys(w.hosts[node].masters))
-}
-
-// Pause stops a node as SIGSTOP does, until Resume.
-func (w *World) Pause(node int) { w.hosts[node].pause() }
-
-// Resume continues a paused node.
-func (w *World) Resume(node int) { w.hosts[node].resume() }
-
-// Slow makes a node's processor and disk slower by these factors; 1 is healthy.
-func (w *World) Slow(node int, processor int64, disk float64) {
-	w.hosts[node].slowness, w.hosts[node].disk.slowness = processor, disk
-}
-
-// Cut cuts the link from one node to another, in this direction only.
-func (w *World) Cut(from, to int) { w.net.setCut(from, to, 1) }
-
-// Isolate cuts all links between a node and the others. Clients still reach it.
-func (w *World) Isolate(node int) {
-	for other := range w.hosts {
-		if other != node {
-			w.net.setCut(node, other, 1)
-			w.net.setCut(other, node, 1)
-		}
-	}
-}
-
-// Heal restores all links and good network conditions.
-func (w *World) Heal() { w.net.heal() }
-
-// NodeID returns the ID of a node.
-func (w *World) NodeID(node int) string { return w.hosts[node].id }
-
-// NodeIndex returns the index of the node with an ID; -1 if there is none.
-func (w *World) NodeIndex(id string) int {
-	return slices.IndexFunc(w.hosts, func(h *host) bool { return h.id == id })
-}
-
-// behavior returns the run's behavior of a kind; nil if there is none.
-func (w *World) behavior(kind string) *actors.Behavior {
-	for _, b := range w.cfg.Behaviors {
-		if b.Kind() == kind {
-			return b
-		}
-	}
-	return nil
 }

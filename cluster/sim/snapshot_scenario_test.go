@@ -1,13 +1,15 @@
 package sim
 
 import (
-	"encoding/binary"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 )
 
 // snapshotWorld configures a run in which a slave that was briefly away needs a snapshot of
@@ -36,7 +38,7 @@ func TestSnapshotsThroughCrashes(t *testing.T) {
 				w.Go(RandomCalls)
 			}
 			w.Sleep(5 * time.Second)
-			w.net.conditions.loss, w.net.conditions.duplicate, w.net.conditions.replay = 0.01, 0.02, 0.01
+			w.fleet.Network.Conditions.Loss, w.fleet.Network.Conditions.Duplicate, w.fleet.Network.Conditions.Replay = 0.01, 0.02, 0.01
 			for range 10 {
 				crashAmidSnapshots(w, w.Client())
 			}
@@ -46,9 +48,9 @@ func TestSnapshotsThroughCrashes(t *testing.T) {
 		}
 		crashes += r.Faults["crash-point"]
 		installed += r.Probes["replica: "+replica.EventSnapshot]
-		for _, h := range world.hosts {
-			if n := strayRows(t, h.disk.engine); n > 0 {
-				t.Errorf("seed %d: %d rows of unfinished snapshots are left on node %d", seed, n, h.index)
+		for _, h := range world.fleet.Hosts {
+			if n := strayRows(t, h.Disk.Engine()); n > 0 {
+				t.Errorf("seed %d: %d rows of unfinished snapshots are left on node %d", seed, n, h.Index)
 			}
 		}
 	}
@@ -78,13 +80,13 @@ func crashAmidSnapshots(w *World, c *Client) {
 	case 1:
 		victim, point = (slave+1+r.IntN(w.Nodes()-1))%w.Nodes(), "replica.snapshotPiece"
 	}
-	h := w.hosts[victim]
-	h.pointFault = &pointFault{point: point, countdown: 1 + r.IntN(12)}
+	h := w.fleet.Hosts[victim]
+	h.PointFault = &machine.PointFault{Point: point, Countdown: 1 + r.IntN(12)}
 	if point == "replica.snapshotInstall" {
-		h.pointFault.countdown = 1 + r.IntN(3)
+		h.PointFault.Countdown = 1 + r.IntN(3)
 	}
 	w.Sleep(time.Duration(r.Int64N(int64(3*time.Second))) + 500*time.Millisecond)
-	h.pointFault = nil
+	h.PointFault = nil
 	for i := range w.Nodes() {
 		if !w.Running(i) {
 			w.Start(i)
@@ -94,21 +96,9 @@ func crashAmidSnapshots(w *World, c *Client) {
 }
 
 // strayRows counts the rows on a disk that no replica will ever read.
-func strayRows(t *testing.T, e Engine) int {
+func strayRows(t *testing.T, e disk.Engine) int {
 	t.Helper()
-	held, err := readReplicas(e)
-	if err != nil {
-		t.Fatal(err)
-	}
-	stray := 0
-	err = e.Scan([]byte{prefixRows}, []byte{prefixRows + 1}, func(key, _ []byte) error {
-		space := binary.BigEndian.Uint64(key[1:prefixSize])
-		c := held[space&(1<<partitionBits-1)]
-		if c == nil || space>>partitionBits != uint64(c.applied.GetGeneration()) {
-			stray++
-		}
-		return nil
-	})
+	stray, err := ringaudit.ForeignRows(e)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/slow"
@@ -188,15 +190,15 @@ func converge(t *testing.T, w *World, c *Client, seed uint64) time.Duration {
 func TestOneNodeIsCutOffFromRingOwner(t *testing.T) {
 	for _, seed := range seeds(t, 3) {
 		scenario(t, seed, func(w *World) {
-			owner := slices.IndexFunc(w.hosts, func(h *host) bool { return h.masters[0] })
+			owner := slices.IndexFunc(w.fleet.Hosts, func(h *machine.Host) bool { return h.Masters[0] })
 			other := (owner + 1) % w.Nodes()
 			w.Cut(owner, other)
 			w.Cut(other, owner)
 			w.Sleep(3 * w.cfg.OwnerLimits.ReplaceAfter)
-			if !w.hosts[owner].masters[0] {
+			if !w.fleet.Hosts[owner].Masters[0] {
 				t.Errorf("seed %d: the ring has another owner; the test proves nothing", seed)
 			}
-			if s := memberState(w.ring.table, w.NodeID(other)); s != messages.StandingState_STANDING_STATE_UNSPECIFIED {
+			if s := ringaudit.MemberState(w.fleet.Ring.Table(), w.NodeID(other)); s != messages.StandingState_STANDING_STATE_UNSPECIFIED {
 				t.Errorf("seed %d: a node that only the ring owner cannot hear is %v", seed, s)
 			}
 		})

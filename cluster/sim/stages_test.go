@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -50,7 +52,7 @@ func stageDirtyRead(seed uint64) (Config, func(w *World)) {
 		c, key := w.Client(), w.KeyIn("counter", 1)
 		for range 5 {
 			addOne(c, key)
-			before, master := look(c, key), w.masterOf(1).index
+			before, master := look(c, key), w.fleet.MasterOf(1).Index
 			fast, slow := (master+1)%3, (master+2)%3
 			w.Slow(master, 1, 3000)
 			w.Slow(slow, 1, 3000)
@@ -82,7 +84,7 @@ func stageStaleRead(seed uint64) (Config, func(w *World)) {
 		c, key := w.Client(), w.KeyIn("counter", 1)
 		for range 5 {
 			addOne(c, key)
-			old := w.masterOf(1).index
+			old := w.fleet.MasterOf(1).Index
 			w.Isolate(old)
 			w.Pause(old)
 			w.Sleep(3 * time.Second)
@@ -105,7 +107,7 @@ func stageOldCopy(seed uint64) (Config, func(w *World)) {
 		w.Sleep(5 * time.Second)
 		c, key := w.Client(), w.KeyIn("counter", 1)
 		addOne(c, key)
-		master := w.masterOf(1).index
+		master := w.fleet.MasterOf(1).Index
 		away, behind := (master+1)%3, (master+2)%3
 		old := w.CopyDisk(master)
 		addOne(c, key)
@@ -162,10 +164,10 @@ func stageElections(seed uint64) (Config, func(w *World)) {
 			for i := range w.Nodes() {
 				w.Start(i)
 			}
-			for votes, began := len(w.ring.votes), w.Now(); len(w.ring.votes) == votes && w.Now()-began < 3*time.Second; {
+			for votes, began := w.fleet.Ring.Votes(), w.Now(); w.fleet.Ring.Votes() == votes && w.Now()-began < 3*time.Second; {
 				w.Sleep(200 * time.Microsecond)
 			}
-			w.Sleep(between(w.rng.faults, 0, time.Millisecond))
+			w.Sleep(random.Between(w.fleet.Random.Faults, 0, time.Millisecond))
 		}
 	}
 }
@@ -174,8 +176,8 @@ func stageElections(seed uint64) (Config, func(w *World)) {
 func stageRefused(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: both()}, func(w *World) {
 		w.Sleep(5 * time.Second)
-		for _, h := range w.hosts {
-			h.failing = &failing{"replica.refuseProposal", 0.05}
+		for _, h := range w.fleet.Hosts {
+			h.Failing = &machine.Failing{Point: "replica.refuseProposal", Rate: 0.05}
 		}
 		for range 6 {
 			w.Go(RandomCalls)

@@ -12,35 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
 )
-
-// line is one line of the log.
-type line struct {
-	at time.Duration
-	// partition is the partition that the line is about, or everybody, or details.
-	partition uint64
-	text      string
-}
-
-const (
-	everybody uint64 = math.MaxUint64
-	details   uint64 = math.MaxUint64 - 1
-	// violation starts the line of a violation.
-	violation = "VIOLATION"
-	// linesMax limits the log of a run.
-	linesMax = 5000
-)
-
-func (l line) String() string { return fmt.Sprintf("%12.6f %s", l.at.Seconds(), l.text) }
-
-func logText(lines []line) []string {
-	text := make([]string, len(lines))
-	for i, l := range lines {
-		text[i] = l.String()
-	}
-	return text
-}
 
 // eventsShown limits the calls and turns that a timeline shows of the suspects, and those of the
 // other actors involved.
@@ -52,10 +26,10 @@ const eventsShown = 60
 func (r *Result) Timeline() []string { return sequence.Text(r.events()) }
 
 func (r *Result) events() []*sequence.Event {
-	suspects, partition, until := r.suspects(), everybody, time.Duration(math.MaxInt64)
+	suspects, partition, until := r.suspects(), journal.Everybody, time.Duration(math.MaxInt64)
 	var events []*sequence.Event
 	if r.culprit != nil {
-		until = r.culprit.at
+		until = r.culprit.At
 	}
 	if len(suspects) > 0 {
 		events = r.actorEvents(suspects)
@@ -64,12 +38,12 @@ func (r *Result) events() []*sequence.Event {
 		}
 	}
 	for _, l := range r.lines {
-		if l.at <= until && (l.partition == everybody || l.partition == partition) && !strings.HasPrefix(l.text, violation) {
-			events = append(events, &sequence.Event{At: l.at, Text: l.text})
+		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) && !strings.HasPrefix(l.Text, journal.ViolationPrefix) {
+			events = append(events, &sequence.Event{At: l.At, Text: l.Text})
 		}
 	}
 	if r.culprit != nil {
-		events = append(events, &sequence.Event{At: until, Text: shorten(violation + " " + r.violated[0] + ": " + r.culprit.text), Violation: true})
+		events = append(events, &sequence.Event{At: until, Text: shorten(journal.ViolationPrefix + " " + r.violated[0] + ": " + r.culprit.Text), Violation: true})
 	}
 	return inOrder(events)
 }
@@ -103,8 +77,13 @@ func (r *Result) calls(to []actors.ActorID) (events []*sequence.Event) {
 	}
 	for _, op := range r.History.Ops() {
 		c, unexplained := r.clients[op.Client], len(odd) > 0 && op == odd[0]
-		passed := c.checks && op.Method.Query && (r.culprit.client != nil || op.ReturnTime < int64(r.culprit.at)) && (c != r.culprit.client || op.CallTime < r.culprit.since)
-		if passed && !unexplained || op.CallTime > int64(r.culprit.at) || !slices.Contains(to, op.Actor) {
+		passed := c.checks && op.Method.Query
+		if failed := r.culprit.Check; failed == nil {
+			passed = passed && op.ReturnTime < int64(r.culprit.At)
+		} else if failed.Client == op.Client {
+			passed = passed && op.CallTime < failed.Since
+		}
+		if passed && !unexplained || op.CallTime > int64(r.culprit.At) || !slices.Contains(to, op.Actor) {
 			continue
 		}
 		e := &sequence.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained}
@@ -124,7 +103,7 @@ func (r *Result) turns(of []actors.ActorID) (events []*sequence.Event) {
 	}
 	for _, t := range r.log.Ordered() {
 		s := states[t.Actor]
-		if s == nil || t.At > int64(r.culprit.at) {
+		if s == nil || t.At > int64(r.culprit.At) {
 			continue
 		}
 		before := s.State

@@ -9,6 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/messages"
@@ -27,15 +29,15 @@ type toy struct {
 }
 
 // launch is the launcher of its nodes.
-func (t *toy) launch(h *host, _ *life) (program, error) {
-	t.w = h.w
+func (t *toy) launch(w *World, h *machine.Host, _ *machine.Life) (machine.Program, error) {
+	t.w = w
 	return &toyNode{toy: t, host: h}, nil
 }
 
 // toyNode is one node of a toy.
 type toyNode struct {
 	toy  *toy
-	host *host
+	host *machine.Host
 }
 
 func (*toyNode) Tick()                  {}
@@ -48,12 +50,12 @@ func (*toyNode) Stop(done func())       { done() }
 func (n *toyNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 	n.toy.count++
 	if n.toy.count%5 == 0 {
-		done(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, MasterNode: n.toy.w.hosts[0].id})
+		done(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, MasterNode: n.toy.w.fleet.Hosts[0].ID})
 		return
 	}
-	boot := n.host.boot
+	boot := n.host.Boot
 	reply := n.toy.run(c)
-	n.host.w.schedule(event{at: n.host.w.now + int64(time.Millisecond), kind: evDone, node: n.host.index, boot: boot, run: func() { done(reply) }})
+	n.toy.w.scheduler.Schedule(virtual.Event{At: n.toy.w.scheduler.Now() + int64(time.Millisecond), Kind: virtual.KindDone, Node: n.host.Index, Boot: boot, Run: func() { done(reply) }})
 }
 
 func (t *toy) run(c *messages.Call) *messages.Reply {
@@ -66,7 +68,7 @@ func (t *toy) run(c *messages.Call) *messages.Reply {
 	if before := t.answers[number]; before != nil && c.GetRequest() != nil && t.broken != "twice" {
 		return before
 	}
-	b := t.w.behavior(id.Kind)
+	b := t.w.cfg.behavior(id.Kind)
 	m, _ := b.Method(c.GetMethod())
 	state := t.states[id]
 	if m.Query && t.broken == "stale" && t.count%50 == 1 {
@@ -134,14 +136,14 @@ func TestSameSeedSameTrace(t *testing.T) {
 func TestShrinkLeavesOutWhatIsNotNeeded(t *testing.T) {
 	broken := &toy{broken: "forgets", states: map[actors.ActorID]*consistency.ActorState{}, old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{}}
 	var current *World
-	launch := func(h *host, l *life) (program, error) {
-		if h.w != current { // a new run
-			current, broken.count = h.w, 0
+	launch := func(w *World, h *machine.Host, l *machine.Life) (machine.Program, error) {
+		if w != current { // a new run
+			current, broken.count = w, 0
 			clear(broken.states)
 			clear(broken.old)
 			clear(broken.answers)
 		}
-		return broken.launch(h, l)
+		return broken.launch(w, h, l)
 	}
 	cfg := Config{Seed: 3, Duration: 30 * time.Second, Faults: Swarm(), Workload: RandomCalls, Behaviors: []*actors.Behavior{counter.Behavior()}}
 	small, r := shrink(cfg, nil, 40, launch, 0)

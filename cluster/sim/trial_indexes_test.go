@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -31,19 +32,20 @@ func profiles(mask int) []*actors.Behavior {
 func indexTrial() trial {
 	return trial{
 		name: "indexes", behaviors: func() []*actors.Behavior { return profiles(3) },
-		clients: []func(c *Client){redeploying, editing, editing, editing, editing, editing},
+		clientsOf: func(w *World) []func(c *Client) {
+			return []func(c *Client){w.redeploying, editing, editing, editing, editing, editing}
+		},
 		finally: finals{"unused indexes are dropped": unusedDropped},
 		states:  []string{probeFound, probeBuilding},
 	}
 }
 
-func redeploying(c *Client) {
-	w := c.w
-	w.cfg.Limits.ScanRows, w.cfg.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
+func (w *World) redeploying(c *Client) {
+	w.nodes.Limits.ScanRows, w.nodes.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
 	w.deploy(profiles(0))
-	for c.Sleep(5 * time.Second); w.now < int64(w.cfg.Duration); c.Sleep(between(c.rng, time.Second, 6*time.Second)) {
+	for c.Sleep(5 * time.Second); w.scheduler.Now() < int64(w.cfg.Duration); c.Sleep(random.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(profiles(min(c.rng.IntN(6), 3)))
-		if node := c.rng.IntN(len(w.hosts)); w.Running(node) {
+		if node := c.rng.IntN(len(w.fleet.Hosts)); w.Running(node) {
 			w.Crash(node)
 			w.Start(node)
 		}
@@ -53,7 +55,7 @@ func redeploying(c *Client) {
 func unusedDropped(w *World) func(c *Client) error {
 	question := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "profile"}}}
 	return func(c *Client) error {
-		deadline := w.now + int64(time.Minute)
+		deadline := w.scheduler.Now() + int64(time.Minute)
 		for p := uint64(1); p <= uint64(w.cfg.Partitions); {
 			list := &messages.IndexList{}
 			switch err := c.Ask(p, question, list); {
@@ -61,7 +63,7 @@ func unusedDropped(w *World) func(c *Client) error {
 				return err
 			case !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return !s.GetDeclared() }):
 				p++
-			case w.now > deadline:
+			case w.scheduler.Now() > deadline:
 				return fmt.Errorf("partition %d still has %v", p, list)
 			default:
 				c.Sleep(time.Second)

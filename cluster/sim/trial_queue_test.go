@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -49,16 +51,19 @@ func clerk() *actors.Behavior {
 func queuesTrial() trial {
 	return trial{
 		name: "queues", behaviors: func() []*actors.Behavior { return []*actors.Behavior{clerk()} },
-		clients: []func(c *Client){burdening}, states: []string{probeSlowTurn},
+		clientsOf: func(w *World) []func(c *Client) {
+			return []func(c *Client){w.burdening}
+		},
+		states: []string{launch.ProbeSlowTurn},
 	}
 }
 
 // burdening is a client that gives slow clerks single turns and bursts of them.
-func burdening(c *Client) {
-	if !c.w.faults.over {
-		c.w.SlowHandlers("clerk", clerkTurn)
+func (w *World) burdening(c *Client) {
+	if !w.faults.Over() {
+		w.SlowHandlers("clerk", clerkTurn)
 	}
-	for ; c.Running(); c.Sleep(between(c.rng, 0, 500*time.Millisecond)) {
+	for ; c.Running(); c.Sleep(random.Between(c.rng, 0, 500*time.Millisecond)) {
 		// The history records the outcomes.
 		key, burst := c.Pick("clerk", 6).Key, &counterpb.AddRequest{Delta: clerkBurst}
 		switch n := c.rng.IntN(30); {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 )
 
@@ -19,24 +20,25 @@ func release(version uint64) []*actors.Behavior {
 func rollbacksTrial() trial {
 	return trial{
 		name: "rollbacks", behaviors: func() []*actors.Behavior { return release(2) },
-		clients: []func(c *Client){switchingVersions, pushing, ringing, asking, pushing, ringing},
+		clientsOf: func(w *World) []func(c *Client) {
+			return []func(c *Client){w.switchingVersions, pushing, ringing, asking, pushing, ringing}
+		},
 		finally: finals{"ledgers agree": ledgersAgree, "alarms ring once": alarmsRang, "jobs end": jobsEnded},
 		then: func(w *World) {
-			w.faults.stop()
+			w.faults.Stop()
 			w.restartWith(release(1))
-			w.awaitPlacement()
+			w.settler.awaitPlacement()
 			w.checkRolledBack()
 			w.restartWith(release(2))
 		},
 	}
 }
 
-func switchingVersions(c *Client) {
-	w := c.w
+func (w *World) switchingVersions(c *Client) {
 	w.deploy(release(1))
-	for c.Sleep(5 * time.Second); !w.faults.over; c.Sleep(between(c.rng, time.Second, 6*time.Second)) {
+	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(random.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(release(1 + c.rng.Uint64N(2)))
-		if node := c.rng.IntN(len(w.hosts)); w.Running(node) {
+		if node := c.rng.IntN(len(w.fleet.Hosts)); w.Running(node) {
 			w.Crash(node)
 			w.Start(node)
 		}
@@ -63,11 +65,11 @@ func (w *World) restartWith(behaviors []*actors.Behavior) {
 // checkRolledBack checks that a cluster of version 1 refuses exactly the actors whose state version 2
 // wrote, and names both versions.
 func (w *World) checkRolledBack() {
-	w.checkService()
+	w.final.checkService()
 	c := w.Client()
 	c.Typical()
 	for _, id := range w.committed.Actors() {
-		if w.behavior(id.Kind) == nil || len(w.violations) > 0 {
+		if w.cfg.behavior(id.Kind) == nil || len(w.journal.Violations) > 0 {
 			continue
 		}
 		newer := w.committed.WrittenBy(id) > 1

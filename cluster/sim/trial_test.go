@@ -11,6 +11,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
@@ -20,6 +22,8 @@ type trial struct {
 	name      string
 	behaviors func() []*actors.Behavior
 	clients   []func(c *Client)
+	// clientsOf replaces clients if one of them changes the world.
+	clientsOf func(w *World) []func(c *Client)
 	finally   finals
 	// then, if set, ends the first phase.
 	then func(w *World)
@@ -55,7 +59,7 @@ func trials() []trial {
 		{
 			name: "works", behaviors: func() []*actors.Behavior { return []*actors.Behavior{job(), speaker()} },
 			clients: []func(c *Client){working}, finally: finals{"jobs end": jobsEnded}, watch: true,
-			states: []string{probeWorked, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
+			states: []string{launch.ProbeTask, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
 		},
 		schedulesTrial(),
 		agendasTrial(),
@@ -68,7 +72,7 @@ func trials() []trial {
 func (tr trial) config(seed uint64) Config {
 	cfg := swarm(seed)
 	cfg.Behaviors, cfg.Duration, cfg.OpsMax = tr.behaviors(), time.Minute, 120
-	cfg.Limits, cfg.CoordinatorLimits = drawLimits(stream(cfg.Seed, "limits"))
+	cfg.Limits, cfg.CoordinatorLimits = random.Limits(random.Stream(cfg.Seed, "limits"))
 	if cfg.Limits.SendFailures == 0 {
 		cfg.Limits.SendFailures = 4 // or a run is mostly spent on what fails always
 	}
@@ -87,8 +91,12 @@ func (tr trial) body(w *World) {
 			w.Finally(name, check)
 		}
 	}
+	clients := tr.clients
+	if tr.clientsOf != nil {
+		clients = tr.clientsOf(w)
+	}
 	for i := range w.cfg.Clients {
-		w.Go(tr.clients[i%len(tr.clients)])
+		w.Go(clients[i%len(clients)])
 	}
 	if tr.watch {
 		for range 2 {
@@ -111,7 +119,7 @@ func (w *World) watchSpeakers() []*Watcher {
 		watchers = append(watchers, w.Watch(p+1, "speaker", ""))
 	}
 	one := actors.ActorID{Kind: "speaker", Key: "a0"}
-	return append(watchers, w.Watch(w.partitionOf(one), one.Kind, one.Key))
+	return append(watchers, w.Watch(w.cfg.partitionOf(one), one.Kind, one.Key))
 }
 
 // Runs every suite with its seeds.

@@ -10,13 +10,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 )
 
 // Vary draws from the seed what a Config leaves open: the number of nodes and partitions,
 // whether these share logs, and for one seed in four,
 // that nodes join and leave.
 func Vary(cfg Config) Config {
-	r := stream(cfg.Seed, "vary")
+	r := random.Stream(cfg.Seed, "vary")
 	nodes, partitions, moves := 3+r.IntN(3), []int{2, 4, 8}[r.IntN(3)], r.IntN(4) == 0
 	needs := func(n Need) bool {
 		return slices.ContainsFunc(defects, func(d Defect) bool { return d.Needs == n && slices.Contains(cfg.Plant, d.Name) })

@@ -1,12 +1,12 @@
 package sim
 
 import (
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -14,7 +14,7 @@ import (
 // Each answer must hold exactly the committed events between the requested position and the
 // one that it returns.
 type Watcher struct {
-	w         *World
+	env       *clientEnv
 	partition uint64
 	kind, key string
 	after     *messages.EventPosition
@@ -25,8 +25,8 @@ type Watcher struct {
 // Watch returns a Watcher of the events of a kind, or with a key of one actor, from the
 // first event on.
 func (w *World) Watch(partition uint64, kind, key string) *Watcher {
-	wa := &Watcher{w: w, partition: partition, kind: kind, key: key, after: &messages.EventPosition{}}
-	w.watchers = append(w.watchers, wa)
+	wa := &Watcher{env: w.clients.env, partition: partition, kind: kind, key: key, after: &messages.EventPosition{}}
+	w.final.watchers = append(w.final.watchers, wa)
 	return wa
 }
 
@@ -35,7 +35,7 @@ func (wa *Watcher) Next(c *Client, wait time.Duration) bool {
 	q := &messages.WatchEvents{Kind: wa.kind, Key: wa.key, After: wa.after, Limit: uint32(c.rng.IntN(4)), WaitMs: uint32(wait.Milliseconds())}
 	call := &messages.Call{Partition: wa.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: q}}}
 	if c.rng.IntN(3) == 0 {
-		call.MaxLagMs = uint32(between(c.rng, 50, 2000))
+		call.MaxLagMs = uint32(random.Between(c.rng, 50, 2000))
 	}
 	reply := c.ask(call)
 	list := &messages.EventList{}
@@ -43,7 +43,7 @@ func (wa *Watcher) Next(c *Client, wait time.Duration) bool {
 		return false
 	}
 	if err := proto.Unmarshal(reply.GetPayload(), list); err != nil {
-		wa.w.violate("answers can be read", "events of %s: %v", wa.kind, err)
+		wa.env.journal.Violate("answers can be read", "events of %s: %v", wa.kind, err)
 		return false
 	}
 	wa.check(list)
@@ -55,7 +55,7 @@ func (wa *Watcher) check(list *messages.EventList) {
 	after := wa.after
 	if list.GetGap() {
 		wa.Gaps++
-		wa.w.probe(probeGap)
+		wa.env.journal.Probe(probeGap)
 		if len(list.GetEvents()) > 0 {
 			after = beforePosition(list.GetEvents()[0].GetPosition())
 		} else {
@@ -67,18 +67,18 @@ func (wa *Watcher) check(list *messages.EventList) {
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):
-			wa.w.violate("watchers miss no event", "partition %d, %s %s: event %v of %s is not among the %d after %v and up to %v",
+			wa.env.journal.Violate("watchers miss no event", "partition %d, %s %s: event %v of %s is not among the %d after %v and up to %v",
 				wa.partition, wa.kind, wa.key, want[i].Position, want[i].By.Place(), len(got), after, list.GetNext())
-		case i >= len(want) || comparePositions(want[i].Position, got[i].GetPosition()) != 0 || !want[i].Equal(got[i]):
-			wa.w.violate("watchers see committed events, in order", "partition %d, %s %s: got %v, number %d after %v and up to %v; it differs from the committed event, or is not the next one",
+		case i >= len(want) || committed.ComparePositions(want[i].Position, got[i].GetPosition()) != 0 || !want[i].Equal(got[i]):
+			wa.env.journal.Violate("watchers see committed events, in order", "partition %d, %s %s: got %v, number %d after %v and up to %v; it differs from the committed event, or is not the next one",
 				wa.partition, wa.kind, wa.key, got[i], i, after, list.GetNext())
 		default:
 			continue
 		}
 		break
 	}
-	if comparePositions(list.GetNext(), wa.after) < 0 {
-		wa.w.violate("watchers never go back", "partition %d: from %v to %v", wa.partition, wa.after, list.GetNext())
+	if committed.ComparePositions(list.GetNext(), wa.after) < 0 {
+		wa.env.journal.Violate("watchers never go back", "partition %d: from %v to %v", wa.partition, wa.after, list.GetNext())
 	}
 	wa.Seen += len(got)
 	wa.after = list.GetNext()
@@ -87,8 +87,8 @@ func (wa *Watcher) check(list *messages.EventList) {
 // committed returns the matching events after one position and up to another.
 func (wa *Watcher) committed(after, to *messages.EventPosition) []*committed.Event {
 	var found []*committed.Event
-	for _, e := range wa.w.committed.Events(wa.partition) {
-		if comparePositions(e.Position, after) > 0 && comparePositions(e.Position, to) <= 0 &&
+	for _, e := range wa.env.committed.Events(wa.partition) {
+		if committed.ComparePositions(e.Position, after) > 0 && committed.ComparePositions(e.Position, to) <= 0 &&
 			e.By.Actor.Kind == wa.kind && (wa.key == "" || wa.key == e.By.Actor.Key) {
 			found = append(found, e)
 		}
@@ -97,27 +97,24 @@ func (wa *Watcher) committed(after, to *messages.EventPosition) []*committed.Eve
 }
 
 // finishWatchers reads every Watcher's remaining events: all committed events must arrive.
-func (w *World) finishWatchers() {
-	c := w.newClient(w.director)
-	c.patience = w.cfg.Deadline
-	for _, wa := range w.watchers {
-		events := w.committed.Events(wa.partition)
+func (f *finalChecks) finishWatchers() {
+	c := f.clients.add(f.director)
+	c.patience = f.cfg.Deadline
+	for _, wa := range f.watchers {
+		events := f.committed.Events(wa.partition)
 		if len(events) == 0 {
 			continue
 		}
 		last := events[len(events)-1].Position
-		for tries := 0; comparePositions(wa.after, last) < 0; tries++ {
+		for tries := 0; committed.ComparePositions(wa.after, last) < 0; tries++ {
 			if tries > len(events)+100 {
-				w.violate("watchers get all events", "partition %d, %s: still at %v, and there are events up to %v", wa.partition, wa.kind, wa.after, last)
+				f.journal.Violate("watchers get all events", "partition %d, %s: still at %v, and there are events up to %v",
+					wa.partition, wa.kind, wa.after, last)
 				break
 			}
 			wa.Next(c, 0)
 		}
 	}
-}
-
-func comparePositions(a, b *messages.EventPosition) int {
-	return slices.Compare([]uint64{a.GetIndex(), uint64(a.GetNumber())}, []uint64{b.GetIndex(), uint64(b.GetNumber())})
 }
 
 // beforePosition returns the position just before another one.

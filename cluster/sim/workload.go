@@ -17,7 +17,7 @@ import (
 // [Explore], it ignores what they do.
 func RandomCalls(c *Client) {
 	var open [][]*actors.Method
-	for _, b := range c.w.cfg.Behaviors {
+	for _, b := range c.env.cfg.Behaviors {
 		if methods := openMethods(b); len(methods) > 0 {
 			open = append(open, methods)
 		}
@@ -25,8 +25,8 @@ func RandomCalls(c *Client) {
 	for len(open) > 0 && c.Running() {
 		methods := open[c.choices.IntN(len(open))]
 		m := methods[c.choices.IntN(len(methods))]
-		actor := c.Pick(m.Kind, c.w.cfg.Actors)
-		request := c.w.randomMessage(c.choices, m.Request)
+		actor := c.Pick(m.Kind, c.env.cfg.Actors)
+		request := c.env.randomMessage(c.choices, m.Request)
 		// The history records the outcome.
 		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actor, Method: m.Name, Payload: request, Query: m.Query})
 		c.Think()
@@ -55,21 +55,21 @@ type actorPool struct {
 
 // Pick chooses one of n actors of a kind, those of a backup first.
 func (c *Client) Pick(kind string, n int) actors.ActorID {
-	k := c.w.keys[kind]
+	k := c.env.keys[kind]
 	if k == nil {
 		k = &actorPool{}
-		c.w.keys[kind] = k
+		c.env.keys[kind] = k
 	}
 	for len(k.uses) < n {
 		k.uses, k.generation = append(k.uses, 0), append(k.generation, 0)
 	}
 	i := c.choices.IntN(n)
-	if k.uses[i] >= c.w.cfg.OpsMax {
+	if k.uses[i] >= c.env.cfg.OpsMax {
 		k.uses[i] = 0
 		k.generation[i]++
 	}
 	k.uses[i]++
-	if there := c.w.restoredKeys[kind]; k.generation[i] == 0 && i < len(there) {
+	if there := c.env.restoredKeys[kind]; k.generation[i] == 0 && i < len(there) {
 		return actors.ActorID{Kind: kind, Key: there[i]}
 	} else if k.generation[i] == 0 {
 		return actors.ActorID{Kind: kind, Key: fmt.Sprintf("a%d", i)}
@@ -78,38 +78,24 @@ func (c *Client) Pick(kind string, n int) actors.ActorID {
 }
 
 // randomMessage returns a random request.
-func (w *World) randomMessage(r *rand.Rand, t protoreflect.MessageType) []byte {
+func (env *clientEnv) randomMessage(r *rand.Rand, t protoreflect.MessageType) []byte {
 	b, err := consistency.RandomMessage(r, t)
 	if err != nil {
-		w.violate("random requests can be encoded", "%v", err)
+		env.journal.Violate("random requests can be encoded", "%v", err)
 	}
 	return b
 }
 
-// method returns a method of the run's behaviors.
-func (w *World) method(kind, name string) (*actors.Method, error) {
-	for _, b := range w.cfg.Behaviors {
-		if b.Kind() != kind {
-			continue
-		}
-		if m, ok := b.Method(name); ok {
-			return m, nil
-		}
-		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("the behavior %s has no method %s", kind, name)}
-	}
-	return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("no behavior %s; add it to sim.Config.Behaviors", kind)}
-}
-
 // answered checks that an acknowledgment comes from the one master of its term.
-func (w *World) answered(op *consistency.Op, reply *messages.Reply) {
+func (env *clientEnv) answered(op *consistency.Op, reply *messages.Reply) {
 	if reply.GetReplayed() {
-		w.probe(probeReplayed)
+		env.journal.Probe(probeReplayed)
 	}
 	if op.Attempts > 1 {
-		w.probe("an operation needed several attempts")
+		env.journal.Probe("an operation needed several attempts")
 	}
 	if reply.GetReplayed() || reply.GetMasterNode() == "" || reply.GetTerm() == 0 {
 		return
 	}
-	w.claim(reply.GetPartition(), reply.GetTerm(), reply.GetMasterNode())
+	env.fleet.Ring.Masters.Claim(reply.GetPartition(), reply.GetTerm(), reply.GetMasterNode())
 }

@@ -1,0 +1,102 @@
+package sim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+)
+
+// clientEnv is what the clients of a run share.
+type clientEnv struct {
+	*core
+	// audit checks their answers.
+	audit *answers.Audit
+	// draining: clients should finish.
+	draining bool
+	// callID numbers the calls of all clients.
+	callID uint64
+	// keyed are the requests with idempotency keys of the user.
+	keyed map[keyedRequest]bool
+	// keys are the actors that Pick chooses from, and restoredKeys those of the backup, by kind.
+	keys         map[string]*actorPool
+	restoredKeys map[string][]string
+	// script has the requests of the workload so far.
+	script []script.Step
+	// explorer generates the requests of Explore, and has seen so many committed turns.
+	explorer *explore.Explorer
+	explored int
+}
+
+// States of clients and checks in which guarantees are most easily violated.
+const (
+	probeReplayed    = "a retry got the stored answer"
+	probeRenewed     = "a session was renewed"
+	probeRedelivered = "a send was delivered again"
+	probeStale       = "a query was answered from an older state"
+	probeGap         = "a watcher missed deleted events"
+	probeDiscarded   = "failing work was discarded"
+)
+
+// clientPool has all clients of a run.
+type clientPool struct {
+	env *clientEnv
+	all []*Client
+}
+
+func newClientPool(c *core) *clientPool {
+	return &clientPool{env: &clientEnv{
+		core: c, audit: answers.New(c.journal, c.committed),
+		keyed: map[keyedRequest]bool{}, keys: map[string]*actorPool{}, restoredKeys: map[string][]string{},
+	}}
+}
+
+// add returns a new client that runs in a process. Its index decides how it sends commands.
+func (pool *clientPool) add(p *virtual.Process) *Client {
+	env := pool.env
+	c := &Client{
+		env: env, p: p, index: len(pool.all), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
+		rng: rand.New(rand.NewPCG(env.fleet.Random.Workload.Uint64(), env.fleet.Random.Workload.Uint64())),
+	}
+	if c.choices = c.rng; env.cfg.stableChoices || env.cfg.script != nil {
+		c.choices = random.Stream(env.cfg.Seed, fmt.Sprint("choices ", env.cfg.Shuffle, c.index))
+	}
+	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}
+	if c.index%3 == 2 {
+		// Clients that share a session have two commands in flight at a time.
+		c.session = pool.all[c.index-1].session
+	}
+	if c.rng.IntN(3) == 0 {
+		c.hedge = c.rng.Float64() * 0.3
+	}
+	switch c.index % 6 {
+	case 4:
+		c.style = plain
+	case 5:
+		c.style = keyed
+	}
+	c.home = -1
+	if c.index%4 == 3 {
+		c.home = c.rng.IntN(len(env.fleet.Hosts))
+	}
+	c.patience = env.cfg.Deadline
+	if c.index%3 == 1 {
+		c.patience = min(c.patience, random.Between(c.rng, 200*time.Millisecond, 3*time.Second))
+	}
+	c.asks = c.rng.IntN(2) == 0
+	pool.all = append(pool.all, c)
+	return c
+}
+
+// nodeCrashed breaks the connections of all clients to a node.
+func (pool *clientPool) nodeCrashed(h *machine.Host) {
+	for _, c := range pool.all {
+		c.connectionLost(h.Index, h.Silent)
+	}
+}

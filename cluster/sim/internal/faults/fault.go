@@ -1,0 +1,79 @@
+package faults
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+)
+
+// Fault is one fault of a class.
+type Fault struct {
+	*Injector
+	Rand *rand.Rand
+	name string
+}
+
+// Record records that the fault was injected.
+func (f *Fault) Record(class, what string) { f.fleet.Journal.Injected(f.name, class, what) }
+
+// Wanted reports whether Faults.Only allows the fault.
+func (f *Fault) Wanted() bool { return f.Only == nil || slices.Contains(f.Only, f.name) }
+
+// inject injects one fault of a class.
+func (f *Fault) inject(c class) {
+	report, end := c.inject(f)
+	if report == "" {
+		return
+	}
+	f.Record(c.name, report)
+	if end == nil {
+		return
+	}
+	f.fleet.Scheduler.After(random.Between(f.Rand, c.lasts, c.lastsMax), func() {
+		if !f.over {
+			f.fleet.Journal.Log("end of %s", f.name)
+			end()
+		}
+	})
+}
+
+// anyone returns a random running node; nil if there is none.
+func (f *Fault) anyone() *machine.Host {
+	var running []*machine.Host
+	for _, h := range f.fleet.Hosts {
+		if h.Running() && !h.Paused {
+			running = append(running, h)
+		}
+	}
+	if len(running) == 0 {
+		return nil
+	}
+	return running[f.Rand.IntN(len(running))]
+}
+
+// shuffled returns all node numbers in random order.
+func (f *Fault) shuffled() []int {
+	order := make([]int, len(f.fleet.Hosts))
+	for i := range order {
+		order[i] = i
+	}
+	f.Rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	return order
+}
+
+// again repeats an action until on is false or the first phase ends.
+func (f *Fault) again(every time.Duration, on *bool, do func(n int)) {
+	var next func(n int)
+	next = func(n int) {
+		f.fleet.Scheduler.After(every, func() {
+			if *on && !f.over {
+				do(n)
+				next(n + 1)
+			}
+		})
+	}
+	next(1)
+}

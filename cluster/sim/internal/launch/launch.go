@@ -1,0 +1,241 @@
+// Package launch starts the real engine on a simulated machine. It gives the engine its clocks,
+// timers, workers and endpoints in virtual time, and passes the engine's events to the checks.
+// It ignores the events of a life that has crashed.
+package launch
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/bootstrap"
+	"github.com/ringmaster/ringmaster/actors/coordinator"
+	"github.com/ringmaster/ringmaster/actors/node"
+	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/endpoint"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// States in which guarantees are most easily violated.
+const (
+	// ProbeTwoMasters: a replica became master while another node still believed to be it.
+	ProbeTwoMasters  = "two masters of a partition at a time"
+	ProbeTask        = "a task ran"
+	ProbeSlowTurn    = "a handler took virtual time"
+	probeWorkerTurn  = "a turn ran outside the loop"
+	probeWorkersFull = "a turn was rejected because too many handlers were waiting"
+)
+
+// Config has the settings of the nodes. The Config of package sim describes them.
+type Config struct {
+	Seed                 uint64
+	Partitions, Replicas int
+	SharedLogs, Manual   bool
+	Behaviors            []*actors.Behavior
+	Limits               replica.Limits
+	CoordinatorLimits    coordinator.Limits
+	OwnerLimits          ringowner.Limits
+	// Swarm makes workers slow or full at times.
+	Swarm bool
+}
+
+// Launcher starts nodes. A change of its Config applies to those that start afterwards.
+type Launcher struct {
+	Config
+	TurnTimes *TurnTimes
+	// Endpoints are those of the subscriptions, by name.
+	Endpoints map[string]*endpoint.Endpoint
+
+	fleet     *machine.Fleet
+	committed *committed.Log
+}
+
+// New returns a Launcher whose nodes report the entries that they apply to a log.
+func New(cfg Config, fleet *machine.Fleet, entries *committed.Log) *Launcher {
+	return &Launcher{
+		Config: cfg, TurnTimes: newTurnTimes(cfg, fleet.Env), Endpoints: map[string]*endpoint.Endpoint{},
+		fleet: fleet, committed: entries,
+	}
+}
+
+// Start starts the real engine on a host.
+func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, error) {
+	cfg := s.Config
+	l.Behaviors = s.Behaviors
+	who, err := h.Identities(l)
+	if err != nil {
+		return nil, err
+	}
+	self := &messages.Member{
+		NodeId: h.ID, Name: h.Name, Boot: who.Identity().GetBoot(), StoreId: h.Store,
+		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level,
+	}
+	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
+	return node.Start(node.Config{
+		System: h.NewSystem(l), Loop: l.Loop, Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
+		KindsOf: s.kindsOf, VersionOf: s.versionOf,
+		Clock: h.Clock, Steady: h.Steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot)),
+		After: func(d time.Duration, f func()) { h.After(l, d, f) },
+		Work:  func(f func()) { s.runTask(h, l, f) }, Workers: &workers{times: s.TurnTimes, h: h, l: l},
+		Background: func(f func()) {
+			h.After(l, random.Between(s.fleet.Random.Tasks, 10*time.Microsecond, 2*time.Millisecond), f)
+		},
+		Synced: h.Disk.Synced, SyncedAtStart: h.Disk.SyncedAtStart(),
+		TickInterval: s.fleet.Tick, Expect: uint32(h.Expect), Partitions: uint32(cfg.Partitions),
+		Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
+		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
+		Manual: cfg.Manual, Faults: l.Points, Logger: h.Logger(), Observer: s.observer(h, l),
+		DiskFull:  func() bool { return h.Disk.ReserveOnly },
+		Checked:   func() { h.Resumed = h.Resumed || h.Boot == l.Boot },
+		Clustered: func(id string) { h.ClusterID = id },
+		Fatal:     func(err error) { h.Fatal(l, err) },
+	})
+}
+
+// behaviorsOf returns the behaviors with which a node last started. Real nodes learn them when a
+// link connects.
+func (s *Launcher) behaviorsOf(node string) []*actors.Behavior {
+	if h := s.fleet.ByID(node); h != nil && h.Life != nil {
+		return h.Life.Behaviors
+	}
+	return nil
+}
+
+func (s *Launcher) kindsOf(node string) (kinds []string) {
+	for _, b := range s.behaviorsOf(node) {
+		kinds = append(kinds, b.Kind())
+	}
+	return kinds
+}
+
+func (s *Launcher) versionOf(node, kind string) uint64 {
+	for _, b := range s.behaviorsOf(node) {
+		if b.Kind() == kind {
+			return b.Version()
+		}
+	}
+	return 0
+}
+
+// runTask runs a task of a behavior after a delay, which is usually short, unless the node stops
+// first.
+func (s *Launcher) runTask(h *machine.Host, l *machine.Life, f func()) {
+	r := s.fleet.Random.Tasks
+	wait := random.Between(r, time.Millisecond, 300*time.Millisecond)
+	if r.IntN(10) == 0 {
+		wait = random.Between(r, time.Second, 8*time.Second)
+	}
+	h.After(l, wait, func() {
+		s.fleet.Journal.Probe(ProbeTask)
+		f()
+	})
+}
+
+// observer observes one life of a node.
+func (s *Launcher) observer(h *machine.Host, l *machine.Life) node.Observer {
+	alive := func() bool { return h.Boot == l.Boot }
+	return node.Observer{
+		Replica: func(e replica.Event) {
+			if alive() {
+				s.fleet.Journal.Probes["replica: "+e.Name]++
+				s.replicaEvent(h, e)
+				if !routineEvents[e.Name] {
+					s.fleet.Journal.LogOf(e.Partition, "node %d: %s, partition %d: %s", h.Index, e.Name, e.Partition, e.Detail)
+					s.fleet.OnStep("replica: "+e.Name, h, e.Partition, true)
+				}
+			}
+		},
+		Applied: func(partition, index, term uint64, data []byte) {
+			if alive() {
+				s.committed.Applied(h.Index, partition, index, term, data)
+			}
+		},
+		Subscription: s.deliver(h, l),
+		Supervisor: func(e supervisor.Event) {
+			switch {
+			case !alive():
+			case h.IsCorrupted(e.Who):
+				if e.Kind == supervisor.GaveUp {
+					s.fleet.Journal.Probe("a replica failed for good")
+				}
+			default:
+				s.fleet.Journal.Violate("no actor fails", "node %d: %s %s: %s", h.Index, e.Who, e.Kind, e.Why)
+			}
+		},
+		Coordinator: func(e coordinator.Event) {
+			if alive() {
+				s.fleet.Journal.Probes[fmt.Sprintf("coordinator: %v", e.Kind)]++
+			}
+		},
+		RingOwner: func(e ringowner.Event) {
+			if alive() {
+				s.fleet.Journal.Probes[fmt.Sprintf("ring owner: %v", e.Kind)]++
+				if ownerStep(e.Kind) {
+					s.fleet.OnStep(fmt.Sprintf("owner: %v", e.Kind), h, e.Partition, true)
+				}
+				s.fleet.Journal.LogOf(journal.Details, "node %d: ring owner: %v partition %d node %s epoch %d %s",
+					h.Index, e.Kind, e.Partition, e.Node, e.Epoch, e.Detail)
+			}
+		},
+		Bootstrap: func(e bootstrap.Event) {
+			if alive() {
+				s.fleet.Journal.LogOf(journal.Details, "node %d: bootstrap: %v %s", h.Index, e.Kind, e.Detail)
+			}
+		},
+	}
+}
+
+// ownerStep reports whether a decision of the ring owner is a step of a move.
+func ownerStep(kind ringowner.EventKind) bool {
+	switch kind {
+	case ringowner.MoveStarted, ringowner.MoveSettled, ringowner.MoveCalledOff, ringowner.Stood, ringowner.Removed, ringowner.Registered,
+		ringowner.SplitStarted, ringowner.SplitSettled:
+		return true
+	default:
+		return false
+	}
+}
+
+// replicaEvent tracks which node masters which partition.
+func (s *Launcher) replicaEvent(h *machine.Host, e replica.Event) {
+	switch e.Name {
+	case replica.EventMaster:
+		s.fleet.Journal.LogOf(e.Partition, "node %d: master of partition %d in term %d", h.Index, e.Partition, e.Term)
+		m := ringaudit.Mastership{At: s.fleet.Scheduler.Elapsed(), Node: h.Index, Partition: e.Partition, Term: e.Term}
+		s.fleet.Ring.Masters.Began(m, h.ID)
+		h.Masters[e.Partition] = true
+		for _, other := range s.fleet.Hosts {
+			if other != h && other.Running() && other.Masters[e.Partition] {
+				s.fleet.Journal.Probe(ProbeTwoMasters)
+			}
+		}
+	case replica.EventSlave:
+		s.fleet.Journal.LogOf(e.Partition, "node %d: no longer master of partition %d", h.Index, e.Partition)
+		delete(h.Masters, e.Partition)
+	case replica.EventConfiguration:
+		s.fleet.Ring.Configured(e)
+	case replica.EventSplit:
+		s.fleet.OnStep("split: "+e.Detail, h, e.Partition, true)
+	case replica.EventOverstay:
+		// Each simulated turn stays below its limit, however long its queue is.
+		s.fleet.Journal.Violate("no handler times out", "node %d, partition %d: %s", h.Index, e.Partition, e.Actor)
+	case replica.EventSnapshot:
+		s.fleet.Journal.LogOf(e.Partition, "node %d: snapshot of partition %d at %d", h.Index, e.Partition, e.Index)
+	}
+}
+
+// routineEvents are the replica events that are not steps of a move.
+var routineEvents = map[string]bool{
+	"request": true, "turn": true, "propose": true, "append": true, "durable": true, "commit": true, "reply": true,
+	"became master": true, "became slave": true, "handler panicked": true, "handler overstayed": true, "rows written": true,
+	"send delivered": true, "request fenced": true,
+}
