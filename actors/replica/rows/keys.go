@@ -161,7 +161,7 @@ func SendSession(source uint64) []byte {
 // IsSendSession reports whether a session is that of another partition's sends.
 func IsSendSession(client string) bool { return len(client) == 12 && client[:4] == "send" }
 
-// BucketPrefixstarts the keys of all entries of an actor's buckets.
+// BucketPrefix starts the keys of all entries of an actor's buckets.
 func BucketPrefix(space uint64, id actors.ActorID) []byte {
 	return appendNames(rowKey(space, rowBucket), id.Kind, id.Key)
 }
@@ -171,12 +171,12 @@ func BucketKey(space uint64, id actors.ActorID, bucket string, entry []byte) []b
 	return append(appendNames(BucketPrefix(space, id), bucket), entry...)
 }
 
-// TimerPrefixstarts the keys of all timers of an actor.
+// TimerPrefix starts the keys of all timers of an actor.
 func TimerPrefix(space uint64, id actors.ActorID) []byte {
 	return appendNames(rowKey(space, rowTimer), id.Kind, id.Key)
 }
 
-// KindTimerPrefixstarts the keys of all timers of the actors of a kind.
+// KindTimerPrefix starts the keys of all timers of the actors of a kind.
 func KindTimerPrefix(space uint64, kind string) []byte {
 	return appendNames(rowKey(space, rowTimer), kind)
 }

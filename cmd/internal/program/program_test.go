@@ -12,7 +12,7 @@ func TestFind(t *testing.T) {
 		{"myapp ringmaster", "", "myapp ringmaster"},
 		{"myapp ringmaster sim", "sim", "myapp ringmaster"},
 		{"myapp -v admin cluster sim -q", "sim -q", "myapp -v admin cluster"},
-		{"myapp sim sim", "sim", "myapp sim"},
+		{"myapp sim sim", "sim", "myapp sim"}, //nolint:dupword // the prefix ends like the command
 		{"myapp cluster sim", "--color=never sim --quiet", "myapp cluster"},
 		{"myapp simulate --seeds 1", "sim --seeds 1", Default},
 		{"shop.test -test.v", "", Default},
