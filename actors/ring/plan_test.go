@@ -311,7 +311,7 @@ func TestPlanReportsProblems(t *testing.T) {
 		{"too few nodes", members(2, nil, nil), []string{"too few nodes for 3 replicas: every partition has 2 replicas; add 1 node"}},
 		{"a lone node in a zone", members(10, twoZones, nil), []string{
 			`the loss of zone "b" may leave partitions without a majority; add nodes in another zone`,
-			"node n0 holds 65 replicas, above the limit of 22, because of the zones and weights of the 10 nodes; " +
+			"node n0 has replicas of 65 groups, above the limit of 22, because of the zones and weights of the 10 nodes; " +
 				"add nodes in its zone or raise the weights of others",
 		}},
 		{"a node too heavy", members(4, nil, func(i int) uint32 { return []uint32{9, 1, 1, 1}[i] }), []string{

@@ -37,8 +37,8 @@ func (p *planner) checkLoads() {
 				n.name, n.weight)
 		}
 		if limit := loadBound(total, n.fair, weight); load[i] > limit {
-			p.problem("node %s holds %s, above the limit of %d, because of the zones and weights of the %s; "+
-				"add nodes in its zone or raise the weights of others", n.name, english.Count(load[i], "replica"),
+			p.problem("node %s has replicas of %s, above the limit of %d, because of the zones and weights of the %s; "+
+				"add nodes in its zone or raise the weights of others", n.name, english.Count(load[i], "group"),
 				limit, english.Count(len(p.nodes), "node"))
 		}
 	}
@@ -59,7 +59,7 @@ func (p *planner) checkMasters(m *matching) {
 	for n, s := range m.want {
 		if m.load[n] > s.high || m.load[n] < s.low {
 			p.problem("node %s masters %s instead of %d, because of the placement of its replicas; "+
-				"make zones and weights more similar", p.nodes[n].name, english.Count(m.load[n], "partition"), s.low)
+				"make zones and weights more similar", p.nodes[n].name, english.Count(m.load[n], "group"), s.low)
 		}
 	}
 }
