@@ -38,16 +38,16 @@ func Classes() []string { return faults.Classes() }
 
 // Names of fault classes and of faults that follow from others.
 const (
-	FaultCrash      = faults.Crash
-	FaultPowerLoss  = faults.PowerLoss
-	FaultCrashPoint = faults.CrashPoint
+	FaultCrash      = "crash"
+	FaultPowerLoss  = "power-loss"
+	FaultCrashPoint = "crash-point"
 	// FaultStallPoint stalls a node in the middle of an operation, FaultErrorPoint makes
 	// steps of it fail.
-	FaultStallPoint = faults.StallPoint
-	FaultErrorPoint = faults.ErrorPoint
-	FaultSplit      = faults.Split
-	FaultPause      = faults.Pause
-	FaultWeather    = faults.Weather
+	FaultStallPoint = "stall-point"
+	FaultErrorPoint = "error-point"
+	FaultSplit      = "split"
+	FaultPause      = "pause"
+	FaultWeather    = "weather"
 	// FaultMoveCrash is the crash of a node at a step of a move; see CrashPoint.
 	FaultMoveCrash = "move-crash"
 )

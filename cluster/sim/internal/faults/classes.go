@@ -6,18 +6,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 )
 
-// Names of the fault classes that other packages refer to.
-const (
-	Crash      = "crash"
-	PowerLoss  = "power-loss"
-	CrashPoint = machine.FaultCrashPoint
-	StallPoint = machine.FaultStallPoint
-	ErrorPoint = "error-point"
-	Split      = "split"
-	Pause      = "pause"
-	Weather    = "weather"
-)
-
 // Classes returns the names of all fault classes.
 func Classes() []string {
 	var names []string
@@ -42,16 +30,16 @@ type class struct {
 // classes lists all fault classes. Their order is part of the meaning of a seed.
 func classes() []class {
 	return []class{
-		{name: Crash, often: 5 * time.Second, seldom: 30 * time.Second, inject: injectCrash},
+		{name: "crash", often: 5 * time.Second, seldom: 30 * time.Second, inject: injectCrash},
 		{name: "machine-loss", often: 8 * time.Second, seldom: 60 * time.Second, inject: injectMachine},
-		{name: PowerLoss, often: 20 * time.Second, seldom: 80 * time.Second, inject: injectPowerLoss},
-		{name: CrashPoint, often: 3 * time.Second, seldom: 20 * time.Second, inject: injectPoint, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
-		{name: Split, often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSplit, lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second},
+		{name: "power-loss", often: 20 * time.Second, seldom: 80 * time.Second, inject: injectPowerLoss},
+		{name: machine.FaultCrashPoint, often: 3 * time.Second, seldom: 20 * time.Second, inject: injectPoint, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
+		{name: "split", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSplit, lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second},
 		{name: "one-way", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectOneWay, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second},
 		{name: "pair-cut", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectPair, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second},
 		{name: "clog", often: 3 * time.Second, seldom: 20 * time.Second, inject: injectClog},
-		{name: Pause, often: 5 * time.Second, seldom: 40 * time.Second, inject: injectPause, lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second},
-		{name: Weather, often: 5 * time.Second, seldom: 30 * time.Second, inject: injectBadNetwork, lasts: time.Second, lastsMax: 15 * time.Second},
+		{name: "pause", often: 5 * time.Second, seldom: 40 * time.Second, inject: injectPause, lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second},
+		{name: "weather", often: 5 * time.Second, seldom: 30 * time.Second, inject: injectBadNetwork, lasts: time.Second, lastsMax: 15 * time.Second},
 		{name: "slow-disk", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSlowDisk, lasts: time.Second, lastsMax: 10 * time.Second},
 		{name: "slow-processor", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSlowProcessor, lasts: time.Second, lastsMax: 10 * time.Second},
 		{name: "clock", often: 8 * time.Second, seldom: 40 * time.Second, inject: injectClock},
@@ -63,8 +51,8 @@ func classes() []class {
 		{name: "reset", often: 4 * time.Second, seldom: 30 * time.Second, inject: injectReset},
 		{name: "strobe", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectStrobe, lasts: time.Second, lastsMax: 8 * time.Second},
 		{name: "disk-full", often: 15 * time.Second, seldom: 80 * time.Second, inject: injectDiskFull, lasts: 500 * time.Millisecond, lastsMax: 10 * time.Second},
-		{name: StallPoint, often: 4 * time.Second, seldom: 30 * time.Second, inject: injectStall, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
-		{name: ErrorPoint, often: 3 * time.Second, seldom: 20 * time.Second, inject: injectStepError, lasts: 200 * time.Millisecond, lastsMax: 5 * time.Second},
+		{name: machine.FaultStallPoint, often: 4 * time.Second, seldom: 30 * time.Second, inject: injectStall, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
+		{name: "error-point", often: 3 * time.Second, seldom: 20 * time.Second, inject: injectStepError, lasts: 200 * time.Millisecond, lastsMax: 5 * time.Second},
 		{name: "damaged-block", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectDamage, lasts: time.Second, lastsMax: 10 * time.Second},
 		{name: "slow-handlers", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectSlowHandlers, lasts: time.Second, lastsMax: 10 * time.Second},
 	}
