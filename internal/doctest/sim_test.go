@@ -71,6 +71,9 @@ func TestExamplesAreSimulated(t *testing.T) {
 		t.Errorf("only %d examples define behaviors: %v", len(examples), examples)
 	}
 	for example := range examples {
+		if _, err := os.Stat(filepath.Join(sourcetree.Root, example, "go.mod")); err == nil {
+			continue // the program can't import another module, whose own tests simulate it
+		}
 		if !strings.Contains(main, `"`+sourcetree.Module+"/"+example+`"`) {
 			t.Errorf("cmd/ringmaster does not include the behaviors of %s", example)
 		}

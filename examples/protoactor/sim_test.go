@@ -1,0 +1,15 @@
+package protoactor
+
+import (
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+)
+
+func TestWalletUnderFaults(t *testing.T) {
+	sim.EachSeed(t, 2, func(t *testing.T, cfg sim.Config) {
+		cfg.Behaviors = []*actors.Behavior{Behavior()}
+		sim.Test(t, cfg, nil)
+	})
+}
