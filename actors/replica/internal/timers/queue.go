@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// PerKind limits the timers of a kind and partition that fire at a time,
-	// PerActor those of one actor.
-	PerKind  = 256
+	// PerKind limits the timers of a kind and partition that fire at a time.
+	PerKind = 256
+	// PerActor limits those of one actor.
 	PerActor = 16
 	// dueMax limits the timers of a group that wait for a slot, about 16 MiB.
 	dueMax = 64 << 10

@@ -76,9 +76,10 @@ type Line struct {
 }
 
 const (
-	// Everybody marks a line about the whole cluster, Details one that timelines omit.
+	// Everybody marks a line about the whole cluster.
 	Everybody uint64 = math.MaxUint64
-	Details   uint64 = math.MaxUint64 - 1
+	// Details marks a line that timelines omit.
+	Details uint64 = math.MaxUint64 - 1
 	// ViolationPrefix starts the line of a violation.
 	ViolationPrefix = "VIOLATION"
 	// linesMax limits the log of a run.
