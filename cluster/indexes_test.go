@@ -183,6 +183,7 @@ func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
 }
 
 func TestBackupAndAuditIncludeIndexes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // TestLevelNeverFalls downgrades a node before the upgrade is finalized. The node rejoins, and the
@@ -35,6 +36,7 @@ func TestLevelNeverFalls(t *testing.T) {
 // TestOldProgramDelaysMoves adds a node while another runs a program that cannot move replicas.
 // The new node serves calls, but receives replicas only after the last upgrade.
 func TestOldProgramDelaysMoves(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	old, newer := uint32(0), uint32(ring.FirstLevel)
 	first := movesConfig(t)

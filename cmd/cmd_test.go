@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -46,7 +47,10 @@ func TestScriptsThatTakeLong(t *testing.T) {
 	runScripts(t, true)
 }
 
-// runScripts runs the scripts that simulate clusters or put them under load, or all others.
+// longScripts simulate clusters, put them under load, or move their replicas.
+var longScripts = []string{"backup", "chaos", "join", "manual", "operate", "sim", "subcommand_restart"}
+
+// runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {
 	files, err := filepath.Glob("testdata/script/*.txtar")
 	if err != nil {
@@ -54,7 +58,7 @@ func runScripts(t *testing.T, long bool) {
 	}
 	testscript.Run(t, testscript.Params{
 		Files: slices.DeleteFunc(files, func(file string) bool {
-			return slices.Contains([]string{"chaos.txtar", "sim.txtar", "subcommand_restart.txtar"}, filepath.Base(file)) != long
+			return slices.Contains(longScripts, strings.TrimSuffix(filepath.Base(file), ".txtar")) != long
 		}),
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
 		Setup: func(e *testscript.Env) error {

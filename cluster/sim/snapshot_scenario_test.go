@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // snapshotWorld configures a run in which a slave that was briefly away needs a snapshot of
@@ -108,6 +109,7 @@ func strayRows(t *testing.T, e disk.Engine) int {
 // With this defect a snapshot has no stored replies, so its receiver would run a retry
 // again.
 func TestSnapshotWithoutSessionsIsCaught(t *testing.T) {
+	slow.Test(t)
 	cfg, script := stageSessions(1)
 	if r := Test(t, cfg, script); r.Probes["replica: "+replica.EventSnapshot] == 0 {
 		t.Fatal("no snapshot was installed; the test proves nothing")

@@ -188,6 +188,7 @@ func converge(t *testing.T, w *World, c *Client, seed uint64) time.Duration {
 // Only the link between the ring owner and one other node is cut. All other nodes hear
 // both, so the node is not declared dead and keeps its replicas.
 func TestOneNodeIsCutOffFromRingOwner(t *testing.T) {
+	slow.Test(t)
 	for _, seed := range seeds(t, 3) {
 		scenario(t, seed, func(w *World) {
 			owner := slices.IndexFunc(w.fleet.Hosts, func(h *machine.Host) bool { return h.Masters[0] })

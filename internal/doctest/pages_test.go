@@ -268,8 +268,11 @@ var notRun = map[string]string{
 // expensive matches commands that compile a program, or put a cluster under load.
 var expensive = regexp.MustCompile(`^(go (build|run|test)|ringmaster (bench|chaos|sim))\b`)
 
-// takesLong reports whether a command leaves its page to 'make slow'.
-func (c command) takesLong() bool { return c.page != "README.md" && expensive.MatchString(c.text) }
+// takesLong reports whether a command leaves its page to 'make slow'. The pages for operators
+// start and stop whole clusters.
+func (c command) takesLong() bool {
+	return c.page != "README.md" && expensive.MatchString(c.text) || strings.HasPrefix(c.page, "docs/operating/")
+}
 
 func TestConsoleBlocks(t *testing.T) { runPages(t, false) }
 
