@@ -85,18 +85,13 @@ func (pt *Partition) Actor(id actors.ActorID) (*messages.ActorRow, error) {
 
 // Timers are the timers of an actor that are set, by name.
 func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) {
-	timers := map[string]*messages.TimerChange{}
-	from := rows.TimerPrefix(pt.Space, id)
-	err := pt.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
-		timer := &messages.TimerChange{}
-		if err := proto.Unmarshal(value, timer); err != nil {
-			return rows.Corrupt("timer", key, err)
-		}
-		timers[timer.GetName()] = timer
-		return nil
-	})
+	stored, err := pt.StoredTimers(id)
 	if err != nil {
 		return nil, fmt.Errorf("partition %d: read the timers of %s: %w", pt.Number, id, err)
+	}
+	timers := map[string]*messages.TimerChange{}
+	for _, timer := range stored {
+		timers[timer.GetName()] = timer
 	}
 	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if t.GetState().GetDeleted() {
@@ -114,6 +109,21 @@ func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) 
 		list = append(list, timers[name])
 	}
 	return list, nil
+}
+
+// StoredTimers are the timers of an actor that the store has, by name.
+func (pt *Partition) StoredTimers(id actors.ActorID) ([]*messages.TimerChange, error) {
+	var list []*messages.TimerChange
+	from := rows.TimerPrefix(pt.Space, id)
+	err := pt.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
+		c := &messages.TimerChange{}
+		if err := proto.Unmarshal(value, c); err != nil {
+			return rows.Corrupt("timer", key, err)
+		}
+		list = append(list, c)
+		return nil
+	})
+	return list, err
 }
 
 // Buckets are the buckets of an actor as they are now. Later commits do not show until they

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -62,17 +60,7 @@ func (s *Sets) Of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*message
 	if !sure && !s.kinds[id.Kind] {
 		return nil, nil
 	}
-	var list []*messages.TimerChange
-	from := rows.TimerPrefix(pt.Space, id)
-	err := s.env.Cfg.Store.Scan(from, rows.PrefixEnd(from), func(key, value []byte) error {
-		c := &messages.TimerChange{}
-		if err := proto.Unmarshal(value, c); err != nil {
-			return rows.Corrupt("timer", key, err)
-		}
-		list = append(list, c)
-		return nil
-	})
-	return list, err
+	return pt.StoredTimers(id)
 }
 
 // Recall adds the changes of a turn that is committed and not in the rows.
