@@ -10,6 +10,9 @@ const (
 	FirstLevel = 1
 	// Level2 adds data that programs of FirstLevel would misread or lose.
 	Level2 = 2
+	// Level3 adds data that programs of Level2 would misread or lose, such as the attempts,
+	// names and checkpoints of tasks.
+	Level3 = 3
 )
 
 // Allows reports whether a cluster with this table uses a level.

@@ -53,6 +53,9 @@ func (n *Node) Table() *messages.Table {
 // WritesLevel2 reports whether entries may have fields that the first release does not know.
 func (n *Node) WritesLevel2() bool { return ring.Allows(n.Table(), ring.Level2) }
 
+// WritesLevel3 reports whether entries may have fields that programs of level 2 do not know.
+func (n *Node) WritesLevel3() bool { return ring.Allows(n.Table(), ring.Level3) }
+
 // DiskFull reports whether the node's store should get no more data.
 func (n *Node) DiskFull() bool { return n.Cfg.DiskFull != nil && n.Cfg.DiskFull() }
 
