@@ -13,8 +13,8 @@ import (
 var (
 	Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
 	Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
-	Credit   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Credit")
-	Refund   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Refund")
+	Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
+	Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
 	Balance  = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
 )
 
@@ -47,7 +47,6 @@ func Behavior() *actors.Behavior {
 		actors.Read(Balance, func(v actors.View[*pb.Account], _ *pb.BalanceRequest) (*pb.Funds, error) {
 			return &pb.Funds{Balance: v.State.Balance}, nil
 		}),
-		actors.Internal(Credit, Refund),
 	)
 }
 

@@ -57,7 +57,7 @@ type Behavior struct {
 type Method struct {
 	Kind, Name string
 	// Query is set if the method only reads, and Internal if clients cannot call it; see
-	// [Internal].
+	// [NewInternalCommand].
 	Query, Internal bool
 	// Request and Reply are the types of its messages.
 	Request, Reply protoreflect.MessageType

@@ -101,8 +101,8 @@
 //	var (
 //		Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
 //		Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
-//		Credit   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Credit")
-//		Refund   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Refund")
+//		Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
+//		Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
 //		Balance  = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
 //	)
 //
@@ -135,13 +135,12 @@
 //			actors.Read(Balance, func(v actors.View[*pb.Account], _ *pb.BalanceRequest) (*pb.Funds, error) {
 //				return &pb.Funds{Balance: v.State.Balance}, nil
 //			}),
-//			actors.Internal(Credit, Refund),
 //		)
 //	}
 //
 // The debit, the credit to send and the refund to run after a rejection are committed together.
-// [Internal] keeps clients from calling Credit and Refund. Package examples/bank has the full
-// version.
+// Clients can't call Credit and Refund, whose tokens come from [NewInternalCommand]. Package
+// examples/bank has the full version.
 //
 // # Queries
 //

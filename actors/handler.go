@@ -14,6 +14,7 @@ import (
 func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], msg Req) (Rep, error)) Option {
 	return option(func(b *Behavior) {
 		m, state := newMethod[S, Req, Rep](b, c.kind, c.name, handle == nil)
+		m.Internal = c.internal
 		m.run = func(a *Activation, in Input) (effects Effects, err error) {
 			req := m.Request.New().Interface().(Req)
 			if err := decodePayload(m, in.Payload, req); err != nil {

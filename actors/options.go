@@ -205,10 +205,8 @@ func (a *Activation) upgrade(from uint64) (err error) {
 	return nil
 }
 
-// Internal marks commands that only sends, timers and task results can run, not clients. A client
-// gets an error with [CodeInvalid], and nothing runs.
-//
-//	actors.Internal(Credit, Refund, Expire)
+// Internal makes commands internal whose tokens come from [NewCommand], such as those of another
+// package. For your own tokens, use [NewInternalCommand], which can't be forgotten here.
 func Internal(commands ...interface {
 	Kind() string
 	Name() string

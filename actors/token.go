@@ -8,7 +8,10 @@ import (
 
 // Command is the token of a method that can change its actor. It carries no code: callers
 // import the token, and a behavior sets its handler with [On].
-type Command[Req, Rep proto.Message] struct{ kind, name string }
+type Command[Req, Rep proto.Message] struct {
+	kind, name string
+	internal   bool
+}
 
 // Query is the token of a method that only reads its actor. A behavior sets its handler with
 // [Read].
@@ -18,6 +21,15 @@ type Query[Req, Rep proto.Message] struct{ kind, name string }
 // and Rep are pointers to generated messages. [Define] checks the names.
 func NewCommand[Req, Rep proto.Message](kind, name string) Command[Req, Rep] {
 	return Command[Req, Rep]{kind: kind, name: name}
+}
+
+// NewInternalCommand is [NewCommand] for a command that only sends, timers and task results can run.
+// [On] needs no further option: a client that calls the command gets an error with [CodeInvalid],
+// and nothing runs.
+//
+//	var expire = actors.NewInternalCommand[*pb.ExpireRequest, *emptypb.Empty]("lock", "Expire")
+func NewInternalCommand[Req, Rep proto.Message](kind, name string) Command[Req, Rep] {
+	return Command[Req, Rep]{kind: kind, name: name, internal: true}
 }
 
 // NewQuery returns the token of a query, like [NewCommand].

@@ -31,7 +31,7 @@ var (
 	// Resend retries failing events now, and queues skipped ones again.
 	Resend = actors.NewCommand[*messages.SelectEvents, *messages.SelectedEvents](kind, "Resend")
 
-	configure   = actors.NewCommand[*messages.ConfigureCursor, *emptypb.Empty](kind, "Configure")
+	configure   = actors.NewInternalCommand[*messages.ConfigureCursor, *emptypb.Empty](kind, "Configure")
 	loadDue     = actors.NewQuery[*messages.LoadDueEvents, *messages.DueEvents](kind, "LoadDue")
 	commitRound = actors.NewCommand[*messages.DeliveryRound, *emptypb.Empty](kind, "CommitRound")
 )
@@ -53,7 +53,7 @@ type (
 func Behavior() *actors.Behavior {
 	return actors.Define(kind,
 		actors.On(Create, onCreate), actors.On(Update, onUpdate), actors.On(Delete, onDelete), actors.Read(List, onList),
-		actors.On(configure, onConfigure), actors.Internal(configure), actors.Read(Progress, onProgress),
+		actors.On(configure, onConfigure), actors.Read(Progress, onProgress),
 		actors.Read(loadDue, onLoadDue), actors.On(commitRound, onCommitRound),
 		actors.Read(Undelivered, onUndelivered), actors.On(Skip, onSkip), actors.On(Resend, onResend),
 		// Queues hold the events of any behavior, whatever its limits.

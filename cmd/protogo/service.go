@@ -62,7 +62,7 @@ type service struct {
 
 type method struct {
 	*protogen.Method
-	Query bool
+	Query, Internal bool
 	// Type is "Command" or "Query".
 	Type, Token string
 	// KeyField is the Go name of the request's key field, if it has one.
@@ -138,7 +138,7 @@ func newService(f *protogen.File, declared *protogen.Service) (*service, error) 
 	}
 	s := &service{Service: declared, File: f, Kind: parsed.Kind, Base: cmp.Or(strings.TrimSuffix(declared.GoName, "Service"), declared.GoName)}
 	for i, options := range parsed.Methods {
-		m := method{Method: declared.Methods[i], Query: options.Query, Type: "Command"}
+		m := method{Method: declared.Methods[i], Query: options.Query, Internal: options.Internal, Type: "Command"}
 		if m.Query {
 			m.Type = "Query"
 		}

@@ -24,6 +24,7 @@ func TestServices(t *testing.T) {
 		{options + `service Counter { option (ringmaster.actor.kind) = "my-tally";` + add, `CounterActorKind = "my-tally"`},
 		{`service Counter { rpc get_all(M) returns (M) { option idempotency_level = NO_SIDE_EFFECTS; } }`, `CounterGetAllQuery = actors.NewQuery[*M, *M](CounterActorKind, "get_all")`},
 		{`import "google/protobuf/empty.proto"; service Counter { rpc Add(M) returns (google.protobuf.Empty); }`, `NewCommand[*M, *emptypb.Empty]`},
+		{options + `service C { rpc Add(M) returns (M) { option (ringmaster.actor.internal) = true; } }`, `CAddCommand = actors.NewInternalCommand[*M, *M]`},
 		{keyed + `{ int32 n = 1; optional string user_id = 2` + key + `}`, `req.GetUserId(), req`},
 
 		{`service Feed { rpc Follow(M) returns (stream M); }`, none},

@@ -12,8 +12,8 @@ import (
 var (
 	Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
 	Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
-	Credit   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Credit")
-	Refund   = actors.NewCommand[*pb.Amount, *pb.Funds]("account", "Refund")
+	Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
+	Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
 	Balance  = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
 )
 
@@ -23,7 +23,7 @@ const amountMax = 1e12
 // Behavior is the behavior of accounts.
 func Behavior() *actors.Behavior {
 	return actors.Define("account", actors.On(Open, open), actors.On(Transfer, transfer),
-		actors.On(Credit, credit), actors.On(Refund, refund), actors.Read(Balance, balance), actors.Internal(Credit, Refund))
+		actors.On(Credit, credit), actors.On(Refund, refund), actors.Read(Balance, balance))
 }
 
 func open(tx *actors.Tx[*pb.Account], m *pb.OpenRequest) (*pb.Funds, error) {

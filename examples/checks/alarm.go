@@ -11,7 +11,7 @@ import (
 var (
 	SetAlarm = actors.NewCommand[*pb.SetRequest, *pb.SetReply]("alarm", "Set")
 	Rung     = actors.NewQuery[*pb.RungRequest, *pb.RungReply]("alarm", "Rung")
-	ring     = actors.NewCommand[*pb.RingRequest, *pb.RingReply]("alarm", "Ring")
+	ring     = actors.NewInternalCommand[*pb.RingRequest, *pb.RingReply]("alarm", "Ring")
 )
 
 // alarmMax limits the time until an alarm, and alarmsMax the number of alarms that one clock
@@ -23,7 +23,7 @@ const (
 
 // Alarm is an alarm clock that rings each alarm once, whatever fails.
 func Alarm() *actors.Behavior {
-	return actors.Define("alarm", actors.On(SetAlarm, set), actors.On(ring, rings), actors.Read(Rung, rung), actors.Internal(ring))
+	return actors.Define("alarm", actors.On(SetAlarm, set), actors.On(ring, rings), actors.Read(Rung, rung))
 }
 
 func set(tx *actors.Tx[*pb.Alarm], m *pb.SetRequest) (*pb.SetReply, error) {

@@ -9,12 +9,12 @@ import (
 var (
 	Pass    = actors.NewCommand[*pb.PassRequest, *pb.PassReply]("relay", "Pass")
 	Tallies = actors.NewQuery[*pb.TalliesRequest, *pb.TalliesReply]("relay", "Tallies")
-	take    = actors.NewCommand[*pb.Note, *pb.Taken]("relay", "Take")
+	take    = actors.NewInternalCommand[*pb.Note, *pb.Taken]("relay", "Take")
 )
 
 // Relay sends numbered notes to other relays. Each must arrive exactly once and in order.
 func Relay() *actors.Behavior {
-	return actors.Define("relay", actors.On(Pass, pass), actors.On(take, taken), actors.Read(Tallies, tallies), actors.Internal(take))
+	return actors.Define("relay", actors.On(Pass, pass), actors.On(take, taken), actors.Read(Tallies, tallies))
 }
 
 // peersMax limits the number of relays that one relay sends to.

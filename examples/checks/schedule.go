@@ -13,7 +13,7 @@ import (
 var (
 	StartSchedule = actors.NewCommand[*pb.StartRequest, *pb.StartReply]("schedule", "Start")
 	Runs          = actors.NewQuery[*pb.RunsRequest, *pb.Schedule]("schedule", "Runs")
-	runSchedule   = actors.NewCommand[*pb.RunRequest, *pb.RunReply]("schedule", "Run")
+	runSchedule   = actors.NewInternalCommand[*pb.RunRequest, *pb.RunReply]("schedule", "Run")
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 
 // Schedule runs a number of times, at an interval or by a cron expression, and records each run.
 func Schedule() *actors.Behavior {
-	return actors.Define("schedule", actors.On(StartSchedule, start), actors.On(runSchedule, recordRun), actors.Internal(runSchedule),
+	return actors.Define("schedule", actors.On(StartSchedule, start), actors.On(runSchedule, recordRun),
 		actors.Read(Runs, func(v actors.View[*pb.Schedule], _ *pb.RunsRequest) (*pb.Schedule, error) { return v.State, nil }))
 }
 

@@ -20,7 +20,7 @@ var (
 	// Holder returns the current holder.
 	Holder = actors.NewQuery[*pb.HolderRequest, *pb.HolderReply]("lock", "Holder")
 	// expire runs when the time of a token has passed.
-	expire = actors.NewCommand[*pb.ExpireRequest, *pb.ExpireReply]("lock", "Expire")
+	expire = actors.NewInternalCommand[*pb.ExpireRequest, *pb.ExpireReply]("lock", "Expire")
 )
 
 // ttlMax is the longest time that a lock can be held without a renewal.
@@ -33,7 +33,6 @@ func Behavior() *actors.Behavior {
 		actors.On(Release, release),
 		actors.On(expire, expired),
 		actors.Read(Holder, holder),
-		actors.Internal(expire),
 	)
 }
 

@@ -16,12 +16,12 @@ const (
 	idleAfter = time.Minute
 )
 
-var refund = actors.NewCommand[*pb.Amount, *pb.Funds]("wallet", "Refund")
+var refund = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("wallet", "Refund")
 
 // Behavior is the wallet as a Ringmaster behavior.
 func Behavior() *actors.Behavior {
 	return pb.DefineWallet(wallet{}, actors.IdleAfter(idleAfter),
-		actors.On(refund, onRefund), actors.Internal(refund), actors.On(importState, onImport))
+		actors.On(refund, onRefund), actors.On(importState, onImport))
 }
 
 type wallet struct{}

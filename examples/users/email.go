@@ -9,15 +9,15 @@ import (
 var (
 	Owner = actors.NewQuery[*pb.Empty, *pb.Claim]("email", "Owner")
 
-	claim   = actors.NewCommand[*pb.Empty, *pb.Empty]("email", "Claim")
-	release = actors.NewCommand[*pb.Empty, *pb.Empty]("email", "Release")
+	claim   = actors.NewInternalCommand[*pb.Empty, *pb.Empty]("email", "Claim")
+	release = actors.NewInternalCommand[*pb.Empty, *pb.Empty]("email", "Release")
 )
 
 // Email is the behavior of claim actors. The key is an address, so all claims of one address
 // reach the same actor, which grants one at a time.
 func Email() *actors.Behavior {
 	return actors.Define("email",
-		actors.Read(Owner, owner), actors.On(claim, onClaim), actors.On(release, onRelease), actors.Internal(claim, release))
+		actors.Read(Owner, owner), actors.On(claim, onClaim), actors.On(release, onRelease))
 }
 
 func onClaim(tx *actors.Tx[*pb.Claim], _ *pb.Empty) (*pb.Empty, error) {

@@ -17,8 +17,8 @@ var (
 	Visit    = actors.NewCommand[*pb.Empty, *pb.User]("user", "Visit")
 	Get      = actors.NewQuery[*pb.Empty, *pb.User]("user", "Get")
 
-	granted = actors.NewCommand[*pb.Empty, *pb.Empty]("user", "Granted")
-	refused = actors.NewCommand[*pb.Empty, *pb.Empty]("user", "Refused")
+	granted = actors.NewInternalCommand[*pb.Empty, *pb.Empty]("user", "Granted")
+	refused = actors.NewInternalCommand[*pb.Empty, *pb.Empty]("user", "Refused")
 )
 
 // User is the behavior of users. It needs [Email].
@@ -27,7 +27,7 @@ func User() *actors.Behavior {
 		actors.Index("email"),
 		actors.Index("country", "age"),
 		actors.On(SetEmail, setEmail), actors.On(Update, update), actors.On(Visit, visit), actors.Read(Get, get),
-		actors.On(granted, onGranted), actors.On(refused, onRefused), actors.Internal(granted, refused),
+		actors.On(granted, onGranted), actors.On(refused, onRefused),
 	)
 }
 

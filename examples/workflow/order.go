@@ -19,12 +19,12 @@ var (
 
 // The internal commands of an order, from its stock, its timers and its tasks.
 var (
-	reserved = actors.NewCommand[*pb.Step, *pb.StepReply]("order", "Reserved")
-	refused  = actors.NewCommand[*pb.Step, *pb.StepReply]("order", "Refused")
-	charged  = actors.NewCommand[*pb.Receipt, *pb.StepReply]("order", "Charged")
-	overdue  = actors.NewCommand[*pb.Step, *pb.StepReply]("order", "Overdue")
-	refunded = actors.NewCommand[*pb.Receipt, *pb.StepReply]("order", "Refunded")
-	postpone = actors.NewCommand[*pb.Step, *pb.StepReply]("order", "Postpone")
+	reserved = actors.NewInternalCommand[*pb.Step, *pb.StepReply]("order", "Reserved")
+	refused  = actors.NewInternalCommand[*pb.Step, *pb.StepReply]("order", "Refused")
+	charged  = actors.NewInternalCommand[*pb.Receipt, *pb.StepReply]("order", "Charged")
+	overdue  = actors.NewInternalCommand[*pb.Step, *pb.StepReply]("order", "Overdue")
+	refunded = actors.NewInternalCommand[*pb.Receipt, *pb.StepReply]("order", "Refunded")
+	postpone = actors.NewInternalCommand[*pb.Step, *pb.StepReply]("order", "Postpone")
 
 	charge = actors.NewTask[*pb.Payment, *pb.Receipt]("order", "Charge")
 	refund = actors.NewTask[*pb.Payment, *pb.Receipt]("order", "Refund")
@@ -57,7 +57,6 @@ func Order(p Payments) *actors.Behavior {
 		}),
 		actors.On(reserved, onReserved), actors.On(refused, onRefused), actors.On(charged, onCharged),
 		actors.On(overdue, onOverdue), actors.On(refunded, onRefunded), actors.On(postpone, onPostpone),
-		actors.Internal(reserved, refused, charged, overdue, refunded, postpone),
 		actors.Do(charge, func(ctx context.Context, m *pb.Payment) (*pb.Receipt, error) {
 			paid, err := p.Charge(ctx, m.GetOrder(), m.GetCents())
 			return &pb.Receipt{Paid: paid}, err

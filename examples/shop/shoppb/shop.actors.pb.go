@@ -106,7 +106,7 @@ const ProductActorKind = "product"
 
 // The methods of shop.ProductService, for calls, sends and timers.
 var (
-	ProductRecordSaleCommand = actors.NewCommand[*RecordSaleRequest, *Sales](ProductActorKind, "RecordSale")
+	ProductRecordSaleCommand = actors.NewInternalCommand[*RecordSaleRequest, *Sales](ProductActorKind, "RecordSale")
 	ProductGetSalesQuery     = actors.NewQuery[*GetSalesRequest, *Sales](ProductActorKind, "GetSales")
 )
 
