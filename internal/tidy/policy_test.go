@@ -170,6 +170,7 @@ var importRules = []importRule{
 	{"internal/netyield", nil},
 	{"internal/loglimit", nil},
 	{"internal/window", nil},
+	{"internal/follow", []string{"messages"}},
 	{"internal/english", nil},
 	{"internal/routes", nil},
 	{"internal/sleep", nil},

@@ -1,0 +1,75 @@
+// Package follow has what masters and callers share about the long polls of live queries. The
+// message Follow of package messages defines the protocol.
+package follow
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// WaitMax is the longest wait of one poll. It bounds how long a master keeps the poll of a
+	// caller that has left, and how long a lost reply goes unnoticed.
+	WaitMax = 20 * time.Second
+	// Pause is the time between two polls while nodes of an earlier release answer them at once.
+	Pause = 250 * time.Millisecond
+	// digestBytes is enough that not even a user who chooses the replies finds two equal digests.
+	digestBytes = 16
+)
+
+// IsValue reports whether a reply is a query's result, as opposed to a failure to get one. A
+// rejection is a result, and so is "unchanged".
+func IsValue(r *messages.Reply) bool {
+	return r.GetCode() == messages.Code_CODE_OK || r.GetCode() == messages.Code_CODE_REJECTED
+}
+
+// Digest identifies the value in a reply. Nodes of different releases compare digests, so the
+// function must never change.
+func Digest(r *messages.Reply) []byte {
+	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
+	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
+	head = append(binary.AppendUvarint(head, uint64(len(code))), code...)
+	head = append(binary.AppendUvarint(head, uint64(len(message))), message...)
+	h := sha256.New()
+	h.Write(head)
+	h.Write(r.GetPayload())
+	return h.Sum(nil)[:digestBytes]
+}
+
+// Wait returns how long a call asks its master to wait; 0 for a call that is not a poll.
+func Wait(c *messages.Call) time.Duration {
+	return min(time.Duration(c.GetFollow().GetWaitMs())*time.Millisecond, WaitMax)
+}
+
+// Cursor is what a caller remembers between its polls. The zero value has seen nothing.
+type Cursor struct {
+	// Digest and Index are those of the newest value.
+	Digest []byte
+	Index  uint64
+	// Ignored is set if the last poll was answered like a plain query. The next one must wait for
+	// Pause.
+	Ignored bool
+}
+
+// Prepare makes a query the next poll.
+func (c *Cursor) Prepare(call *messages.Call, wait time.Duration) {
+	call.Follow, call.MinIndex = &messages.Follow{Digest: c.Digest}, c.Index
+	if len(c.Digest) > 0 {
+		call.Follow.WaitMs = uint32(min(max(wait, 0), WaitMax).Milliseconds())
+	}
+}
+
+// Advance takes a reply for which IsValue holds, and reports whether it has a new value.
+func (c *Cursor) Advance(r *messages.Reply) (changed bool) {
+	digest := r.GetDigest()
+	if c.Ignored = len(digest) == 0; c.Ignored {
+		digest = Digest(r)
+	}
+	changed = !r.GetUnchanged() && !bytes.Equal(digest, c.Digest)
+	c.Digest, c.Index = digest, r.GetIndex()
+	return changed
+}

@@ -1,0 +1,44 @@
+package follow
+
+import (
+	"encoding/hex"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func value(payload string) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(payload)}
+}
+
+func rejection(code, message string) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: &messages.Rejection{Code: code, Message: message}}
+}
+
+func TestDigestsTellValuesApart(t *testing.T) {
+	seen := map[string]*messages.Reply{}
+	for _, r := range []*messages.Reply{value(""), value("ab"), rejection("", ""), rejection("a", "b"), rejection("ab", ""), rejection("", "ab")} {
+		if other := seen[string(Digest(r))]; other != nil {
+			t.Errorf("%v and %v have the same digest", r, other)
+		}
+		seen[string(Digest(r))] = r
+	}
+	if got, want := hex.EncodeToString(Digest(value("ab"))), "9942db029420c8b237259bc54071ebff"; got != want {
+		t.Errorf("the digest is %s; released nodes compute %s", got, want)
+	}
+}
+
+func TestCursorComparesRepliesOfEarlierReleases(t *testing.T) {
+	var c Cursor
+	if !c.Advance(value("a")) || c.Advance(value("a")) || !c.Ignored {
+		t.Fatalf("want one change and a pause, got %+v", c)
+	}
+	if c.Advance(&messages.Reply{Code: messages.Code_CODE_OK, Digest: Digest(value("a")), Unchanged: true, Index: 7}) || c.Ignored {
+		t.Fatalf("want no change and no pause, got %+v", c)
+	}
+	call := &messages.Call{}
+	if c.Prepare(call, time.Hour); call.GetMinIndex() != 7 || Wait(call) != WaitMax {
+		t.Errorf("the next poll is %v", call)
+	}
+}
