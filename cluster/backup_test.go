@@ -356,7 +356,7 @@ func TestAbortPartialRestore(t *testing.T) {
 	defer in.Close()
 	v, o := &vault{t: t}, operatorOf(t, to)
 	v.until("the newest level", func() string {
-		if table := to.Nodes()[0].engine.Table(); !ring.Allows(table, ring.Level2) {
+		if table := to.Nodes()[0].engine.Table(); !ring.Allows(table, ring.Level3) {
 			return fmt.Sprintf("level %d", table.GetLevel())
 		}
 		return ""

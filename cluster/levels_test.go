@@ -2,10 +2,14 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
@@ -99,6 +103,58 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 	for _, n := range startLocal(t, 3, testConfig(t)).Nodes() {
 		if got := n.engine.Table().GetLevel(); got != n.cfg.featureLevel() {
 			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.cfg.featureLevel())
+		}
+	}
+}
+
+// A cluster of either release keeps its level under the new program, can return to the old one,
+// and takes backups of level 3 only after its upgrade is finalized.
+func TestUpgradeToLevel3(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "level3")
+	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(), BackupConfig{Path: path}); err != nil || m.GetFormat() != 3 {
+		t.Fatalf("the backup of a new cluster has format %d, want 3: %v", m.GetFormat(), err)
+	}
+	for _, old := range []uint32{ring.FirstLevel, ring.Level2} {
+		cfg := testConfig(t)
+		cfg.level = &old
+		l := startLocal(t, 3, cfg)
+		waitFor(t, "the old level", func() bool { return newest(l.Nodes()).GetLevel() == old })
+		restart := func(level *uint32, names ...string) {
+			for _, name := range names {
+				l.setLevel(name, level)
+				if err := errors.Join(l.Stop(t.Context(), name), l.Restart(t.Context(), name)); err != nil {
+					t.Fatal(err)
+				}
+				ready(t, l)
+			}
+		}
+		restart(nil, "n1", "n2")
+		restart(&old, "n1")
+		restart(nil, "n1", "n3")
+		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level3 })
+		for _, n := range l.Nodes() {
+			if used, marked := n.engine.Table().GetLevel(), n.store.Identity().GetLevel(); used != old || marked > old {
+				t.Errorf("before finalizing, %s uses level %d and its store has level %d, want %d", n.Name(), used, marked, old)
+			}
+		}
+		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
+			t.Errorf("restore at level %d: %v", old, err)
+		}
+		waitFor(t, "level 3", func() bool {
+			request, _ := http.NewRequestWithContext(within(t, patience), http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
+			request.Close = true
+			response, err := http.DefaultClient.Do(request)
+			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level3)
+		})
+		for _, n := range l.Nodes() {
+			if marked := n.store.Identity().GetLevel(); marked != ring.Level3 {
+				t.Errorf("the store of %s has level %d, want 3", n.Name(), marked)
+			}
+		}
+		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
+			t.Errorf("restore after the upgrade from level %d: %v", old, err)
 		}
 	}
 }

@@ -198,10 +198,13 @@ type LinkHello struct {
 	// From the accepter: why it refuses the link. The connection ends after it.
 	Refusal *LinkRefusal `protobuf:"bytes,12,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	// The newest feature level that the sender's program supports; 0: a program that could
-	// not move replicas. See Member.level.
+	// not move replicas. See Member.level. A program of level 3 writes 2, because programs of
+	// level 1 refuse a higher number.
 	Level uint32 `protobuf:"varint,13,opt,name=level,proto3" json:"level,omitempty"`
 	// The versions of the behaviors in the sender's program.
-	Behaviors     []*KindVersion `protobuf:"bytes,14,rep,name=behaviors,proto3" json:"behaviors,omitempty"`
+	Behaviors []*KindVersion `protobuf:"bytes,14,rep,name=behaviors,proto3" json:"behaviors,omitempty"`
+	// The newest feature level that the sender's program supports; 0: the same as level.
+	NewestLevel   uint32 `protobuf:"varint,120,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +335,13 @@ func (x *LinkHello) GetBehaviors() []*KindVersion {
 		return x.Behaviors
 	}
 	return nil
+}
+
+func (x *LinkHello) GetNewestLevel() uint32 {
+	if x != nil {
+		return x.NewestLevel
+	}
+	return 0
 }
 
 // LinkRefusal is the reason for refusing a link.
@@ -738,7 +748,7 @@ var File_links_proto protoreflect.FileDescriptor
 const file_links_proto_rawDesc = "" +
 	"\n" +
 	"\vlinks.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xac\x03\n" +
+	"ringmaster\x1a\tlog.proto\"\xcf\x03\n" +
 	"\tLinkHello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12!\n" +
 	"\fprotocol_min\x18\x02 \x01(\rR\vprotocolMin\x12\x1d\n" +
@@ -756,7 +766,8 @@ const file_links_proto_rawDesc = "" +
 	"\x05types\x18\v \x03(\tR\x05types\x121\n" +
 	"\arefusal\x18\f \x01(\v2\x17.ringmaster.LinkRefusalR\arefusal\x12\x14\n" +
 	"\x05level\x18\r \x01(\rR\x05level\x125\n" +
-	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\"V\n" +
+	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\x12!\n" +
+	"\fnewest_level\x18x \x01(\rR\vnewestLevel\"V\n" +
 	"\vLinkRefusal\x12/\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x1b.ringmaster.LinkRefusalCodeR\x04code\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa3\x01\n" +

@@ -21,8 +21,8 @@ import (
 )
 
 // Level is the highest feature level that this program supports; see
-// messages.Member.level. 1: replicas can move. 2: see ring.Level2.
-const Level = ring.Level2
+// messages.Member.level. Package ring defines the levels.
+const Level = ring.Level3
 
 // Config connects a node with its environment: a real machine or a simulation.
 type Config struct {

@@ -139,10 +139,14 @@ func write(t testing.TB, path string, s memorySource) {
 }
 
 func TestFormatFollowsTheLevel(t *testing.T) {
-	for level, want := range map[uint32]uint32{0: 1, ring.FirstLevel: 1, ring.Level2: 2} {
-		if got := formatOf(&messages.Table{Level: level}); got != want {
+	for level, want := range map[uint32]uint32{0: 1, ring.FirstLevel: 1, ring.Level2: 2, ring.Level3: 3} {
+		if got := formatOf(&messages.BackupManifest{Table: &messages.Table{Level: level}}); got != want {
 			t.Errorf("level %d: format %d, want %d", level, got, want)
 		}
+	}
+	finalizing := &messages.Table{Level: ring.Level2, Upgrade: &messages.Upgrade{Finalized: ring.Level3}}
+	if got := formatOf(&messages.BackupManifest{Table: finalizing}); got != 3 {
+		t.Errorf("while level 3 is being enabled: format %d, want 3", got)
 	}
 }
 

@@ -33,19 +33,23 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Format is the newest format of complete backups. Format 2 has the same files as
-// format 1. It marks a cluster that uses feature level 2: its undelivered sends may ask for
-// replies, which programs that read only format 1 would lose.
-const Format = 2
+// Format is the newest format of backups. All formats have the same files. The number makes
+// programs refuse a backup whose data they would lose:
+//
+//   - Format 2 marks a cluster of feature level 2. Its undelivered sends may ask for replies.
+//   - Format 3 marks a cluster of feature level 3, whose tasks have attempts, names and
+//     checkpoints. It also marks a backup that lacks lost partitions, which older programs
+//     would call complete.
+const Format = 3
 
-// partialFormat marks a backup that lacks lost partitions, so that older programs refuse it.
-// They would call it complete.
-const partialFormat = 3
-
-// formatOf returns the format of a backup of a cluster with this table.
-func formatOf(table *messages.Table) uint32 {
-	if ring.Allows(table, ring.Level2) {
+// formatOf returns the oldest format that can describe a backup.
+func formatOf(m *messages.BackupManifest) uint32 {
+	switch {
+	// A finalized level may come into use between the reads of the table and of the rows.
+	case ring.Finalized(m.GetTable()) >= ring.Level3, len(m.GetLost()) > 0:
 		return Format
+	case ring.Allows(m.GetTable(), ring.Level2):
+		return 2
 	}
 	return 1
 }

@@ -211,8 +211,8 @@ func hasLine(text, line string) bool {
 // checkManifest compares the manifest with the files.
 func (r *Reader) checkManifest(sums string) error {
 	m := r.manifest
-	if m.GetFormat() > partialFormat {
-		return fmt.Errorf("format %d is newer than this program, which reads formats up to %d; use a newer program", m.GetFormat(), partialFormat)
+	if m.GetFormat() > Format {
+		return fmt.Errorf("format %d is newer than this program, which reads formats up to %d; use a newer program", m.GetFormat(), Format)
 	}
 	n := m.GetTable().GetPartitionCount()
 	if m.GetFormat() == 0 || m.GetId() == "" || n == 0 || n > partitionsMax {

@@ -120,10 +120,7 @@ func (p *PartitionWriter) Close() (*messages.BackupFile, error) {
 
 // Finish writes the manifest and renames the backup to its final path.
 func (w *Writer) Finish(m *messages.BackupManifest) error {
-	m.Format = formatOf(m.GetTable())
-	if len(m.GetLost()) > 0 {
-		m.Format = partialFormat
-	}
+	m.Format = formatOf(m)
 	text, err := protojson.MarshalOptions{Multiline: true, UseProtoNames: true}.Marshal(m)
 	if err != nil {
 		return fmt.Errorf("encode the manifest: %w", err)

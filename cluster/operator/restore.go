@@ -112,6 +112,11 @@ func (r *restore) check(ctx context.Context) error {
 	if err := r.checkKinds(ctx, m); err != nil {
 		return err
 	}
+	if ring.Finalized(m.GetTable()) >= ring.Level3 {
+		if err := r.checkLevel(ctx, ring.Level3, "the backup's data needs"); err != nil {
+			return err
+		}
+	}
 	return r.checkEmpty(ctx, m)
 }
 
@@ -163,7 +168,7 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 			switch version, known := versions[k.GetKind()]; {
 			case k.GetKind() == ring.SystemKind:
 			case k.GetKind() == actors.SubscriptionKind:
-				if err := r.checkSubscriptions(ctx, address); err != nil {
+				if err := r.checkLevel(ctx, ring.Level2, "the backup has subscriptions, which need"); err != nil {
 					return err
 				}
 			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):

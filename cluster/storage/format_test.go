@@ -29,9 +29,11 @@ func TestFormatFollowsTheLevel(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(s, 1)
-	if err := s.UpdateIdentity(func(id *messages.Identity) { id.Level = 2 }); err != nil {
-		t.Fatal(err)
+	for level := uint32(2); level <= FormatVersion; level++ {
+		if err := s.UpdateIdentity(func(id *messages.Identity) { id.Level = level }); err != nil {
+			t.Fatal(err)
+		}
+		check(s, level)
+		check(open(t, Config{FS: disk.Crash(0, nil).FS()}), level)
 	}
-	check(s, 2)
-	check(open(t, Config{FS: disk.Crash(0, nil).FS()}), 2)
 }

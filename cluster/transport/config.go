@@ -151,8 +151,8 @@ type Config struct {
 }
 
 // MaxSkew is the maximum difference between the feature levels of connected programs. A
-// cluster is upgraded by one level at a time, node by node, and each level can read the
-// previous one.
+// cluster is upgraded node by node, and each level can read the previous one. Level 3 counts
+// as level 2 here: it can also read level 1.
 const MaxSkew = 1
 
 // typesMax limits Config.Types and the types that a peer may announce.

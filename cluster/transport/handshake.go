@@ -155,28 +155,42 @@ func (t *Transport) hello(want string, lane Lane) *messages.LinkHello {
 		WantNodeId:  want,
 		Lane:        uint32(lane),
 		Types:       t.types.Names(),
-		Level:       t.config.Level,
+		Level:       skewLevel(t.config.Level),
+		NewestLevel: t.config.Level,
 		Behaviors:   t.config.Behaviors,
 	}
 }
+
+// skewLevel returns the level that MaxSkew applies to. Programs of level 1 check the skew
+// too, so a program of level 3 must present itself as level 2 to upgrade their cluster.
+func skewLevel(level uint32) uint32 {
+	if level == 3 {
+		return 2
+	}
+	return level
+}
+
+// levelOf returns the newest feature level that the sender of h supports.
+func levelOf(h *messages.LinkHello) uint32 { return max(h.GetLevel(), h.GetNewestLevel()) }
 
 // checkPeer returns why this node may not talk to the sender of h, or nil. Both sides check
 // this.
 func (t *Transport) checkPeer(h *messages.LinkHello) *refusal {
 	ours, theirs := t.ClusterID(), h.GetClusterId()
+	level := skewLevel(t.config.Level)
 	switch {
 	case h.GetProtocolMin() > protocolNow || h.GetProtocol() < protocolMin:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_PROTOCOL,
 			"node %s (version %s) supports link protocols %d to %d, and this node (version %s) %d to %d; upgrade the older one",
 			label(h), h.GetVersion(), h.GetProtocolMin(), h.GetProtocol(), t.config.Version, protocolMin, protocolNow)
-	case max(h.GetLevel(), t.config.Level)-min(h.GetLevel(), t.config.Level) > MaxSkew:
+	case max(h.GetLevel(), level)-min(h.GetLevel(), level) > MaxSkew:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_LEVEL,
 			"node %s (version %s) has feature level %d, and this node (version %s) level %d, but they may differ by at most %d; upgrade the older one through the versions in between",
-			label(h), h.GetVersion(), h.GetLevel(), t.config.Version, t.config.Level, MaxSkew)
-	case t.config.LevelNeeded != nil && h.GetLevel() < t.config.LevelNeeded():
+			label(h), h.GetVersion(), levelOf(h), t.config.Version, t.config.Level, MaxSkew)
+	case t.config.LevelNeeded != nil && levelOf(h) < t.config.LevelNeeded():
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_LEVEL,
 			"node %s (version %s) has feature level %d, but the cluster's upgrade to level %d is finalized; start that node with a newer program",
-			label(h), h.GetVersion(), h.GetLevel(), t.config.LevelNeeded())
+			label(h), h.GetVersion(), levelOf(h), t.config.LevelNeeded())
 	case h.GetNodeId() == t.config.NodeID && string(h.GetInstance()) == string(t.instance):
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_SELF,
 			"the node reached itself; check the peer addresses that the nodes advertise")

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,6 +53,34 @@ func TestFeatureLevels(t *testing.T) {
 	p := two.Peers()[0]
 	if p.Level != 1 || len(p.Behaviors) != 1 || p.Behaviors[0].GetVersion() != 3 {
 		t.Errorf("node one reports level %d and behaviors %v", p.Level, p.Behaviors)
+	}
+}
+
+// Programs of level 1 refuse a hello whose level is above 2. A program of level 3 must link to
+// them until the upgrade is finalized, and only to its like afterwards.
+func TestLevel3LinksToEveryRelease(t *testing.T) {
+	var needed atomic.Uint32
+	b := newBook()
+	one := startNode(t, b, "one", func(c *Config) { c.Level, c.LevelNeeded = 3, needed.Load })
+	if h := one.hello("two", 0); h.GetLevel() != 2 || h.GetNewestLevel() != 3 {
+		t.Errorf("the hello has level %d and newest level %d, want 2 and 3", h.GetLevel(), h.GetNewestLevel())
+	}
+	for _, test := range []struct {
+		needed, level, newest uint32
+		fits                  bool
+	}{{0, 1, 0, true}, {0, 2, 0, true}, {2, 1, 0, false}, {2, 2, 0, true}, {3, 2, 0, false}, {3, 2, 3, true}} {
+		h := validHello()
+		h.Level, h.NewestLevel = test.level, test.newest
+		needed.Store(test.needed)
+		if r := one.checkPeer(h); (r == nil) != test.fits {
+			t.Errorf("%+v: %v", test, r)
+		}
+	}
+	two := startNode(t, b, "two", func(c *Config) { c.Level = 3 })
+	two.Connect("one")
+	two.wantNotice(t, "one", true)
+	if got := two.Peers()[0].Level; got != 3 {
+		t.Errorf("node one reports level %d, want 3", got)
 	}
 }
 

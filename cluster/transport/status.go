@@ -135,7 +135,7 @@ func (p *peer) status() PeerStatus {
 		l.mu.Lock()
 		if l.link != nil {
 			s.Boot, s.Name, s.Version = l.link.hello.GetBoot(), l.link.hello.GetName(), l.link.hello.GetVersion()
-			s.Level, s.Behaviors = l.link.hello.GetLevel(), l.link.hello.GetBehaviors()
+			s.Level, s.Behaviors = levelOf(l.link.hello), l.link.hello.GetBehaviors()
 		}
 		l.mu.Unlock()
 	}
