@@ -51,6 +51,10 @@ type Activation struct {
 	checkUpgrade func() *Error
 	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
+	// caller and claims are those of the turn in progress. callerRead is set once it has read them.
+	caller     string
+	claims     *messages.CallerClaims
+	callerRead bool
 }
 
 // Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their
@@ -122,8 +126,10 @@ func (a *Activation) Query(in Input) (Effects, error) {
 
 func (a *Activation) run(in Input) (Effects, error) {
 	a.running, a.span = true, in.Span
+	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false
 	effects, err := in.Method.run(a, in)
 	a.running, a.span = a.broken, nil
+	a.caller, a.claims, effects.DependsOnCaller = "", nil, a.callerRead
 	return effects, err
 }
 

@@ -41,6 +41,10 @@ type Input struct {
 	From ActorID
 	// CorrelationID is the ID of that send; see [CorrelationID].
 	CorrelationID string
+	// Caller is the name of the client, and Claims the rest of its [Caller]. A name without claims
+	// fails the handlers that ask for their caller.
+	Caller string
+	Claims *messages.CallerClaims
 	// Fired names the timer that is due, if the request is a timer's.
 	Fired *messages.Fired
 	// Span is the span of the handler, or nil if the request is not traced.
@@ -75,4 +79,6 @@ type Effects struct {
 	Events []*messages.Emitted
 	// Works are the started tasks, in order. The replica fills in their IDs.
 	Works []*messages.Work
+	// DependsOnCaller is set if the handler has read its caller, also if it then returned an error.
+	DependsOnCaller bool
 }

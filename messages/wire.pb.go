@@ -232,6 +232,9 @@ type Call struct {
 	// The name of the client, set by the node that accepted the call; empty: clients have no
 	// names.
 	Caller string `protobuf:"bytes,19,opt,name=caller,proto3" json:"caller,omitempty"`
+	// Set with caller. A name without claims has passed a node of an older release, which
+	// drops them.
+	Claims *CallerClaims `protobuf:"bytes,100,opt,name=claims,proto3" json:"claims,omitempty"`
 	// With idempotency_key: the digest of the key's other spelling, with or without quotes. If
 	// the partition knows only that one, the call repeats its request.
 	KeyAlias []byte `protobuf:"bytes,70,opt,name=key_alias,json=keyAlias,proto3" json:"key_alias,omitempty"`
@@ -405,6 +408,13 @@ func (x *Call) GetCaller() string {
 	return ""
 }
 
+func (x *Call) GetClaims() *CallerClaims {
+	if x != nil {
+		return x.Claims
+	}
+	return nil
+}
+
 func (x *Call) GetKeyAlias() []byte {
 	if x != nil {
 		return x.KeyAlias
@@ -491,6 +501,114 @@ func (x *Follow) GetWaitMs() uint32 {
 	return 0
 }
 
+// CallerClaims is what the accepting node has verified about a client, besides its name.
+type CallerClaims struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The client has a ticket, or a grant that is bound to keys.
+	EndUser bool `protobuf:"varint,1,opt,name=end_user,json=endUser,proto3" json:"end_user,omitempty"`
+	// Sorted by name.
+	Claims        []*CallerClaim `protobuf:"bytes,2,rep,name=claims,proto3" json:"claims,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallerClaims) Reset() {
+	*x = CallerClaims{}
+	mi := &file_wire_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallerClaims) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallerClaims) ProtoMessage() {}
+
+func (x *CallerClaims) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallerClaims.ProtoReflect.Descriptor instead.
+func (*CallerClaims) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CallerClaims) GetEndUser() bool {
+	if x != nil {
+		return x.EndUser
+	}
+	return false
+}
+
+func (x *CallerClaims) GetClaims() []*CallerClaim {
+	if x != nil {
+		return x.Claims
+	}
+	return nil
+}
+
+// CallerClaim is one claim of a token or ticket.
+type CallerClaim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Values        []string               `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallerClaim) Reset() {
+	*x = CallerClaim{}
+	mi := &file_wire_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallerClaim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallerClaim) ProtoMessage() {}
+
+func (x *CallerClaim) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallerClaim.ProtoReflect.Descriptor instead.
+func (*CallerClaim) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CallerClaim) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CallerClaim) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 // Question is a question to a partition. It is answered from committed state, without
 // activating an actor. The answer is the reply's payload.
 type Question struct {
@@ -511,7 +629,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_wire_proto_msgTypes[2]
+	mi := &file_wire_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +641,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[2]
+	mi := &file_wire_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +654,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{2}
+	return file_wire_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Question) GetQuestion() isQuestion_Question {
@@ -680,7 +798,7 @@ type ListActors struct {
 
 func (x *ListActors) Reset() {
 	*x = ListActors{}
-	mi := &file_wire_proto_msgTypes[3]
+	mi := &file_wire_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +810,7 @@ func (x *ListActors) String() string {
 func (*ListActors) ProtoMessage() {}
 
 func (x *ListActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[3]
+	mi := &file_wire_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +823,7 @@ func (x *ListActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActors.ProtoReflect.Descriptor instead.
 func (*ListActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{3}
+	return file_wire_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListActors) GetKind() string {
@@ -759,7 +877,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[4]
+	mi := &file_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +889,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[4]
+	mi := &file_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +902,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{4}
+	return file_wire_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -830,7 +948,7 @@ type ListedActor struct {
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +960,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +973,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -910,7 +1028,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1040,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1053,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -984,7 +1102,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1114,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1127,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1037,7 +1155,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1167,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1180,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1096,7 +1214,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1226,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1239,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1178,7 +1296,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1190,7 +1308,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1203,7 +1321,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1238,7 +1356,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1368,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1381,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1320,7 +1438,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1450,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1463,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1395,7 +1513,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1525,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1538,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1497,7 +1615,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1627,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1640,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -1557,7 +1675,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1687,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1700,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -1631,7 +1749,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1761,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1774,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -1690,7 +1808,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1820,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1833,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -1756,7 +1874,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1886,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1899,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -1867,13 +1985,15 @@ type Reply struct {
 	Unchanged bool `protobuf:"varint,91,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
 	// The query read the time, so its reply can change without a turn.
 	DependsOnTime bool `protobuf:"varint,92,opt,name=depends_on_time,json=dependsOnTime,proto3" json:"depends_on_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The query's handler has read its caller, so no other caller may get this reply.
+	DependsOnCaller bool `protobuf:"varint,100,opt,name=depends_on_caller,json=dependsOnCaller,proto3" json:"depends_on_caller,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1885,7 +2005,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1898,7 +2018,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2048,6 +2168,13 @@ func (x *Reply) GetDependsOnTime() bool {
 	return false
 }
 
+func (x *Reply) GetDependsOnCaller() bool {
+	if x != nil {
+		return x.DependsOnCaller
+	}
+	return false
+}
+
 // CallBatch carries calls on client connections.
 type CallBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2058,7 +2185,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2070,7 +2197,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2083,7 +2210,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2105,7 +2232,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2244,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2257,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2164,7 +2291,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2303,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2316,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2255,7 +2382,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2394,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2407,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2357,7 +2484,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2369,7 +2496,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2382,7 +2509,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -2509,7 +2636,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2521,7 +2648,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2534,7 +2661,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2571,7 +2698,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2710,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2723,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -2664,7 +2791,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2676,7 +2803,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2689,7 +2816,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -2789,7 +2916,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2928,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2941,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3042,7 +3169,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3181,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3194,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3130,7 +3257,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3269,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3282,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3220,7 +3347,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3232,7 +3359,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3245,7 +3372,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3296,7 +3423,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3435,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3448,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3360,7 +3487,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3372,7 +3499,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3385,7 +3512,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3431,7 +3558,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +3570,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3583,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -3531,7 +3658,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3670,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3683,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3611,7 +3738,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3750,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3763,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -3748,7 +3875,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3887,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3900,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -3839,7 +3966,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3851,7 +3978,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +3991,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -3938,7 +4065,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3950,7 +4077,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3963,7 +4090,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4033,7 +4160,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4045,7 +4172,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4058,7 +4185,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4130,7 +4257,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4269,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4282,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4234,7 +4361,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4246,7 +4373,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4259,7 +4386,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4328,7 +4455,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4467,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4480,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4373,7 +4500,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4385,7 +4512,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4398,7 +4525,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4419,7 +4546,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4431,7 +4558,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4444,7 +4571,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4471,7 +4598,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4610,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4623,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -4525,7 +4652,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4664,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4677,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4608,7 +4735,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +4747,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +4760,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4669,7 +4796,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4808,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +4821,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -4714,7 +4841,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4726,7 +4853,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4866,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -4763,7 +4890,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4775,7 +4902,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4788,7 +4915,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -4816,7 +4943,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4828,7 +4955,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4841,7 +4968,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -4864,7 +4991,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x16ringmaster_index.proto\"\x94\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x16ringmaster_index.proto\"\xc6\x05\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -4887,12 +5014,19 @@ const file_wire_proto_rawDesc = "" +
 	"\telsewhere\x18\x11 \x01(\bR\telsewhere\x12\x14\n" +
 	"\x05relay\x18\x12 \x01(\bR\x05relay\x12.\n" +
 	"\x05trace\x18\x1e \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x16\n" +
-	"\x06caller\x18\x13 \x01(\tR\x06caller\x12\x1b\n" +
+	"\x06caller\x18\x13 \x01(\tR\x06caller\x120\n" +
+	"\x06claims\x18d \x01(\v2\x18.ringmaster.CallerClaimsR\x06claims\x12\x1b\n" +
 	"\tkey_alias\x18F \x01(\fR\bkeyAlias\x12*\n" +
 	"\x06follow\x18Z \x01(\v2\x12.ringmaster.FollowR\x06followJ\x04\b\b\x10\t\"9\n" +
 	"\x06Follow\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\x12\x17\n" +
-	"\await_ms\x18\x02 \x01(\rR\x06waitMs\"\xed\x02\n" +
+	"\await_ms\x18\x02 \x01(\rR\x06waitMs\"Z\n" +
+	"\fCallerClaims\x12\x19\n" +
+	"\bend_user\x18\x01 \x01(\bR\aendUser\x12/\n" +
+	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
+	"\vCallerClaim\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\xed\x02\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -4993,7 +5127,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xfc\x04\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\xa8\x05\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -5017,7 +5151,8 @@ const file_wire_proto_rawDesc = "" +
 	"\rneeds_program\x18\x0f \x01(\bR\fneedsProgram\x12\x16\n" +
 	"\x06digest\x18Z \x01(\fR\x06digest\x12\x1c\n" +
 	"\tunchanged\x18[ \x01(\bR\tunchanged\x12&\n" +
-	"\x0fdepends_on_time\x18\\ \x01(\bR\rdependsOnTime\"3\n" +
+	"\x0fdepends_on_time\x18\\ \x01(\bR\rdependsOnTime\x12*\n" +
+	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +
@@ -5299,148 +5434,152 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
 	(*Call)(nil),               // 2: ringmaster.Call
 	(*Follow)(nil),             // 3: ringmaster.Follow
-	(*Question)(nil),           // 4: ringmaster.Question
-	(*ListActors)(nil),         // 5: ringmaster.ListActors
-	(*ActorList)(nil),          // 6: ringmaster.ActorList
-	(*ListedActor)(nil),        // 7: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 8: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 9: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 10: ringmaster.ReadActor
-	(*ActorState)(nil),         // 11: ringmaster.ActorState
-	(*PendingSends)(nil),       // 12: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 13: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 14: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 15: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 16: ringmaster.EventPosition
-	(*EventList)(nil),          // 17: ringmaster.EventList
-	(*Event)(nil),              // 18: ringmaster.Event
-	(*AskOutcome)(nil),         // 19: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 20: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 21: ringmaster.Reply
-	(*CallBatch)(nil),          // 22: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 23: ringmaster.ReplyBatch
-	(*Route)(nil),              // 24: ringmaster.Route
-	(*RaftBatch)(nil),          // 25: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 26: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 27: ringmaster.Row
-	(*SnapshotAck)(nil),        // 28: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 29: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 30: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 31: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 32: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 33: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 34: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 35: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 36: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 37: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 38: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 39: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 40: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 41: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 42: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 43: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 44: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 45: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 46: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 47: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 48: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 49: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 50: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 51: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 52: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 53: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 54: ringmaster.Mastership
-	(*RequestID)(nil),          // 55: ringmaster.RequestID
-	(*Cause)(nil),              // 56: ringmaster.Cause
-	(*TraceContext)(nil),       // 57: ringmaster.TraceContext
-	(*FindActors)(nil),         // 58: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 59: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 60: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 61: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 62: ringmaster.TimerChange
-	(*EventRow)(nil),           // 63: ringmaster.EventRow
-	(*Rejection)(nil),          // 64: ringmaster.Rejection
-	(*Member)(nil),             // 65: ringmaster.Member
-	(*AppliedRow)(nil),         // 66: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 67: ringmaster.LogSplit
-	(*Backlog)(nil),            // 68: ringmaster.Backlog
-	(*Assignment)(nil),         // 69: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 70: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 71: ringmaster.StandingState
-	(*Table)(nil),              // 72: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 73: ringmaster.BootstrapPlan
+	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
+	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
+	(*Question)(nil),           // 6: ringmaster.Question
+	(*ListActors)(nil),         // 7: ringmaster.ListActors
+	(*ActorList)(nil),          // 8: ringmaster.ActorList
+	(*ListedActor)(nil),        // 9: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 10: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 11: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 12: ringmaster.ReadActor
+	(*ActorState)(nil),         // 13: ringmaster.ActorState
+	(*PendingSends)(nil),       // 14: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 15: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 16: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 17: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 18: ringmaster.EventPosition
+	(*EventList)(nil),          // 19: ringmaster.EventList
+	(*Event)(nil),              // 20: ringmaster.Event
+	(*AskOutcome)(nil),         // 21: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 22: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 23: ringmaster.Reply
+	(*CallBatch)(nil),          // 24: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 25: ringmaster.ReplyBatch
+	(*Route)(nil),              // 26: ringmaster.Route
+	(*RaftBatch)(nil),          // 27: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 28: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 29: ringmaster.Row
+	(*SnapshotAck)(nil),        // 30: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 31: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 32: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 33: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 34: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 35: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 36: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 37: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 38: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 39: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 40: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 41: ringmaster.ClusterHealth
+	(*PartitionHealth)(nil),    // 42: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 43: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 44: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 45: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 46: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 47: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 48: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 49: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 50: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 51: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 52: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 53: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 54: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 55: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 56: ringmaster.Mastership
+	(*RequestID)(nil),          // 57: ringmaster.RequestID
+	(*Cause)(nil),              // 58: ringmaster.Cause
+	(*TraceContext)(nil),       // 59: ringmaster.TraceContext
+	(*FindActors)(nil),         // 60: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 61: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 62: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 63: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 64: ringmaster.TimerChange
+	(*EventRow)(nil),           // 65: ringmaster.EventRow
+	(*Rejection)(nil),          // 66: ringmaster.Rejection
+	(*Member)(nil),             // 67: ringmaster.Member
+	(*AppliedRow)(nil),         // 68: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 69: ringmaster.LogSplit
+	(*Backlog)(nil),            // 70: ringmaster.Backlog
+	(*Assignment)(nil),         // 71: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 72: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 73: ringmaster.StandingState
+	(*Table)(nil),              // 74: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 75: ringmaster.BootstrapPlan
 }
 var file_wire_proto_depIdxs = []int32{
-	55, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	56, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
-	4,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	57, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
-	3,  // 4: ringmaster.Call.follow:type_name -> ringmaster.Follow
-	5,  // 5: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	58, // 6: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	59, // 7: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	10, // 8: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	15, // 9: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	19, // 10: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	60, // 11: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	7,  // 12: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	61, // 13: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	9,  // 14: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	8,  // 15: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	7,  // 16: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	62, // 17: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	14, // 18: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	12, // 19: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	13, // 20: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	16, // 21: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	18, // 22: ringmaster.EventList.events:type_name -> ringmaster.Event
-	16, // 23: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	16, // 24: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	63, // 25: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	55, // 26: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 27: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	64, // 28: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 29: ringmaster.Reply.code:type_name -> ringmaster.Code
-	64, // 30: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 31: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	21, // 32: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	24, // 33: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	65, // 34: ringmaster.Route.members:type_name -> ringmaster.Member
-	27, // 35: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	66, // 36: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	67, // 37: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	65, // 38: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	30, // 39: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	44, // 40: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	32, // 41: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	31, // 42: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	68, // 43: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	42, // 44: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	43, // 45: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	69, // 46: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	39, // 47: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	40, // 48: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	41, // 49: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	68, // 50: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	70, // 51: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	70, // 52: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	32, // 53: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	71, // 54: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	72, // 55: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	73, // 56: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	73, // 57: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	54, // 58: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	57, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	58, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
+	59, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
+	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
+	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
+	7,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	60, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	61, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	12, // 10: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	17, // 11: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	21, // 12: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	62, // 13: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	9,  // 14: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	63, // 15: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	11, // 16: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	10, // 17: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	9,  // 18: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	64, // 19: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	16, // 20: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	14, // 21: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	15, // 22: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	18, // 23: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	20, // 24: ringmaster.EventList.events:type_name -> ringmaster.Event
+	18, // 25: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	18, // 26: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	65, // 27: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	57, // 28: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 29: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	66, // 30: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 31: ringmaster.Reply.code:type_name -> ringmaster.Code
+	66, // 32: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 33: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	23, // 34: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	26, // 35: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	67, // 36: ringmaster.Route.members:type_name -> ringmaster.Member
+	29, // 37: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	68, // 38: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	69, // 39: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	67, // 40: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	32, // 41: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	46, // 42: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	34, // 43: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	33, // 44: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	70, // 45: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	44, // 46: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	45, // 47: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	71, // 48: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	41, // 49: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	42, // 50: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	43, // 51: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	70, // 52: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	72, // 53: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	72, // 54: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	34, // 55: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	73, // 56: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	74, // 57: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	75, // 58: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	75, // 59: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	56, // 60: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	61, // [61:61] is the sub-list for method output_type
+	61, // [61:61] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5451,7 +5590,7 @@ func file_wire_proto_init() {
 	file_log_proto_init()
 	file_ringmaster_backlog_proto_init()
 	file_ringmaster_index_proto_init()
-	file_wire_proto_msgTypes[2].OneofWrappers = []any{
+	file_wire_proto_msgTypes[4].OneofWrappers = []any{
 		(*Question_List)(nil),
 		(*Question_Find)(nil),
 		(*Question_Indexes)(nil),
@@ -5466,7 +5605,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   53,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

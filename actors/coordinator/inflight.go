@@ -133,6 +133,7 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 		Delete:         c.GetDelete(),
 		Trace:          traceOf(r),
 		Caller:         c.GetCaller(),
+		Claims:         c.GetClaims(),
 	}
 }
 

@@ -114,6 +114,8 @@ type Identity struct {
 	ReadState bool `json:"read_state"`
 	// Node means that the client is a node of the cluster.
 	Node bool `json:"node,omitempty"`
+	// Claims are those of a ticket, or those of an OIDC token that the access file selects.
+	Claims map[string][]string `json:"claims,omitempty"`
 
 	permissions Permission
 	// expires is when its credentials expire; zero: never.

@@ -57,7 +57,7 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 		g.deny(w, r, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
 	}
-	c.Needs, c.Kind = rule.Needs, on.Kind
+	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, rule.Action, on, m.Handler)
 }
 

@@ -21,6 +21,9 @@ type Request struct {
 	// turn has another cause.
 	Fired    *messages.Fired
 	Delivery *messages.Delivery
+	// Caller and Claims describe the client; see actors.Input.
+	Caller string
+	Claims *messages.CallerClaims
 }
 
 // Query reports whether the request is a query that needs no log entry. A query that an

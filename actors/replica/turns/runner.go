@@ -130,6 +130,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		return
 	}
 	in := actors.Input{Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number, From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired}
+	in.Caller, in.Claims = t.Caller, t.Claims
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()

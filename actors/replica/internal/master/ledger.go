@@ -82,7 +82,10 @@ func (l *ledger) counterOf(req *call.Request) *int {
 func (l *ledger) newTurn(req *call.Request) *turn {
 	return &turn{
 		req: req, pt: l.partOf(req).Partition,
-		Request: turns.Request{Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery()},
+		Request: turns.Request{
+			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(),
+			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
+		},
 	}
 }
 

@@ -265,6 +265,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		reply = actors.ToReply(done.Err)
 	}
 	if t.read != nil {
+		reply.DependsOnCaller = done.Effects.DependsOnCaller
 		rn.reads.holdReply(t.read, gatedReply{t.req, reply})
 		return
 	}

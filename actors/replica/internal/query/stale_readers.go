@@ -133,7 +133,9 @@ func (rs *staleReaders) start(a *staleReader) {
 	run.Start, run.Now, run.Seed = a.start, time.Unix(0, rs.now()), rs.env.Cfg.Rand.Uint64()
 	run.Make(len(run.reads))
 	for i, rd := range run.reads {
-		run.Turns[i].Request, run.Turns[i].Span = turns.Request{Method: rd.method, Payload: rd.req.Call.GetPayload()}, rd.req.Span
+		c := rd.req.Call
+		run.Turns[i].Request = turns.Request{Method: rd.method, Payload: c.GetPayload(), Caller: c.GetCaller(), Claims: c.GetClaims()}
+		run.Turns[i].Span = rd.req.Span
 	}
 	a.queue, a.start, a.running = nil, nil, run
 	rs.pool.Start(a, rs.env.Tick)
@@ -160,7 +162,9 @@ func (rs *staleReaders) finished(run *Batch) {
 			continue
 		}
 		failed = failed || t.Panic != nil
-		rs.stale.answer(rd, rs.reply(a, t), run.index, run.fresh)
+		reply := rs.reply(a, t)
+		reply.DependsOnCaller = t.Effects.DependsOnCaller || t.Panic != nil
+		rs.stale.answer(rd, reply, run.index, run.fresh)
 	}
 	if failed || a.buckets.Closed() {
 		rs.drop(a)

@@ -7,11 +7,12 @@ package auth
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/internal/claims"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,8 +22,8 @@ type Caller struct {
 	Credentials access.Credentials
 	// Needs are the permissions of the request that is being served.
 	Needs access.Permission
-	// Kind is the kind of actors that it concerns, or "".
-	Kind string
+	// Kind, Key and Method are what it concerns, as far as it names them.
+	Kind, Key, Method string
 }
 
 type callerKey struct{}
@@ -49,37 +50,28 @@ func (cs Callers) Of(ctx context.Context) *Caller {
 	return &Caller{Identity: access.Nobody()}
 }
 
-// Permit checks the client of an RPC for the kind and method in its message, which the guard
-// cannot see.
-func (cs Callers) Permit(ctx context.Context, p access.Permission, kind, method string) error {
+// Permit checks the client of an RPC for the actor and method in its message, which the guard
+// cannot see. An empty key means all actors of the kind.
+func (cs Callers) Permit(ctx context.Context, p access.Permission, id actors.ActorID, method string) error {
 	c := cs.Of(ctx)
-	if c.Allows(p, kind, method) {
-		c.Kind = kind
+	if c.Allows(p, id.Kind, method) {
+		c.Kind, c.Key, c.Method = id.Kind, id.Key, method
 		return nil
 	}
-	return respond.RPCError(ForbiddenReply(c.Identity, p, kind, method))
+	return respond.RPCError(ForbiddenReply(c.Identity, p, id.Kind, method))
+}
+
+// SetCaller makes a client the caller of a call, whatever the call claimed before.
+func SetCaller(call *messages.Call, i *access.Identity) {
+	call.Caller, call.Claims = i.Name, nil
+	if i != access.Everyone() {
+		call.Claims = claims.Encode(false, i.Claims)
+	}
 }
 
 // ForbiddenReply is the reply to a client that lacks a permission.
 func ForbiddenReply(i *access.Identity, p access.Permission, kind, method string) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf("%.80s needs %s", i.Name, i.Lacks(p, kind, method))}
-}
-
-// ErrAccessEnded ends the watch of a client that lost its rights.
-var ErrAccessEnded = errors.New("the certificate or token no longer permits this request")
-
-// FollowAccess ends a watch when its client loses the permission for it.
-func (cs Callers) FollowAccess(ctx context.Context, end func(error)) (stop func()) {
-	if cs.Policy == nil {
-		return func() {}
-	}
-	c := cs.Of(ctx)
-	needs, kind := c.Needs, c.Kind
-	return cs.Policy.Follow(c.Credentials, c.Identity, func(now *access.Identity) {
-		if !now.Allows(needs, kind, "") {
-			end(ErrAccessEnded)
-		}
-	})
 }
 
 // FollowRights ends a forwarded request when the rights with which it was sent change.

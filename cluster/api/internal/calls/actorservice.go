@@ -55,7 +55,7 @@ func (s *ActorService) invoke(
 	ctx context.Context, req *connect.Request[messages.InvokeRequest],
 ) (*connect.Response[messages.InvokeResponse], error) {
 	in := req.Msg
-	if err := s.Callers.Permit(ctx, access.Call, in.GetKind(), in.GetMethod()); err != nil {
+	if err := s.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod()); err != nil {
 		return nil, err
 	}
 	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), in.GetMaxLagMs() > 0)
@@ -138,7 +138,7 @@ func (s *ActorService) list(
 	ctx context.Context, req *connect.Request[messages.ListRequest],
 ) (*connect.Response[messages.ListResponse], error) {
 	in := req.Msg
-	if _, err := s.kind(ctx, access.View, in.GetKind(), ""); err != nil {
+	if _, err := s.kind(ctx, access.View, actors.ActorID{Kind: in.GetKind()}, ""); err != nil {
 		return nil, err
 	}
 	limit, err := pageSize(in.GetLimit())
@@ -158,7 +158,7 @@ func (s *ActorService) find(
 	ctx context.Context, req *connect.Request[messages.FindRequest],
 ) (*connect.Response[messages.FindResponse], error) {
 	in := req.Msg
-	if _, err := s.kind(ctx, access.ReadState, in.GetKind(), ""); err != nil {
+	if _, err := s.kind(ctx, access.ReadState, actors.ActorID{Kind: in.GetKind()}, ""); err != nil {
 		return nil, err
 	}
 	limit, err := pageSize(in.GetLimit())
@@ -216,8 +216,10 @@ func (s *ActorService) watch(
 	ctx context.Context, req *connect.Request[messages.WatchRequest], stream *connect.ServerStream[messages.WatchResponse],
 ) error {
 	in := req.Msg
-	_, err := s.kind(ctx, access.ReadState, in.GetKind(), "")
-	if err == nil && in.GetKey() != "" {
+	var err error
+	if in.GetKey() == "" {
+		_, err = s.kind(ctx, access.ReadState, actors.ActorID{Kind: in.GetKind()}, "")
+	} else {
 		_, err = s.actor(ctx, access.ReadState, in.GetKind(), in.GetKey(), "")
 	}
 	if err != nil {
@@ -225,7 +227,7 @@ func (s *ActorService) watch(
 	}
 	ctx, release, p := s.Watches.Begin(ctx)
 	if p != nil {
-		return connect.NewError(connect.CodeResourceExhausted, errors.New(p.Message))
+		return respond.RPCError(respond.OverloadedReply(p))
 	}
 	defer release()
 	out := streams.WriterOf(ctx)
@@ -238,7 +240,9 @@ func (s *ActorService) watch(
 		return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
 	})
 	var failure *actors.Error
-	switch {
+	switch ended := auth.Ended(ctx); {
+	case ended != nil:
+		return respond.RPCError(actors.ToReply(ended))
 	case errors.Is(context.Cause(ctx), streams.ErrShutdown):
 		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
 	case errors.As(err, &failure):
@@ -247,23 +251,23 @@ func (s *ActorService) watch(
 	return err // the stream ended
 }
 
-// kind returns a kind. It fails if the caller lacks a permission for the kind, or if the
-// kind does not exist. Calls also have a method.
-func (s *ActorService) kind(ctx context.Context, needs access.Permission, name, method string) (*dispatch.Kind, error) {
-	if err := s.Callers.Permit(ctx, needs, name, method); err != nil {
+// kind returns a kind. It fails if the caller lacks a permission for the actor, or without a key
+// for the whole kind, or if the kind does not exist. Calls also have a method.
+func (s *ActorService) kind(ctx context.Context, needs access.Permission, id actors.ActorID, method string) (*dispatch.Kind, error) {
+	if err := s.Callers.Permit(ctx, needs, id, method); err != nil {
 		return nil, err
 	}
-	if k := s.Kinds.Get(name); k != nil {
+	if k := s.Kinds.Get(id.Kind); k != nil {
 		return k, nil
 	}
-	return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(name).Message})
+	return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(id.Kind).Message})
 }
 
 // actor returns the kind of an actor, as kind does, after checking its key.
 func (s *ActorService) actor(
 	ctx context.Context, needs access.Permission, kindName, key, method string,
 ) (*dispatch.Kind, error) {
-	k, err := s.kind(ctx, needs, kindName, method)
+	k, err := s.kind(ctx, needs, actors.ActorID{Kind: kindName, Key: key}, method)
 	if err == nil {
 		if invalid := actors.ValidateKey(key); invalid != nil {
 			err = respond.RPCError(actors.ToReply(invalid))

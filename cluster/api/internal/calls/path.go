@@ -46,8 +46,10 @@ func (p *actorPath) id() (actors.ActorID, error) {
 
 // target returns what a request with this path and a route concerns.
 func (p *actorPath) target(route string) routing.Target {
-	on := routing.Target{Kind: p.names[0]}
+	on := routing.Target{Kind: p.names[0], Key: p.names[1]}
 	switch route {
+	case routing.WatchKind:
+		on.Key = ""
 	case routing.Call:
 		on.Method = p.names[2]
 	case routing.Delete:

@@ -49,7 +49,7 @@ func (d *Dispatcher) Call(ctx context.Context, m *Method, c *messages.Call) *mes
 	running := d.Begin(m, c)
 	d.Metrics.CountStale(c)
 	if d.Callers.Policy != nil {
-		c.Caller = d.Callers.Of(ctx).Name
+		auth.SetCaller(c, d.Callers.Of(ctx).Identity)
 	}
 	reply := d.wait(ctx, c, m.Query)
 	running.End(reply)

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -85,12 +86,12 @@ func (l *link) submit(c *messages.Call) {
 		l.reply(problem, 0, nil)
 		return
 	}
+	auth.SetCaller(c, l.caller.Load())
 	l.cfg.Metrics.CountStale(c)
 	if m == nil {
 		l.submitQuestion(c) // l.check found no method
 		return
 	}
-	c.Caller = l.caller.Load().Name
 	c.Trace = checkTrace(c.GetTrace())
 	running := l.cfg.Dispatcher.Begin(m, c)
 	l.cfg.Engine.Submit(c, func(r *messages.Reply) {

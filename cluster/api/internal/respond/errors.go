@@ -77,6 +77,11 @@ func InvalidReply(message string) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: message}
 }
 
+// OverloadedReply is the reply to a request that a limit has rejected with a problem.
+func OverloadedReply(p *Problem) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: p.Message, RetryAfterMs: uint32(p.RetryAfterMillis)}
+}
+
 // StatusOf returns the HTTP status for a call's code.
 func StatusOf(code messages.Code) int {
 	switch code {

@@ -52,9 +52,9 @@ type Match struct {
 	Handler http.Handler
 }
 
-// Target is what a request concerns. Requests for actors have a Kind, and calls also a Method.
-// Name is for the audit log.
-type Target struct{ Kind, Method, Name string }
+// Target is what a request concerns. Requests for actors have a Kind, those for one actor also
+// a Key, and calls also a Method. Name is for the audit log.
+type Target struct{ Kind, Key, Method, Name string }
 
 // To returns the match of a handler function.
 func To(route string, on Target, serve http.HandlerFunc) Match {

@@ -71,11 +71,14 @@ func (ws *Watches) Begin(ctx context.Context) (watch context.Context, release fu
 	case ws.open >= ws.cfg.Max:
 		return nil, nil, respond.Overloaded(fmt.Sprintf("this node has %d watches, its limit; use another node, or close some watches", ws.open))
 	}
+	permitted, unfollow, p := ws.cfg.Callers.Stream(ctx)
+	if p != nil {
+		return nil, nil, p
+	}
 	ws.open++
 	ws.cfg.Open.Inc()
-	watch, cancel := context.WithCancelCause(ctx)
+	watch, cancel := context.WithCancelCause(permitted)
 	stop := context.AfterFunc(ws.life, func() { cancel(ErrShutdown) })
-	unfollow := ws.cfg.Callers.FollowAccess(ctx, cancel)
 	return watch, func() {
 		stop()
 		unfollow()
@@ -102,6 +105,10 @@ func (ws *Watches) Serve(w http.ResponseWriter, r *http.Request, watching direct
 	defer release()
 	stream := ws.NewSSE(w, show)
 	err := ws.cfg.Reader.Watch(ctx, watching, stream.emit)
+	ended := auth.Ended(ctx)
+	if ended != nil {
+		err = ended
+	}
 	switch {
 	case !stream.begun && errors.Is(context.Cause(ctx), ErrShutdown):
 		respond.ShuttingDown().Write(w)
@@ -109,7 +116,7 @@ func (ws *Watches) Serve(w http.ResponseWriter, r *http.Request, watching direct
 		respond.Error(w, err, ws.cfg.Names)
 	case errors.Is(context.Cause(ctx), ErrShutdown):
 		stream.Comment(ErrShutdown.Error() + "; continue the watch at another node")
-	case ctx.Err() == nil && stream.failure == nil:
+	case (ctx.Err() == nil || ended != nil) && stream.failure == nil:
 		stream.event(views.EventProblem, "", respond.ProblemOf(err, ws.cfg.Names))
 	}
 	_ = stream.Flush() // fails only if the client is gone

@@ -1,0 +1,64 @@
+package actors
+
+import "slices"
+
+// Caller is the authenticated client whose request a handler serves. The node that accepted the
+// request has verified it; a client cannot choose it.
+//
+// It is the zero Caller for sends, timers and task results, for clients within a node's process,
+// and on nodes without an access file.
+type Caller struct {
+	// Name is the name of the client's token or certificate, the subject of its ticket, or the
+	// claim that the access file uses as the name of an OIDC user.
+	Name string
+	// EndUser is set if the client has a ticket, or a grant that is bound to keys. It distinguishes
+	// a user from a backend with the same name.
+	EndUser bool
+	// Claims are the claims of a ticket, or those of an OIDC token that the access file selects.
+	// A claim has several values if it is a list, such as groups.
+	Claims map[string][]string
+}
+
+// Claim returns the value of a claim, or "" unless it has exactly one.
+func (c Caller) Claim(name string) string {
+	if values := c.Claims[name]; len(values) == 1 {
+		return values[0]
+	}
+	return ""
+}
+
+// HasClaim reports whether a value is among those of a claim.
+func (c Caller) HasClaim(name, value string) bool { return slices.Contains(c.Claims[name], value) }
+
+// Caller is the client that called the command.
+func (t *turn) Caller() Caller {
+	t.check("Caller")
+	return t.bucketReader().caller()
+}
+
+// Caller is the client that called the query. Followers of a live query share its evaluation only
+// while the handler does not call this method.
+func (v View[S]) Caller() Caller {
+	if v.read == nil || v.read.ended {
+		panic("actors: View.Caller was called outside a handler; in tests, use actorstest")
+	}
+	return v.read.caller()
+}
+
+// caller returns a copy of the running request's caller. Without its claims, the handler fails:
+// it could take a missing claim for a permission.
+func (r *bucketReader) caller() Caller {
+	a := r.activation
+	a.callerRead = true
+	if a.caller != "" && a.claims == nil {
+		r.fail("the caller is unknown, because a node of an older release accepted or relayed the request; upgrade all nodes")
+	}
+	c := Caller{Name: a.caller, EndUser: a.claims.GetEndUser()}
+	for _, claim := range a.claims.GetClaims() {
+		if c.Claims == nil {
+			c.Claims = make(map[string][]string, len(a.claims.GetClaims()))
+		}
+		c.Claims[claim.GetName()] = slices.Clone(claim.GetValues())
+	}
+	return c
+}
