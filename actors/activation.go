@@ -2,6 +2,7 @@ package actors
 
 import (
 	"bytes"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -49,6 +50,10 @@ type Activation struct {
 	// checkUpgrade returns an error while the cluster's upgrade rules out newer options, such as
 	// ReplyTo. If it is nil, they are allowed. See Replies.
 	checkUpgrade func() *Error
+	// checkTaskUpgrade is checkUpgrade for Labeled, OnProgress and Task.Cancel. See TaskOptions.
+	checkTaskUpgrade func() *Error
+	// canceled are the tasks that turns have canceled since the last call of Taken.
+	canceled []CanceledTask
 	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
 	// caller and claims are those of the turn in progress. callerRead is set once it has read them.
@@ -112,6 +117,9 @@ func (a *Activation) Command(in Input) (Effects, error) {
 	}
 	if err := a.check(in.Method, false); err != nil {
 		return Effects{}, err
+	}
+	if in.Task != nil && slices.Contains(a.canceled, CanceledTask{in.Task.Name, in.Task.Label}) {
+		return Effects{Stale: true}, nil
 	}
 	return a.run(in)
 }

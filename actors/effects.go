@@ -47,6 +47,10 @@ type Input struct {
 	Claims *messages.CallerClaims
 	// Fired names the timer that is due, if the request is a timer's.
 	Fired *messages.Fired
+	// Task is the task whose result, failure or report the request is, if any.
+	Task *TaskInfo
+	// Failure is what [Tx.Failure] returns.
+	Failure *messages.Rejection
 	// Span is the span of the handler, or nil if the request is not traced.
 	Span TraceSpan
 }
@@ -65,7 +69,7 @@ type Effects struct {
 	// Deleted is set if the turn deleted the actor, with its state, buckets and timers. The other
 	// effects precede the deletion.
 	Deleted bool
-	// Stale is set if nothing ran, because the timer in Input was canceled or rescheduled.
+	// Stale is set if nothing ran, because the timer or task in Input was canceled or replaced.
 	Stale bool
 	State []byte
 	// Buckets are the entries written or removed, by bucket and key, each once.
@@ -81,4 +85,10 @@ type Effects struct {
 	Works []*messages.Work
 	// DependsOnCaller is set if the handler has read its caller, also if it then returned an error.
 	DependsOnCaller bool
+	// Canceled identifies the tasks of earlier turns that end before Works start, each once. There
+	// may be no such task. Every task in Works with a label is listed, because it replaces its predecessor.
+	Canceled []CanceledTask
 }
+
+// CanceledTask identifies a task within its actor: see [TaskInfo].
+type CanceledTask struct{ Name, Label string }

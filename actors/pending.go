@@ -37,6 +37,8 @@ type pendingEffects struct {
 	events []*messages.Emitted
 	tasks  []*messages.Work
 	timers map[string]*messages.Timer // nil for a canceled timer
+	// canceled are the tasks that the turn cancels or replaces.
+	canceled []CanceledTask
 	// moreTimers is the number of timers that the turn adds, less those that it removes.
 	// lastName is the number in the last generated timer name.
 	moreTimers, lastName int
@@ -105,7 +107,8 @@ func (t *turn) checkEffects(m *Method) error {
 
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
-	e.Sends, e.Events, e.Works = p.sends, p.events, p.tasks
+	e.Sends, e.Events, e.Works, e.Canceled = p.sends, p.events, p.tasks, p.canceled
+	a.canceled = append(a.canceled, p.canceled...)
 	if p.deleted {
 		return
 	}
@@ -191,11 +194,11 @@ func (a *Activation) reset(e *Effects) {
 	a.cleared = true
 }
 
-// Taken confirms that the [Buckets] store includes the effects of all turns so far, so the
-// activation need not keep them.
+// Taken confirms that the [Buckets] store includes the effects of all turns so far, and that no
+// later request is about a task that they canceled. The activation need not keep either.
 func (a *Activation) Taken() {
 	a.dropRecent()
-	a.cleared = false
+	a.cleared, a.canceled = false, nil
 }
 
 // recentKept is the size above which the map of recent writes is replaced: clearing a map does not

@@ -6,10 +6,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,8 +22,8 @@ import (
 //	var Charge = actors.NewTask[*pb.ChargeRequest, *pb.ChargeResult]("order", "Charge")
 //
 // A task runs at least once, not exactly once. After a failover it runs again, possibly while the
-// first run still continues, so its side effects must be idempotent: pass the other system a key
-// that is derived from the actor. The command with the result takes effect exactly once.
+// first run still continues, so its side effects must be idempotent: pass the other system the ID
+// from [RunningTask]. The command with the result takes effect exactly once.
 type Task[Req, Rep proto.Message] struct{ kind, name string }
 
 // NewTask returns the token of a task. kind is the behavior's name, name the task's.
@@ -39,7 +41,7 @@ type Taker[M proto.Message] interface {
 
 func (c Command[Req, Rep]) takes(Req) (kind, name string) { return c.kind, c.name }
 
-// TaskOption is an option of [Task.Go]; see [IfFailed].
+// TaskOption is an option of [Task.Go]: [IfFailed], [OnProgress] or [Labeled].
 type TaskOption interface{ task(s *taskSpec) }
 
 type taskOption func(s *taskSpec)
@@ -47,13 +49,35 @@ type taskOption func(s *taskSpec)
 func (o taskOption) task(s *taskSpec) { o(s) }
 
 type taskSpec struct {
-	kind   string
-	failed *messages.Compensation
-	err    error
+	kind     string
+	failed   *messages.Compensation
+	label    string
+	progress *method
+	err      error
 }
 
-// IfFailed names the command that the actor gets if the task returns an error or panics.
-// Without it, the failure is only logged.
+// labelBytesMax limits the label of a task, which is stored with it.
+const labelBytesMax = 128
+
+// Labeled gives a task a label of 1 to 128 bytes, by which [Task.Cancel] finds it. The label is unique
+// among an actor's tasks of one token: a new task with the same label cancels its predecessor.
+func Labeled(label string) TaskOption {
+	return taskOption(func(s *taskSpec) {
+		s.label = label
+		if label == "" || len(label) > labelBytesMax || !utf8.ValidString(label) {
+			s.err = fmt.Errorf("the label %.40q is not 1 to %d bytes of UTF-8", label, labelBytesMax)
+		}
+	})
+}
+
+// OnProgress names the command that takes the task's reports; see [Report]. It is a command of the
+// actor's own kind.
+func OnProgress[Req, Rep proto.Message](c Command[Req, Rep]) TaskOption {
+	return taskOption(func(s *taskSpec) { s.progress = &method{c.kind, c.name, false} })
+}
+
+// IfFailed names the command that the actor gets if the task's last attempt returns an error or
+// panics. There, [Tx.Failure] returns the error. Without IfFailed, the failure is only logged.
 func IfFailed[Req, Rep proto.Message](c Command[Req, Rep], msg Req) TaskOption {
 	return taskOption(func(s *taskSpec) {
 		payload, err := encode(msg)
@@ -66,6 +90,9 @@ func IfFailed[Req, Rep proto.Message](c Command[Req, Rep], msg Req) TaskOption {
 
 // Go starts the task as an effect of the turn. done, a command of the actor's own kind, takes
 // the result.
+//
+// While a cluster is being upgraded from a version without [Labeled] and [OnProgress], they fail the
+// turn.
 func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...TaskOption) {
 	t := inTurn(tx, "Go")
 	spec := taskSpec{kind: t.actor.Kind}
@@ -84,8 +111,56 @@ func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...Task
 	if err != nil {
 		t.fail("task %s: the request does not encode: %s", task, plainText(err))
 	}
-	p := t.addMessage(len(payload) + len(spec.failed.GetPayload()))
-	p.tasks = append(p.tasks, &messages.Work{Name: task.name, Payload: payload, Done: doneName, IfFailed: spec.failed})
+	w := &messages.Work{Name: task.name, Payload: payload, Done: doneName, IfFailed: spec.failed, Label: spec.label}
+	if spec.progress != nil {
+		t.requireTaskUpgrade()
+		w.OnProgress = spec.progress.name
+	}
+	if spec.label != "" {
+		t.cancelTask(CanceledTask{task.name, spec.label})
+	}
+	p := t.addMessage(len(payload) + len(spec.failed.GetPayload()) + len(spec.label))
+	p.tasks = append(p.tasks, w)
+}
+
+// Cancel cancels the actor's task with this label, as an effect of the turn; see [Labeled]. After
+// the turn, no result, failure or report of the task takes effect, no attempt follows, and the
+// context of a running one ends. What the task has done in other systems remains. If there is no
+// such task, Cancel does nothing.
+func (task Task[Req, Rep]) Cancel(tx Turn, label string) {
+	t := inTurn(tx, "Cancel")
+	var spec taskSpec
+	Labeled(label).task(&spec)
+	switch {
+	case task.kind != t.actor.Kind:
+		t.fail("cancellation of task %s: %s can cancel only its own tasks", task, t.actor)
+	case spec.err != nil:
+		t.fail("cancellation of task %s: %w", task, spec.err)
+	}
+	t.cancelTask(CanceledTask{task.name, label})
+}
+
+// cancelTask ends a task, whether this turn or an earlier one started it.
+func (t *turn) cancelTask(c CanceledTask) {
+	t.requireTaskUpgrade()
+	p := t.addEffect(len(c.Name) + len(c.Label))
+	p.tasks = slices.DeleteFunc(p.tasks, func(w *messages.Work) bool { return c == CanceledTask{w.GetName(), w.GetLabel()} })
+	if !slices.Contains(p.canceled, c) {
+		p.canceled = append(p.canceled, c)
+	}
+}
+
+// TaskOptions sets the function that decides whether a turn may use [Labeled], [OnProgress] and
+// [Task.Cancel] now; see [Activation.Replies].
+func (a *Activation) TaskOptions(allowed func() *Error) { a.checkTaskUpgrade = allowed }
+
+// requireTaskUpgrade fails the turn while nodes that lack labels and reports may read its effects.
+func (t *turn) requireTaskUpgrade() {
+	if check := t.activation.checkTaskUpgrade; check != nil {
+		if e := check(); e != nil {
+			t.refuse(e)
+		}
+	}
 }
 
 // checkTask returns an error if a task cannot be started.
@@ -95,8 +170,13 @@ func (t *turn) checkTask(kind, name, doneKind, doneName string, s *taskSpec) err
 		return s.err
 	case kind != own || t.activation.behavior.tasks[name] == nil:
 		return fmt.Errorf("the behavior of %s does not define it; add actors.Do", t.actor)
-	case doneKind != own || s.kind != own:
+	case doneKind != own || s.kind != own || s.progress != nil && s.progress.kind != own:
 		return fmt.Errorf("its result goes to %s, so it takes commands of kind %s", t.actor, own)
+	}
+	if s.progress != nil {
+		if err := t.checkMethod(*s.progress); err != nil {
+			return err
+		}
 	}
 	if err := t.checkMethod(method{doneKind, doneName, false}); err != nil || s.failed == nil {
 		return err
@@ -106,10 +186,20 @@ func (t *turn) checkTask(kind, name, doneKind, doneName string, s *taskSpec) err
 
 // Do sets the function of a task. The function may block, use the network and start goroutines. It
 // runs concurrently with the node's turns and has no access to the actor. It should return when its
-// context ends: then the node is no longer the actor's master, and another node has started the
-// task again.
+// context ends: then the task was canceled, or another node runs it. An error ends the task; for
+// retries, use [DoWith].
 func Do[Req, Rep proto.Message](task Task[Req, Rep], do func(ctx context.Context, msg Req) (Rep, error)) Option {
+	return DoWith(task, TaskPolicy{}, do)
+}
+
+// DoWith is [Do] with a policy for retries, timeouts and concurrency.
+//
+//	actors.DoWith(Charge, actors.TaskPolicy{MaxAttempts: 5, Timeout: 30 * time.Second}, charge)
+func DoWith[Req, Rep proto.Message](task Task[Req, Rep], policy TaskPolicy, do func(ctx context.Context, msg Req) (Rep, error)) Option {
 	return option(func(b *Behavior) {
+		if err := attempt.Policy(policy).Check(); err != nil {
+			programmerError(b.kind, "the policy of task %s: %v", task, err)
+		}
 		switch {
 		case do == nil:
 			programmerError(b.kind, "the function of task %s is nil", task)
@@ -125,7 +215,8 @@ func Do[Req, Rep proto.Message](task Task[Req, Rep], do func(ctx context.Context
 		if b.tasks == nil {
 			b.tasks = make(map[string]*WorkMethod)
 		}
-		b.tasks[task.name] = &WorkMethod{Kind: b.kind, Name: task.name, Result: result, run: func(ctx context.Context, payload []byte) ([]byte, error) {
+		b.tasks[task.name] = &WorkMethod{Kind: b.kind, Name: task.name, Result: result, Policy: policy, method: b.Method}
+		b.tasks[task.name].run = func(ctx context.Context, payload []byte) ([]byte, error) {
 			req := request.New().Interface()
 			if err := proto.Unmarshal(payload, req); err != nil {
 				return nil, fmt.Errorf("task %s: its stored request is not a %s: %s", task, request.Descriptor().FullName(), plainText(err))
@@ -134,8 +225,12 @@ func Do[Req, Rep proto.Message](task Task[Req, Rep], do func(ctx context.Context
 			if err != nil {
 				return nil, err
 			}
-			return encode(rep)
-		}}
+			reply, err := encode(rep)
+			if err != nil {
+				return nil, Permanent(fmt.Errorf("task %s: its result does not encode: %s", task, plainText(err)))
+			}
+			return reply, nil
+		}
 	})
 }
 
@@ -144,8 +239,12 @@ type WorkMethod struct {
 	Kind, Name string
 	// Result is the type of the result message.
 	Result protoreflect.MessageType
+	// Policy is the one given to [DoWith].
+	Policy TaskPolicy
 
 	run func(ctx context.Context, payload []byte) ([]byte, error)
+	// method finds a method of the task's behavior.
+	method func(name string) (*Method, bool)
 }
 
 // Replace sets another function for the task, from its encoded request to its encoded result.
@@ -159,10 +258,16 @@ func (w *WorkMethod) Replace(do func(ctx context.Context, payload []byte) ([]byt
 func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("task %s.%s panicked: %v", w.Kind, w.Name, p)
+			err = &attempt.Error{Code: attempt.CodePanic, Err: fmt.Errorf("task %s.%s panicked: %v", w.Kind, w.Name, p)}
 		}
 	}()
-	return w.run(ctx, payload)
+	if a := attempt.From(ctx); a != nil && w.method != nil {
+		if m, ok := w.method(a.Work.GetOnProgress()); ok {
+			a.ReportType = m.Request.Descriptor().FullName()
+		}
+	}
+	reply, err = w.run(ctx, payload)
+	return reply, attemptError(ctx, err)
 }
 
 // Works returns all tasks of the behavior, sorted by name.

@@ -57,6 +57,9 @@ type turn struct {
 	read    bucketReader
 	// correlation is the CorrelationID of the send that this turn handles.
 	correlation string
+	// task and failure are those of Input.
+	task    *TaskInfo
+	failure *messages.Rejection
 }
 
 func (t *turn) inTurn() *turn { return t }

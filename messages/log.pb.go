@@ -772,7 +772,9 @@ type Turn struct {
 	DurationUs uint32 `protobuf:"varint,29,opt,name=duration_us,json=durationUs,proto3" json:"duration_us,omitempty"`
 	Caller     string `protobuf:"bytes,30,opt,name=caller,proto3" json:"caller,omitempty"`
 	// The turn's partition, counted from the first one of the log's group.
-	Offset        uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
+	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
+	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -954,6 +956,13 @@ func (x *Turn) GetOffset() uint32 {
 	return 0
 }
 
+func (x *Turn) GetCanceledTasks() []uint64 {
+	if x != nil {
+		return x.CanceledTasks
+	}
+	return nil
+}
+
 // Cause is why a turn ran without a client's request.
 type Cause struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -962,6 +971,8 @@ type Cause struct {
 	//	*Cause_Delivery
 	//	*Cause_Fired
 	//	*Cause_Work
+	//	*Cause_Report
+	//	*Cause_Update
 	Cause         isCause_Cause `protobuf_oneof:"cause"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1031,6 +1042,24 @@ func (x *Cause) GetWork() *WorkDone {
 	return nil
 }
 
+func (x *Cause) GetReport() *TaskReport {
+	if x != nil {
+		if x, ok := x.Cause.(*Cause_Report); ok {
+			return x.Report
+		}
+	}
+	return nil
+}
+
+func (x *Cause) GetUpdate() *TaskUpdate {
+	if x != nil {
+		if x, ok := x.Cause.(*Cause_Update); ok {
+			return x.Update
+		}
+	}
+	return nil
+}
+
 type isCause_Cause interface {
 	isCause_Cause()
 }
@@ -1050,11 +1079,25 @@ type Cause_Work struct {
 	Work *WorkDone `protobuf:"bytes,3,opt,name=work,proto3,oneof"`
 }
 
+type Cause_Report struct {
+	// A task of the actor reported progress. Written from level 3 on, as is update.
+	Report *TaskReport `protobuf:"bytes,80,opt,name=report,proto3,oneof"`
+}
+
+type Cause_Update struct {
+	// An attempt of a task starts or failed. No handler runs.
+	Update *TaskUpdate `protobuf:"bytes,81,opt,name=update,proto3,oneof"`
+}
+
 func (*Cause_Delivery) isCause_Cause() {}
 
 func (*Cause_Fired) isCause_Cause() {}
 
 func (*Cause_Work) isCause_Cause() {}
+
+func (*Cause_Report) isCause_Cause() {}
+
+func (*Cause_Update) isCause_Cause() {}
 
 // Delivery identifies a send at its receiver by source and sequence. The receiving
 // partition keeps one session per sending partition, so that each send takes effect once.
@@ -1080,6 +1123,8 @@ type Delivery struct {
 	ReplyTo string `protobuf:"bytes,9,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
 	// See Send.correlation_id.
 	CorrelationId string `protobuf:"bytes,10,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	// See Send.rejection.
+	Rejection     *Rejection `protobuf:"bytes,80,opt,name=rejection,proto3" json:"rejection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1182,6 +1227,13 @@ func (x *Delivery) GetCorrelationId() string {
 		return x.CorrelationId
 	}
 	return ""
+}
+
+func (x *Delivery) GetRejection() *Rejection {
+	if x != nil {
+		return x.Rejection
+	}
+	return nil
 }
 
 // Compensation is a command for the sender of a rejected send, or for the actor whose
@@ -1304,8 +1356,12 @@ func (x *Fired) GetGiveUp() bool {
 
 // WorkDone identifies the task that ended.
 type WorkDone struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The attempt that ended it; 0 in entries of older programs.
+	Attempt uint32 `protobuf:"varint,80,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The attempt's error, if the task failed.
+	Error         *Rejection `protobuf:"bytes,81,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1347,6 +1403,276 @@ func (x *WorkDone) GetId() uint64 {
 	return 0
 }
 
+func (x *WorkDone) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *WorkDone) GetError() *Rejection {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+// TaskReport is a task's report of progress. It becomes the task's checkpoint, unless the
+// actor rejects it.
+type TaskReport struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// 1, 2, 3, ... within the attempt.
+	Number        uint64 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	Payload       []byte `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskReport) Reset() {
+	*x = TaskReport{}
+	mi := &file_log_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskReport) ProtoMessage() {}
+
+func (x *TaskReport) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskReport.ProtoReflect.Descriptor instead.
+func (*TaskReport) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *TaskReport) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *TaskReport) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *TaskReport) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *TaskReport) GetPayload() []byte {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
+// TaskUpdate replaces the fields of a task's TaskState that have the same names.
+type TaskUpdate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
+	Failures      uint32                 `protobuf:"varint,4,opt,name=failures,proto3" json:"failures,omitempty"`
+	RetryAt       int64                  `protobuf:"varint,5,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"`
+	LastError     *Rejection             `protobuf:"bytes,6,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskUpdate) Reset() {
+	*x = TaskUpdate{}
+	mi := &file_log_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskUpdate) ProtoMessage() {}
+
+func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskUpdate.ProtoReflect.Descriptor instead.
+func (*TaskUpdate) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TaskUpdate) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *TaskUpdate) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *TaskUpdate) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *TaskUpdate) GetFailures() uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *TaskUpdate) GetRetryAt() int64 {
+	if x != nil {
+		return x.RetryAt
+	}
+	return 0
+}
+
+func (x *TaskUpdate) GetLastError() *Rejection {
+	if x != nil {
+		return x.LastError
+	}
+	return nil
+}
+
+// TaskState is how far a task has come.
+type TaskState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The newest attempt: 1, 2, 3, ... 0: none has started.
+	Attempt uint32 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The ID of the node that runs it; empty: it has ended.
+	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// Number of attempts that failed. One that was interrupted does not count.
+	Failures uint32 `protobuf:"varint,3,opt,name=failures,proto3" json:"failures,omitempty"`
+	// When the next attempt may start, nanoseconds since 1970; 0: at once.
+	RetryAt int64 `protobuf:"varint,4,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"`
+	// The error of the last attempt that failed.
+	LastError *Rejection `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	// Number of the newest attempt's reports so far.
+	Reports uint64 `protobuf:"varint,6,opt,name=reports,proto3" json:"reports,omitempty"`
+	// The last report that the actor accepted, of any attempt.
+	Checkpoint    []byte `protobuf:"bytes,7,opt,name=checkpoint,proto3,oneof" json:"checkpoint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskState) Reset() {
+	*x = TaskState{}
+	mi := &file_log_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskState) ProtoMessage() {}
+
+func (x *TaskState) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
+func (*TaskState) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TaskState) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *TaskState) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *TaskState) GetFailures() uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *TaskState) GetRetryAt() int64 {
+	if x != nil {
+		return x.RetryAt
+	}
+	return 0
+}
+
+func (x *TaskState) GetLastError() *Rejection {
+	if x != nil {
+		return x.LastError
+	}
+	return nil
+}
+
+func (x *TaskState) GetReports() uint64 {
+	if x != nil {
+		return x.Reports
+	}
+	return 0
+}
+
+func (x *TaskState) GetCheckpoint() []byte {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return nil
+}
+
 // BucketWrite is one entry of a bucket that a turn set or removed.
 type BucketWrite struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1361,7 +1687,7 @@ type BucketWrite struct {
 
 func (x *BucketWrite) Reset() {
 	*x = BucketWrite{}
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1699,7 @@ func (x *BucketWrite) String() string {
 func (*BucketWrite) ProtoMessage() {}
 
 func (x *BucketWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1712,7 @@ func (x *BucketWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketWrite.ProtoReflect.Descriptor instead.
 func (*BucketWrite) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{13}
+	return file_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BucketWrite) GetBucket() string {
@@ -1438,14 +1764,16 @@ type Send struct {
 	// Chosen by the sender. The reply or the compensation has the same one.
 	CorrelationId string `protobuf:"bytes,11,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	// The turn that made the send, if its trace is recorded. Written from level 2 on.
-	Trace         *TraceContext `protobuf:"bytes,20,opt,name=trace,proto3" json:"trace,omitempty"`
+	Trace *TraceContext `protobuf:"bytes,20,opt,name=trace,proto3" json:"trace,omitempty"`
+	// In a compensation: why the receiver rejected. Written from level 3 on.
+	Rejection     *Rejection `protobuf:"bytes,80,opt,name=rejection,proto3" json:"rejection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1785,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1798,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{14}
+	return file_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Send) GetPartition() uint64 {
@@ -1557,6 +1885,13 @@ func (x *Send) GetTrace() *TraceContext {
 	return nil
 }
 
+func (x *Send) GetRejection() *Rejection {
+	if x != nil {
+		return x.Rejection
+	}
+	return nil
+}
+
 // TimerChange sets or removes a timer of an actor.
 type TimerChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1573,7 +1908,7 @@ type TimerChange struct {
 
 func (x *TimerChange) Reset() {
 	*x = TimerChange{}
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1920,7 @@ func (x *TimerChange) String() string {
 func (*TimerChange) ProtoMessage() {}
 
 func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1933,7 @@ func (x *TimerChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
 func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{15}
+	return file_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TimerChange) GetName() string {
@@ -1650,7 +1985,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1997,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +2010,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{16}
+	return file_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Timer) GetDue() int64 {
@@ -1746,7 +2081,7 @@ type Emitted struct {
 
 func (x *Emitted) Reset() {
 	*x = Emitted{}
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +2093,7 @@ func (x *Emitted) String() string {
 func (*Emitted) ProtoMessage() {}
 
 func (x *Emitted) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +2106,7 @@ func (x *Emitted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emitted.ProtoReflect.Descriptor instead.
 func (*Emitted) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{17}
+	return file_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Emitted) GetType() string {
@@ -1804,14 +2139,21 @@ type Work struct {
 	Kind string `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
 	Key  string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
 	// The turn that started the task; see Send.trace.
-	Trace         *TraceContext `protobuf:"bytes,20,opt,name=trace,proto3" json:"trace,omitempty"`
+	Trace *TraceContext `protobuf:"bytes,20,opt,name=trace,proto3" json:"trace,omitempty"`
+	// The label by which a turn can cancel the task; empty: none.
+	Label string `protobuf:"bytes,80,opt,name=label,proto3" json:"label,omitempty"`
+	// The command that receives reports of progress; empty: none.
+	OnProgress string `protobuf:"bytes,81,opt,name=on_progress,json=onProgress,proto3" json:"on_progress,omitempty"`
+	// The ID that the task's function sees. Empty: it is derived from the other fields.
+	Uid           string     `protobuf:"bytes,82,opt,name=uid,proto3" json:"uid,omitempty"`
+	State         *TaskState `protobuf:"bytes,83,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +2165,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +2178,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{18}
+	return file_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Work) GetId() uint64 {
@@ -1895,6 +2237,34 @@ func (x *Work) GetTrace() *TraceContext {
 	return nil
 }
 
+func (x *Work) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *Work) GetOnProgress() string {
+	if x != nil {
+		return x.OnProgress
+	}
+	return ""
+}
+
+func (x *Work) GetUid() string {
+	if x != nil {
+		return x.Uid
+	}
+	return ""
+}
+
+func (x *Work) GetState() *TaskState {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
 // EventRow is a stored event. Its position is the log index of its entry and its number
 // within it.
 type EventRow struct {
@@ -1918,7 +2288,7 @@ type EventRow struct {
 
 func (x *EventRow) Reset() {
 	*x = EventRow{}
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2300,7 @@ func (x *EventRow) String() string {
 func (*EventRow) ProtoMessage() {}
 
 func (x *EventRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2313,7 @@ func (x *EventRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRow.ProtoReflect.Descriptor instead.
 func (*EventRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{19}
+	return file_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EventRow) GetKind() string {
@@ -2018,7 +2388,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2400,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2413,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{20}
+	return file_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Delivered) GetPartition() uint64 {
@@ -2089,7 +2459,7 @@ type StateChange struct {
 
 func (x *StateChange) Reset() {
 	*x = StateChange{}
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2471,7 @@ func (x *StateChange) String() string {
 func (*StateChange) ProtoMessage() {}
 
 func (x *StateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2484,7 @@ func (x *StateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateChange.ProtoReflect.Descriptor instead.
 func (*StateChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{21}
+	return file_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StateChange) GetChange() isStateChange_Change {
@@ -2189,7 +2559,7 @@ type StateDelta struct {
 
 func (x *StateDelta) Reset() {
 	*x = StateDelta{}
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2571,7 @@ func (x *StateDelta) String() string {
 func (*StateDelta) ProtoMessage() {}
 
 func (x *StateDelta) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2584,7 @@ func (x *StateDelta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDelta.ProtoReflect.Descriptor instead.
 func (*StateDelta) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{22}
+	return file_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StateDelta) GetPrefix() uint64 {
@@ -2251,7 +2621,7 @@ type ActorRow struct {
 
 func (x *ActorRow) Reset() {
 	*x = ActorRow{}
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2633,7 @@ func (x *ActorRow) String() string {
 func (*ActorRow) ProtoMessage() {}
 
 func (x *ActorRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2646,7 @@ func (x *ActorRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorRow.ProtoReflect.Descriptor instead.
 func (*ActorRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{23}
+	return file_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ActorRow) GetState() []byte {
@@ -2314,7 +2684,7 @@ type SessionRow struct {
 
 func (x *SessionRow) Reset() {
 	*x = SessionRow{}
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2696,7 @@ func (x *SessionRow) String() string {
 func (*SessionRow) ProtoMessage() {}
 
 func (x *SessionRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2709,7 @@ func (x *SessionRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRow.ProtoReflect.Descriptor instead.
 func (*SessionRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{24}
+	return file_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SessionRow) GetTouched() int64 {
@@ -2387,7 +2757,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2769,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2782,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{25}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Answer) GetSequence() uint64 {
@@ -2529,7 +2899,7 @@ type AppliedRow struct {
 
 func (x *AppliedRow) Reset() {
 	*x = AppliedRow{}
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2911,7 @@ func (x *AppliedRow) String() string {
 func (*AppliedRow) ProtoMessage() {}
 
 func (x *AppliedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2924,7 @@ func (x *AppliedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRow.ProtoReflect.Descriptor instead.
 func (*AppliedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{26}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AppliedRow) GetIndex() uint64 {
@@ -2732,7 +3102,7 @@ type LogSplit struct {
 
 func (x *LogSplit) Reset() {
 	*x = LogSplit{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +3114,7 @@ func (x *LogSplit) String() string {
 func (*LogSplit) ProtoMessage() {}
 
 func (x *LogSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +3127,7 @@ func (x *LogSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
 func (*LogSplit) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LogSplit) GetIndex() uint64 {
@@ -2799,7 +3169,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +3181,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +3194,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -2854,7 +3224,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +3236,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +3249,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -2916,7 +3286,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +3298,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3311,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -2973,7 +3343,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3355,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3368,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -3050,7 +3420,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3432,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3445,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -3145,7 +3515,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3157,7 +3527,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3170,7 +3540,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -3193,7 +3563,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3205,7 +3575,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3218,7 +3588,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -3246,7 +3616,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3258,7 +3628,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3271,7 +3641,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -3313,7 +3683,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3695,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3708,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -3408,7 +3778,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3420,7 +3790,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3803,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -3460,7 +3830,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3472,7 +3842,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,7 +3855,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -3538,7 +3908,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3920,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3933,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -3637,7 +4007,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3649,7 +4019,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3662,7 +4032,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Table) GetClusterId() string {
@@ -3792,7 +4162,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +4174,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +4187,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -3852,7 +4222,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3864,7 +4234,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3877,7 +4247,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -3928,7 +4298,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4310,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4323,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -3997,7 +4367,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4379,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4392,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -4077,7 +4447,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4459,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4472,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Member) GetNodeId() string {
@@ -4221,7 +4591,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4233,7 +4603,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4246,7 +4616,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -4347,7 +4717,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xdf\x05\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\x86\x06\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -4370,13 +4740,16 @@ const file_log_proto_rawDesc = "" +
 	"\vduration_us\x18\x1d \x01(\rR\n" +
 	"durationUs\x12\x16\n" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
-	"\x06offset\x18\x1f \x01(\rR\x06offsetJ\x04\b\n" +
-	"\x10\x14\"\x9b\x01\n" +
+	"\x06offset\x18\x1f \x01(\rR\x06offset\x12%\n" +
+	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasksJ\x04\b\n" +
+	"\x10\x14\"\xff\x01\n" +
 	"\x05Cause\x122\n" +
 	"\bdelivery\x18\x01 \x01(\v2\x14.ringmaster.DeliveryH\x00R\bdelivery\x12)\n" +
 	"\x05fired\x18\x02 \x01(\v2\x11.ringmaster.FiredH\x00R\x05fired\x12*\n" +
-	"\x04work\x18\x03 \x01(\v2\x14.ringmaster.WorkDoneH\x00R\x04workB\a\n" +
-	"\x05cause\"\xbf\x02\n" +
+	"\x04work\x18\x03 \x01(\v2\x14.ringmaster.WorkDoneH\x00R\x04work\x120\n" +
+	"\x06report\x18P \x01(\v2\x16.ringmaster.TaskReportH\x00R\x06report\x120\n" +
+	"\x06update\x18Q \x01(\v2\x16.ringmaster.TaskUpdateH\x00R\x06updateB\a\n" +
+	"\x05cause\"\xf4\x02\n" +
 	"\bDelivery\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\x04R\x06source\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1b\n" +
@@ -4389,21 +4762,51 @@ const file_log_proto_rawDesc = "" +
 	"\agive_up\x18\b \x01(\tR\x06giveUp\x12\x19\n" +
 	"\breply_to\x18\t \x01(\tR\areplyTo\x12%\n" +
 	"\x0ecorrelation_id\x18\n" +
-	" \x01(\tR\rcorrelationId\"@\n" +
+	" \x01(\tR\rcorrelationId\x123\n" +
+	"\trejection\x18P \x01(\v2\x15.ringmaster.RejectionR\trejection\"@\n" +
 	"\fCompensation\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\"F\n" +
 	"\x05Fired\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03due\x18\x02 \x01(\x03R\x03due\x12\x17\n" +
-	"\agive_up\x18\x03 \x01(\bR\x06giveUp\"\x1a\n" +
+	"\agive_up\x18\x03 \x01(\bR\x06giveUp\"a\n" +
 	"\bWorkDone\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"g\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
+	"\aattempt\x18P \x01(\rR\aattempt\x12+\n" +
+	"\x05error\x18Q \x01(\v2\x15.ringmaster.RejectionR\x05error\"h\n" +
+	"\n" +
+	"TaskReport\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\x12\x18\n" +
+	"\apayload\x18\x04 \x01(\fR\apayload\"\xb7\x01\n" +
+	"\n" +
+	"TaskUpdate\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x1a\n" +
+	"\bfailures\x18\x04 \x01(\rR\bfailures\x12\x19\n" +
+	"\bretry_at\x18\x05 \x01(\x03R\aretryAt\x124\n" +
+	"\n" +
+	"last_error\x18\x06 \x01(\v2\x15.ringmaster.RejectionR\tlastError\"\xf4\x01\n" +
+	"\tTaskState\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
+	"\bfailures\x18\x03 \x01(\rR\bfailures\x12\x19\n" +
+	"\bretry_at\x18\x04 \x01(\x03R\aretryAt\x124\n" +
+	"\n" +
+	"last_error\x18\x05 \x01(\v2\x15.ringmaster.RejectionR\tlastError\x12\x18\n" +
+	"\areports\x18\x06 \x01(\x04R\areports\x12#\n" +
+	"\n" +
+	"checkpoint\x18\a \x01(\fH\x00R\n" +
+	"checkpoint\x88\x01\x01B\r\n" +
+	"\v_checkpoint\"g\n" +
 	"\vBucketWrite\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x12\x18\n" +
-	"\adeleted\x18\x04 \x01(\bR\adeleted\"\xfd\x02\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\"\xb2\x03\n" +
 	"\x04Send\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
@@ -4418,7 +4821,8 @@ const file_log_proto_rawDesc = "" +
 	"\breply_to\x18\n" +
 	" \x01(\tR\areplyTo\x12%\n" +
 	"\x0ecorrelation_id\x18\v \x01(\tR\rcorrelationId\x12.\n" +
-	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\x93\x01\n" +
+	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x123\n" +
+	"\trejection\x18P \x01(\v2\x15.ringmaster.RejectionR\trejection\"\x93\x01\n" +
 	"\vTimerChange\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x05timer\x18\x02 \x01(\v2\x11.ringmaster.TimerR\x05timer\x12\x17\n" +
@@ -4436,7 +4840,7 @@ const file_log_proto_rawDesc = "" +
 	"missed_max\x18* \x01(\rR\tmissedMax\"7\n" +
 	"\aEmitted\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
-	"\apayload\x18\x02 \x01(\fR\apayload\"\xe5\x01\n" +
+	"\apayload\x18\x02 \x01(\fR\apayload\"\xdb\x02\n" +
 	"\x04Work\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -4445,7 +4849,12 @@ const file_log_proto_rawDesc = "" +
 	"\tif_failed\x18\x05 \x01(\v2\x18.ringmaster.CompensationR\bifFailed\x12\x12\n" +
 	"\x04kind\x18\x06 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\a \x01(\tR\x03key\x12.\n" +
-	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\"\xd6\x01\n" +
+	"\x05trace\x18\x14 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x14\n" +
+	"\x05label\x18P \x01(\tR\x05label\x12\x1f\n" +
+	"\von_progress\x18Q \x01(\tR\n" +
+	"onProgress\x12\x10\n" +
+	"\x03uid\x18R \x01(\tR\x03uid\x12+\n" +
+	"\x05state\x18S \x01(\v2\x15.ringmaster.TaskStateR\x05state\"\xd6\x01\n" +
 	"\bEventRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +
@@ -4676,7 +5085,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -4693,97 +5102,108 @@ var file_log_proto_goTypes = []any{
 	(*Compensation)(nil),    // 12: ringmaster.Compensation
 	(*Fired)(nil),           // 13: ringmaster.Fired
 	(*WorkDone)(nil),        // 14: ringmaster.WorkDone
-	(*BucketWrite)(nil),     // 15: ringmaster.BucketWrite
-	(*Send)(nil),            // 16: ringmaster.Send
-	(*TimerChange)(nil),     // 17: ringmaster.TimerChange
-	(*Timer)(nil),           // 18: ringmaster.Timer
-	(*Emitted)(nil),         // 19: ringmaster.Emitted
-	(*Work)(nil),            // 20: ringmaster.Work
-	(*EventRow)(nil),        // 21: ringmaster.EventRow
-	(*Delivered)(nil),       // 22: ringmaster.Delivered
-	(*StateChange)(nil),     // 23: ringmaster.StateChange
-	(*StateDelta)(nil),      // 24: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 25: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 26: ringmaster.SessionRow
-	(*Answer)(nil),          // 27: ringmaster.Answer
-	(*AppliedRow)(nil),      // 28: ringmaster.AppliedRow
-	(*LogSplit)(nil),        // 29: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 30: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 31: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 32: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 33: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 34: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 35: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 36: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 37: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 38: ringmaster.Identity
-	(*Acquaintances)(nil),   // 39: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 40: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 41: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 42: ringmaster.Table
-	(*Upgrade)(nil),         // 43: ringmaster.Upgrade
-	(*Standing)(nil),        // 44: ringmaster.Standing
-	(*FormerMember)(nil),    // 45: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 46: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 47: ringmaster.Member
-	(*Assignment)(nil),      // 48: ringmaster.Assignment
-	(*IndexChange)(nil),     // 49: ringmaster.IndexChange
+	(*TaskReport)(nil),      // 15: ringmaster.TaskReport
+	(*TaskUpdate)(nil),      // 16: ringmaster.TaskUpdate
+	(*TaskState)(nil),       // 17: ringmaster.TaskState
+	(*BucketWrite)(nil),     // 18: ringmaster.BucketWrite
+	(*Send)(nil),            // 19: ringmaster.Send
+	(*TimerChange)(nil),     // 20: ringmaster.TimerChange
+	(*Timer)(nil),           // 21: ringmaster.Timer
+	(*Emitted)(nil),         // 22: ringmaster.Emitted
+	(*Work)(nil),            // 23: ringmaster.Work
+	(*EventRow)(nil),        // 24: ringmaster.EventRow
+	(*Delivered)(nil),       // 25: ringmaster.Delivered
+	(*StateChange)(nil),     // 26: ringmaster.StateChange
+	(*StateDelta)(nil),      // 27: ringmaster.StateDelta
+	(*ActorRow)(nil),        // 28: ringmaster.ActorRow
+	(*SessionRow)(nil),      // 29: ringmaster.SessionRow
+	(*Answer)(nil),          // 30: ringmaster.Answer
+	(*AppliedRow)(nil),      // 31: ringmaster.AppliedRow
+	(*LogSplit)(nil),        // 32: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 33: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 34: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 35: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 36: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 37: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 38: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 39: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 40: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 41: ringmaster.Identity
+	(*Acquaintances)(nil),   // 42: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 43: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 44: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 45: ringmaster.Table
+	(*Upgrade)(nil),         // 46: ringmaster.Upgrade
+	(*Standing)(nil),        // 47: ringmaster.Standing
+	(*FormerMember)(nil),    // 48: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 49: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 50: ringmaster.Member
+	(*Assignment)(nil),      // 51: ringmaster.Assignment
+	(*IndexChange)(nil),     // 52: ringmaster.IndexChange
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	49, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
-	22, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	52, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	25, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
 	2,  // 5: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	23, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	26, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
 	4,  // 7: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	15, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	16, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	17, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	19, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	20, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
+	18, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	19, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	20, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	22, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	23, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
 	10, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
 	11, // 14: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
 	13, // 15: ringmaster.Cause.fired:type_name -> ringmaster.Fired
 	14, // 16: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	12, // 17: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	12, // 18: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 19: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	18, // 20: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 21: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 22: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	12, // 23: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 24: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	24, // 25: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	27, // 26: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 27: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	22, // 28: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	30, // 29: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	37, // 30: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 31: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	29, // 32: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	32, // 33: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	37, // 34: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	37, // 35: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	41, // 36: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	40, // 37: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	42, // 38: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	47, // 39: ringmaster.Table.members:type_name -> ringmaster.Member
-	48, // 40: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	44, // 41: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	45, // 42: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	46, // 43: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	43, // 44: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 45: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	48, // 46: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	37, // 47: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	37, // 48: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	15, // 17: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	16, // 18: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	12, // 19: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 20: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 21: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 22: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 23: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	12, // 24: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 25: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 26: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	21, // 27: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 28: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 29: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	12, // 30: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 31: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	17, // 32: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	27, // 33: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	30, // 34: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 35: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	25, // 36: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	33, // 37: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	40, // 38: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 39: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	32, // 40: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	35, // 41: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	40, // 42: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	40, // 43: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	44, // 44: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	43, // 45: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	45, // 46: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	50, // 47: ringmaster.Table.members:type_name -> ringmaster.Member
+	51, // 48: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	47, // 49: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	48, // 50: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	49, // 51: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	46, // 52: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	1,  // 53: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	51, // 54: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	40, // 55: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	40, // 56: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	57, // [57:57] is the sub-list for method output_type
+	57, // [57:57] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -4796,8 +5216,11 @@ func file_log_proto_init() {
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),
 		(*Cause_Work)(nil),
+		(*Cause_Report)(nil),
+		(*Cause_Update)(nil),
 	}
-	file_log_proto_msgTypes[21].OneofWrappers = []any{
+	file_log_proto_msgTypes[15].OneofWrappers = []any{}
+	file_log_proto_msgTypes[24].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),
 		(*StateChange_Delta)(nil),
@@ -4808,7 +5231,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   47,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

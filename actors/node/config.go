@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -59,6 +60,10 @@ type Config struct {
 	// Work runs f once, soon, outside the loop. It runs the tasks that behaviors start
 	// outside of a turn, which may take long. Nil: tasks fail.
 	Work func(f func())
+	// TaskWait suspends the calling task, after it has called start, until wake is called or ctx
+	// ends; then it returns the context's error. It is for simulations, whose tasks are coroutines.
+	// Nil: tasks block their goroutines.
+	TaskWait func(ctx context.Context, start func(wake func())) error
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
 	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())

@@ -97,7 +97,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 
 	r.host = replica.NewHost(replica.Config{
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
-		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
+		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, TaskWait: cfg.TaskWait, Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,

@@ -20,11 +20,13 @@ var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt"}},
+	// The rules for attempts of tasks, which the engine and actorstest share.
+	{"actors/internal/attempt", []string{"messages"}},
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
-	{"actors/actorstest", []string{"messages", "actors", "actors/index"}},
+	{"actors/actorstest", []string{"messages", "actors", "actors/index", "actors/internal/attempt"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},

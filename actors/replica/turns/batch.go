@@ -24,6 +24,9 @@ type Request struct {
 	// Caller and Claims describe the client; see actors.Input.
 	Caller string
 	Claims *messages.CallerClaims
+	// Task is the task whose result, failure or report the turn handles, and Failure its error.
+	Task    *actors.TaskInfo
+	Failure *messages.Rejection
 }
 
 // Query reports whether the request is a query that needs no log entry. A query that an

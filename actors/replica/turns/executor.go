@@ -14,11 +14,12 @@ import (
 type Config struct {
 	System *actor.ActorSystem
 	Loop   *loop.Loop
-	// Behaviors, Elsewhere and Replies are those of Runner.
-	Behaviors map[string]*actors.Behavior
-	Elsewhere func(kind string) bool
-	Replies   func() *actors.Error
-	Costs     *Costs
+	// Behaviors, Elsewhere, Replies and TaskOptions are those of Runner.
+	Behaviors   map[string]*actors.Behavior
+	Elsewhere   func(kind string) bool
+	Replies     func() *actors.Error
+	TaskOptions func() *actors.Error
+	Costs       *Costs
 	// Workers runs slow batches; nil: the loop runs all of them.
 	Workers Workers
 
@@ -46,7 +47,7 @@ type passivation struct{ *instance }
 func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 	if a.instance == nil {
 		a.instance = &instance{runner: Runner{
-			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere, Replies: c.Replies, Costs: c.Costs,
+			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere, Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
 		}}
 	}
 	b := m.batch()

@@ -1,6 +1,7 @@
 package turns
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -20,7 +21,9 @@ type Runner struct {
 	Elsewhere func(kind string) bool
 	// Replies returns why a handler cannot use actors.ReplyTo now; nil: it can.
 	Replies func() *actors.Error
-	Costs   *Costs
+	// TaskOptions is Replies for actors.Labeled, actors.OnProgress and Task.Cancel.
+	TaskOptions func() *actors.Error
+	Costs       *Costs
 
 	live *actors.Activation
 }
@@ -105,6 +108,7 @@ func (r *Runner) activate(s *Start) error {
 	live.Among(r.Behaviors, true)
 	live.Elsewhere(r.Elsewhere)
 	live.Replies(r.Replies)
+	live.TaskOptions(r.TaskOptions)
 	r.live = live
 	return nil
 }
@@ -131,6 +135,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	}
 	in := actors.Input{Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number, From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired}
 	in.Caller, in.Claims = t.Caller, t.Claims
+	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()

@@ -250,7 +250,7 @@ func SendOf(from actors.ActorID, s *messages.Send) *messages.Send {
 	return &messages.Send{
 		Partition: s.GetPartition(), Sequence: s.GetSequence(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
 		Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), FromKind: from.Kind, FromKey: from.Key,
-		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(),
+		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(), Rejection: s.GetRejection(),
 	}
 }
 

@@ -28,7 +28,7 @@ func NewHost(node *shared.Node, groups func() int) *Host {
 	cfg, p := &node.Cfg, programs{node}
 	return &Host{Rounds: rounds.New(node), groups: groups, programs: p, Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
-		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies,
+		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,
 	}}
 }

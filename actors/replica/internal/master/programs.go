@@ -23,19 +23,29 @@ func (p programs) kindsOf(node string) []string {
 // replies returns why a turn cannot ask for replies to its sends, or nil if it can. Nodes that
 // support only the first feature level would lose them.
 func (p programs) replies() *actors.Error {
+	return p.require(ring.Level2, "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo)")
+}
+
+// taskOptions returns why a turn cannot label or cancel tasks or take their reports, or nil if it can.
+func (p programs) taskOptions() *actors.Error {
+	return p.require(ring.Level3, "labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
+}
+
+// require returns the error of a turn that uses features of a level, or nil if the cluster uses it.
+func (p programs) require(level uint32, features string) *actors.Error {
 	table := p.node.Table()
 	switch {
-	case ring.Allows(table, ring.Level2):
+	case ring.Allows(table, level):
 		return nil
-	case ring.Finalized(table) >= ring.Level2:
+	case ring.Finalized(table) >= level:
 		return &actors.Error{
 			Code: actors.CodeOverloaded, RetryAfter: 100 * time.Millisecond,
-			Message: "the nodes are preparing their stores for schedules and replies to sends (actors.ReplyTo); retry in a moment",
+			Message: "the nodes are preparing their stores for " + features + "; retry in a moment",
 		}
 	}
 	return &actors.Error{
 		Code:    actors.CodeFailed,
-		Message: "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo) need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
+		Message: features + " need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
 	}
 }
 

@@ -198,7 +198,11 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 		return causeOverhead
 	}
 	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
-		e.Sends = append(e.Sends, answerTo(d, c.GetMethod(), c.GetPayload()))
+		back := answerTo(d, c.GetMethod(), c.GetPayload())
+		if rc.env.WritesLevel3() && !rc.env.Planted("rejection-lost") {
+			back.Rejection = e.GetRejection()
+		}
+		e.Sends = append(e.Sends, back)
 	}
 	if method := d.GetReplyTo(); method != "" && e.GetRejection() == nil && !rc.env.Planted("reply-lost") {
 		// The reply moves into the send: it would be in the entry twice, and only the sender reads it.
@@ -223,7 +227,7 @@ func answerTo(d *messages.Delivery, method string, payload []byte) *messages.Sen
 func otherEffectsBytes(e *messages.Turn) int {
 	n := 0
 	for _, s := range e.GetSends() {
-		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + sendOverhead
+		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + len(s.GetRejection().GetMessage()) + sendOverhead
 	}
 	for _, t := range e.GetTimers() {
 		timer := t.GetTimer()

@@ -93,7 +93,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend) {
 	d := &messages.Delivery{
 		Source: source, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
 		FromKind: s.send.GetFromKind(), FromKey: s.send.GetFromKey(), IfRejected: s.send.GetIfRejected(),
-		ReplyTo: s.send.GetReplyTo(), CorrelationId: s.send.GetCorrelationId(),
+		ReplyTo: s.send.GetReplyTo(), CorrelationId: s.send.GetCorrelationId(), Rejection: s.send.GetRejection(),
 	}
 	if s.after != nil && !s.after.delivered {
 		d.After = s.after.send.GetSequence()

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"context"
 	"log/slog"
 	"math/rand/v2"
 	"time"
@@ -70,6 +71,10 @@ type Config struct {
 	Submit func(c *messages.Call, done func(*messages.Reply))
 	// Work runs f once, soon, on another goroutine. Nil: tasks fail.
 	Work func(f func())
+	// TaskWait suspends the calling task, after it has called start, until wake is called or ctx
+	// ends; then it returns the context's error. It is for simulations, whose tasks are coroutines.
+	// Nil: tasks block their goroutines.
+	TaskWait func(ctx context.Context, start func(wake func())) error
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
 	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())

@@ -1,0 +1,67 @@
+package attempt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// CodeError is the code of an error that a task returned.
+	CodeError = "failed"
+	// CodeTimeout is the code of an attempt that ran past its timeout.
+	CodeTimeout = "timeout"
+	// CodePanic is the code of an attempt that panicked.
+	CodePanic = "panic"
+	// messageBytesMax limits the stored text of an error, like that of a rejection.
+	messageBytesMax = 1024
+)
+
+// ErrTimeout is the cause with which the context of an attempt ends at its timeout.
+var ErrTimeout = fmt.Errorf("the attempt ran past the Timeout of its policy: %w", context.DeadlineExceeded)
+
+// Error is the error of an attempt, with what the rules need to know about it.
+type Error struct {
+	Code string
+	// Message replaces the error's text in the failure, unless it is empty.
+	Message string
+	// Permanent rules out a retry.
+	Permanent bool
+	Err       error
+}
+
+// Error returns the text of the cause.
+func (e *Error) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
+
+// TimedOut is the error of an attempt that ran past its timeout. err is what its function
+// returned, or nil if it has not returned.
+func TimedOut(err error) error {
+	const text = "the attempt timed out (TaskPolicy.Timeout)"
+	if err == nil {
+		return &Error{Code: CodeTimeout, Err: errors.New(text)}
+	}
+	return &Error{Code: CodeTimeout, Err: fmt.Errorf("%s: %w", text, err)}
+}
+
+// Failure returns the error of an attempt as it is stored and given to handlers: valid UTF-8 of
+// limited size. It returns nil for nil.
+func Failure(err error) *messages.Rejection {
+	if err == nil {
+		return nil
+	}
+	code, text := CodeError, fmt.Sprint(err) // fmt survives an Error method that panics
+	if e, ok := errors.AsType[*Error](err); ok {
+		code, text = e.Code, cmp.Or(e.Message, text)
+	}
+	if text = strings.ToValidUTF8(text, "\uFFFD"); len(text) > messageBytesMax {
+		text = strings.ToValidUTF8(text[:messageBytesMax], "")
+	}
+	return &messages.Rejection{Code: code, Message: text}
+}

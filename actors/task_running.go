@@ -1,0 +1,117 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// TaskInfo describes one attempt of a task.
+type TaskInfo struct {
+	// ID identifies the task, as a UUID. All attempts have the same one, on any node and after a
+	// restore, and no other task of any cluster has it. Use it as the idempotency key for other systems.
+	ID string
+	// Actor started the task.
+	Actor ActorID
+	// Name is the name of the task's token, such as "Charge".
+	Name string
+	// Label is the one given with [Labeled], or empty.
+	Label string
+	// Attempt is 1, 2, 3, ... Attempts that a failover interrupted are counted too.
+	Attempt int
+	// Client calls actors, including the task's own. It is nil in [Tx.Task].
+	Client Client
+}
+
+// RunningTask describes the task whose function was given ctx, or a parent of it. With any other
+// context, it returns the zero value.
+func RunningTask(ctx context.Context) TaskInfo {
+	a := attempt.From(ctx)
+	if a == nil {
+		return TaskInfo{}
+	}
+	client, _ := a.Client.(Client)
+	return TaskInfo{
+		ID: a.ID, Actor: ActorID{a.Work.GetKind(), a.Work.GetKey()},
+		Name: a.Work.GetName(), Label: a.Work.GetLabel(), Attempt: int(a.Number), Client: client,
+	}
+}
+
+// ReportBytesMax is the maximum size of a message for [Report]: 256 KiB. The last one is stored with
+// its task.
+const ReportBytesMax = 256 << 10
+
+// errNoTask is the error of the functions that need a task's context.
+var errNoTask = errors.New("the context is not that of a task; in tests, run the task with actorstest")
+
+// Report sends a task's progress to the command that [OnProgress] names, and stores it for
+// [LastReport] in the same turn. Without OnProgress, it only stores it. Report returns when that
+// turn is committed, so an attempt's reports take effect in order, once, and before its result.
+//
+// If the command rejects the report or fails, Report returns that error and stores nothing. If the
+// context ends first, the report may still take effect. In both cases the task should return the
+// error.
+func Report(ctx context.Context, msg proto.Message) error {
+	a := attempt.From(ctx)
+	switch {
+	case a == nil:
+		return fmt.Errorf("actors.Report: %w", errNoTask)
+	case msg == nil:
+		return Permanent(errors.New("actors.Report: the message is nil"))
+	}
+	if name := msg.ProtoReflect().Descriptor().FullName(); a.ReportType != "" && name != a.ReportType {
+		return Permanent(fmt.Errorf("actors.Report: the message is a %s, and OnProgress names %s.%s, which takes a %s",
+			name, a.Work.GetKind(), a.Work.GetOnProgress(), a.ReportType))
+	}
+	payload, err := encode(msg)
+	switch {
+	case err != nil:
+		return Permanent(fmt.Errorf("actors.Report: the message does not encode: %s", plainText(err)))
+	case len(payload) > ReportBytesMax:
+		return Permanent(fmt.Errorf("actors.Report: the message has %d bytes, more than the limit of %d; report only what is new", len(payload), ReportBytesMax))
+	}
+	return a.Report(ctx, payload)
+}
+
+// LastReport reads the task's last [Report] that took effect into msg, so that an attempt can resume
+// where an earlier one stopped. If there was none, it leaves msg unchanged and returns false.
+func LastReport(ctx context.Context, msg proto.Message) (found bool, err error) {
+	a := attempt.From(ctx)
+	if a == nil {
+		return false, fmt.Errorf("actors.LastReport: %w", errNoTask)
+	}
+	payload, found := a.LastReport()
+	if !found {
+		return false, nil
+	}
+	if err := proto.Unmarshal(payload, msg); err != nil {
+		return false, fmt.Errorf("actors.LastReport: the report is not a %s: %s", msg.ProtoReflect().Descriptor().FullName(), plainText(err))
+	}
+	return true, nil
+}
+
+// Task describes the task whose result, failure or report this turn handles. In other turns, it
+// returns the zero value.
+func (t *turn) Task() TaskInfo {
+	t.check("Task")
+	if t.task == nil {
+		return TaskInfo{}
+	}
+	return *t.task
+}
+
+// Failure returns the error of the task's last attempt in the command of [IfFailed], and the
+// receiver's rejection in the command of [IfRejected]. In other turns it returns nil, on which the
+// methods GetCode and GetMessage work too. A task's code is [FailureError], [FailureTimeout],
+// [FailurePanic], or that of the rejection that it returned. The message has at most 1,024 bytes.
+//
+// It is nil for sends that were rejected before the upgrade to this version was finalized.
+func (t *turn) Failure() *messages.Rejection {
+	t.check("Failure")
+	return proto.CloneOf(t.failure) // the original is part of the log entry
+}
