@@ -29,6 +29,9 @@ func IsValue(r *messages.Reply) bool {
 
 // Digest identifies the value in a reply. Nodes of different releases compare digests, so the
 // function must never change.
+//
+// A value that depends on its caller has one more byte. So a poll that a node shares among callers
+// is answered when the handler begins to read the caller, even if this caller's reply is the same.
 func Digest(r *messages.Reply) []byte {
 	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
 	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
@@ -37,8 +40,15 @@ func Digest(r *messages.Reply) []byte {
 	h := sha256.New()
 	h.Write(head)
 	h.Write(r.GetPayload())
-	return h.Sum(nil)[:digestBytes]
+	digest := h.Sum(nil)[:digestBytes]
+	if r.GetDependsOnCaller() {
+		digest = append(digest, 1)
+	}
+	return digest
 }
+
+// Content returns the part of a digest that identifies what a caller sees of the value.
+func Content(digest []byte) []byte { return digest[:min(len(digest), digestBytes)] }
 
 // Wait returns how long a call asks its master to wait; 0 for a call that is not a poll.
 func Wait(c *messages.Call) time.Duration {
@@ -69,7 +79,7 @@ func (c *Cursor) Advance(r *messages.Reply) (changed bool) {
 	if c.Ignored = len(digest) == 0; c.Ignored {
 		digest = Digest(r)
 	}
-	changed = !r.GetUnchanged() && !bytes.Equal(digest, c.Digest)
+	changed = !r.GetUnchanged() && !bytes.Equal(Content(digest), Content(c.Digest))
 	c.Digest, c.Index = digest, r.GetIndex()
 	return changed
 }

@@ -42,3 +42,16 @@ func TestCursorComparesRepliesOfEarlierReleases(t *testing.T) {
 		t.Errorf("the next poll is %v", call)
 	}
 }
+
+func TestReadingTheCallerChangesTheDigestButNotTheValue(t *testing.T) {
+	shared, private := value("a"), value("a")
+	private.DependsOnCaller = true
+	shared.Digest, private.Digest = Digest(shared), Digest(private)
+	var c Cursor
+	if !c.Advance(shared) || c.Advance(private) {
+		t.Error("want one change")
+	}
+	if string(c.Digest) == string(shared.Digest) {
+		t.Error("a master would keep a shared poll whose value now depends on the caller")
+	}
+}
