@@ -59,6 +59,9 @@ func attemptError(ctx context.Context, err error) error {
 		return &attempt.Error{Code: r.GetCode(), Message: r.GetMessage(), Permanent: true, Err: err}
 	}
 	if _, classified := errors.AsType[*attempt.Error](err); !classified && errors.Is(context.Cause(ctx), attempt.ErrTimeout) {
+		if err == ctx.Err() { //nolint:errorlint // only an error that wraps the context's says more than "timed out"
+			err = nil
+		}
 		return attempt.TimedOut(err)
 	}
 	return err

@@ -24,8 +24,9 @@ type TaskInfo struct {
 	Label string
 	// Attempt is 1, 2, 3, ... Attempts that a failover interrupted are counted too.
 	Attempt int
-	// Client calls actors, including the task's own. It is nil in [Tx.Task].
-	Client Client
+	// Client calls actors, including the task's own, through the node that runs the task. It needs no
+	// credentials, has no [Caller], and cannot call internal commands. It is nil in [Tx.Task].
+	Client Directory
 }
 
 // RunningTask describes the task whose function was given ctx, or a parent of it. With any other
@@ -35,7 +36,7 @@ func RunningTask(ctx context.Context) TaskInfo {
 	if a == nil {
 		return TaskInfo{}
 	}
-	client, _ := a.Client.(Client)
+	client, _ := a.Client.(Directory)
 	return TaskInfo{
 		ID: a.ID, Actor: ActorID{a.Work.GetKind(), a.Work.GetKey()},
 		Name: a.Work.GetName(), Label: a.Work.GetLabel(), Attempt: int(a.Number), Client: client,

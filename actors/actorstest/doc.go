@@ -24,6 +24,8 @@
 //     eight failures of the receiver.
 //  5. A send that no behavior can take fails its turn: to a method that the receiver's kind does not
 //     have and, after [World.Complete], to a kind that New was not given.
+//  6. Tasks follow their [actors.TaskPolicy], report progress and can be canceled. They run one at a
+//     time; see [World.RunTask] and [World.InterruptTask].
 //
 // # What is missing
 //
@@ -35,6 +37,7 @@
 // There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
 // World discards it after eight failures and writes that to the test's log.
 //
-// Time starts at [Start], and only [World.Advance] and [World.Downtime] change it. Random
-// numbers come from a fixed seed, so a test has the same result every time.
+// Time starts at [Start], and only [World.Advance], [World.Downtime] and the retries and timeouts of
+// tasks change it. Random numbers come from a fixed seed, so a test has the same result every
+// time.
 package actorstest

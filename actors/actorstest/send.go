@@ -31,7 +31,9 @@ type Send struct {
 	compensation *messages.Compensation
 	// replyTo is the command of the sender that gets the reply, or "".
 	replyTo string
-	world   *World
+	// rejection is set if this is the command of IfRejected.
+	rejection *messages.Rejection
+	world     *World
 }
 
 // Decode reads the message.
@@ -105,17 +107,17 @@ func (w *World) nextSend() *Send {
 func (w *World) deliver(s *Send) error {
 	to, m, reply := w.method(s.To, s.Method)
 	if reply == nil {
-		reply = w.run(to, actors.Input{Method: m, Payload: s.Payload, From: s.From, CorrelationID: s.CorrelationID})
+		reply = w.run(to, actors.Input{Method: m, Payload: s.Payload, From: s.From, CorrelationID: s.CorrelationID, Failure: s.rejection})
 	}
 	switch reply.GetCode() {
 	case actors.CodeOK:
 		w.accepted(s, reply.GetPayload())
 	case actors.CodeRejected:
-		w.rejected(s)
+		w.rejected(s, reply.GetRejection())
 	default:
 		if s.Failures++; s.Failures >= failuresMax {
 			w.t.Logf("%s failed %d times and ends as rejected: %s", s, s.Failures, reply.GetMessage())
-			w.rejected(s)
+			w.rejected(s, actors.ToReply(actors.Reject("failed", "%s", reply.GetMessage())).GetRejection())
 		}
 	}
 	return actors.FromReply(reply)
@@ -125,21 +127,21 @@ func (w *World) deliver(s *Send) error {
 func (w *World) accepted(s *Send, reply []byte) {
 	w.remove(s)
 	if s.replyTo != "" {
-		w.answer(s, s.replyTo, reply)
+		w.answer(s, s.replyTo, reply, nil)
 	}
 }
 
 // rejected ends a send that was rejected. The sender gets the command that IfRejected names.
-func (w *World) rejected(s *Send) {
+func (w *World) rejected(s *Send, why *messages.Rejection) {
 	w.remove(s)
 	if c := s.compensation; c != nil {
-		w.answer(s, c.GetMethod(), c.GetPayload())
+		w.answer(s, c.GetMethod(), c.GetPayload(), why)
 	}
 }
 
 // answer sends a command back to the sender.
-func (w *World) answer(s *Send, method string, payload []byte) {
-	w.sends = append(w.sends, &Send{From: s.To, To: s.From, Method: method, Payload: payload, CorrelationID: s.CorrelationID, world: w})
+func (w *World) answer(s *Send, method string, payload []byte, rejection *messages.Rejection) {
+	w.sends = append(w.sends, &Send{From: s.To, To: s.From, Method: method, Payload: payload, CorrelationID: s.CorrelationID, rejection: rejection, world: w})
 }
 
 func (w *World) remove(s *Send) {
@@ -187,11 +189,17 @@ func (w *World) Reply(s *Send, reply proto.Message) {
 }
 
 // Reject ends a send as rejected, without running a handler. If the sender used
-// [actors.IfRejected], that command is then sent to it.
+// [actors.IfRejected], that command is then sent to it. The rejection's code is "rejected".
 func (w *World) Reject(s *Send) {
 	w.t.Helper()
+	w.RejectWith(s, "rejected", "")
+}
+
+// RejectWith is Reject with the code and message that [actors.Tx.Failure] returns to the sender.
+func (w *World) RejectWith(s *Send, code, message string) {
+	w.t.Helper()
 	if w.undelivered(s) {
-		w.rejected(s)
+		w.rejected(s, actors.ToReply(actors.Reject(code, "%s", message)).GetRejection())
 	}
 }
 

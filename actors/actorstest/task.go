@@ -3,10 +3,12 @@ package actorstest
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,11 +17,27 @@ type Task struct {
 	ID    uint64
 	Actor actors.ActorID
 	Name  string
+	// Label is the one given with [actors.Labeled], or empty.
+	Label string
 	// Payload is the request in protobuf's binary form; see Decode.
 	Payload []byte
+	// Attempts counts the attempts that have started.
+	Attempts int
+	// LastError is the error of the last attempt that failed, or nil.
+	LastError *messages.Rejection
+	// RetryAt is when the next attempt may start. It is zero unless the task waits for a retry.
+	RetryAt time.Time
 
-	done   string
-	failed *messages.Compensation
+	// row is the task as a node stores it, with its last report.
+	row      *messages.Work
+	failures uint32
+	// running is nil unless the task's function runs.
+	running *run
+}
+
+// info describes the task and its newest attempt to handlers.
+func (t *Task) info() *actors.TaskInfo {
+	return &actors.TaskInfo{ID: attempt.NewID("actorstest", 0, t.ID, 0), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
 }
 
 // Decode reads the request.
@@ -31,53 +49,36 @@ func (t *Task) String() string { return fmt.Sprintf("%s %s", t.Actor, t.Name) }
 // Tasks returns the pending tasks, oldest first.
 func (w *World) Tasks() []*Task { return slices.Clone(w.tasks) }
 
-// RunTask runs a task with the behavior's function and gives the result to its actor.
-func (w *World) RunTask(k *Task) {
-	w.t.Helper()
-	if !w.isPending(k) {
-		return
-	}
-	method, ok := w.behaviors[k.Actor.Kind].Work(k.Name)
-	if !ok {
-		w.end(k, nil, fmt.Errorf("%s has no task %q", k.Actor.Kind, k.Name))
-		return
-	}
-	reply, err := method.Run(w.t.Context(), k.Payload)
-	w.end(k, reply, err)
-}
-
-// RunTasks runs all pending tasks, and those that their results start, oldest first. It does
-// not deliver sends.
-func (w *World) RunTasks() {
-	w.t.Helper()
-	for n := 0; len(w.tasks) > 0; n++ {
-		if n >= deliveriesMax {
-			w.t.Fatalf("actorstest: RunTasks: still not done after %d tasks, now at %s; does its result start it again?", n, w.tasks[0])
-			return
+// changeTasks applies the cancellations of a turn, and then adds its tasks.
+func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
+	w.tasks = slices.DeleteFunc(w.tasks, func(k *Task) bool {
+		canceled := k.Actor == id && slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label})
+		if canceled && k.running != nil {
+			k.running.cancel(nil)
 		}
-		w.RunTask(w.tasks[0])
+		return canceled
+	})
+	for _, m := range e.Works {
+		w.lastTask++
+		row := proto.CloneOf(m)
+		row.Kind, row.Key = id.Kind, id.Key
+		w.tasks = append(w.tasks, &Task{ID: w.lastTask, Actor: id, Name: m.GetName(), Label: m.GetLabel(), Payload: m.GetPayload(), row: row})
 	}
 }
 
-// Finish ends a task with the given result, without running the behavior's function.
-func (w *World) Finish(k *Task, result proto.Message) {
-	w.t.Helper()
-	if !w.isPending(k) {
-		return
+// report gives a report to the task's actor, and stores it if the actor accepts it.
+func (w *World) report(k *Task, info *actors.TaskInfo, report []byte) error {
+	if method := k.row.GetOnProgress(); method != "" {
+		s, m, r := w.method(k.Actor, method)
+		if r == nil {
+			r = w.run(s, actors.Input{Method: m, Payload: report, Task: info})
+		}
+		if err := actors.FromReply(r); err != nil {
+			return err
+		}
 	}
-	reply, err := proto.MarshalOptions{Deterministic: true}.Marshal(result)
-	if err != nil {
-		w.t.Fatalf("actorstest: Finish %s: %v", k, err)
-	}
-	w.end(k, reply, nil)
-}
-
-// Fail ends a task with an error. The actor gets the command that IfFailed names.
-func (w *World) Fail(k *Task, err error) {
-	w.t.Helper()
-	if w.isPending(k) {
-		w.end(k, nil, err)
-	}
+	k.row.State = &messages.TaskState{Checkpoint: append([]byte{}, report...)} // an empty report is not nil
+	return nil
 }
 
 func (w *World) isPending(k *Task) bool {
@@ -89,22 +90,17 @@ func (w *World) isPending(k *Task) bool {
 	return false
 }
 
-// end gives a task's result to its actor, as a command. If that command keeps failing, it
+// end gives a task's result or failure to its actor, as a command. If that command keeps failing, it
 // discards the result. A node would keep it for an operator.
-func (w *World) end(k *Task, reply []byte, err error) {
+func (w *World) end(k *Task, method string, payload []byte, failure *messages.Rejection) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(other *Task) bool { return other == k })
-	method, payload := k.done, reply
-	if err != nil {
-		w.t.Logf("the task %s failed: %v", k, err)
-		method, payload = k.failed.GetMethod(), k.failed.GetPayload()
-	}
 	if method == "" {
 		return
 	}
 	for range failuresMax {
 		s, m, r := w.method(k.Actor, method)
 		if r == nil {
-			r = w.run(s, actors.Input{Method: m, Payload: payload})
+			r = w.run(s, actors.Input{Method: m, Payload: payload, Task: k.info(), Failure: failure})
 		}
 		if isDurable(r) {
 			return

@@ -46,6 +46,7 @@ func (w *World) Advance(d time.Duration) {
 	end := w.now.Add(d)
 	w.fireUntil(end, true)
 	w.now = end
+	w.expireAttempts()
 }
 
 // Downtime lets time pass as if the whole cluster were down. Then all due timers fire, late;
@@ -54,6 +55,7 @@ func (w *World) Downtime(d time.Duration) {
 	w.t.Helper()
 	w.now = w.now.Add(d)
 	w.fireUntil(w.now, false)
+	w.expireAttempts()
 }
 
 // fireUntil fires the timers that are due by then, the earliest first: each at its own time

@@ -172,12 +172,7 @@ func (w *World) apply(s *actorRecord, e actors.Effects) {
 			CorrelationID: m.GetCorrelationId(), compensation: m.GetIfRejected(), replyTo: m.GetReplyTo(), world: w,
 		})
 	}
-	for _, m := range e.Works {
-		w.lastTask++
-		w.tasks = append(w.tasks, &Task{
-			ID: w.lastTask, Actor: s.id, Name: m.GetName(), Payload: m.GetPayload(), done: m.GetDone(), failed: m.GetIfFailed(),
-		})
-	}
+	w.changeTasks(s.id, e)
 	for _, m := range e.Events {
 		w.events = append(w.events, actors.Event{
 			Actor: s.id, Type: m.GetType(), Payload: m.GetPayload(), Time: w.now, Position: position(len(w.events) + 1),

@@ -20,7 +20,7 @@ type Attempt struct {
 	ID string
 	// Number is 1 for the first attempt.
 	Number uint32
-	// Client is the actors.Client of the task.
+	// Client is the actors.Directory of the task.
 	Client any
 	// Deliver passes a report to the actor, after the earlier ones and before the attempt's result.
 	// It is called on the task's goroutines and must not block. It calls done once, on any

@@ -1,0 +1,72 @@
+package attempt
+
+import (
+	"context"
+	"errors"
+	"math"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestDelay(t *testing.T) {
+	for _, test := range []struct {
+		policy   Policy
+		failures uint32
+		most     time.Duration
+	}{
+		{Policy{}, 1, time.Second},
+		{Policy{}, 4, 8 * time.Second},
+		{Policy{}, math.MaxUint32, time.Minute},
+		{Policy{Backoff: time.Hour}, 3, time.Hour},
+		{Policy{MaxBackoff: time.Millisecond}, 1, time.Millisecond},
+		{Policy{Backoff: 1}, 1, 1},
+		{Policy{Backoff: 1, MaxBackoff: math.MaxInt64}, 200, delayMax},
+		{Policy{Backoff: math.MaxInt64}, 2, delayMax},
+	} {
+		longest, shortest := test.policy.Delay(test.failures, 0), test.policy.Delay(test.failures, uint64(test.most/2))
+		if longest != test.most || shortest != test.most-test.most/2 {
+			t.Errorf("%+v after %d failures: %v to %v, want up to %v", test.policy, test.failures, shortest, longest, test.most)
+		}
+	}
+}
+
+func TestCheck(t *testing.T) {
+	for _, p := range []Policy{{MaxAttempts: -2}, {Timeout: -1}, {Concurrency: -1}, {Backoff: 1}, {MaxAttempts: 2, Backoff: 2, MaxBackoff: 1}} {
+		if p.Check() == nil {
+			t.Errorf("%+v is accepted", p)
+		}
+	}
+}
+
+// Other systems keep IDs as idempotency keys, so their derivation must never change.
+func TestIDs(t *testing.T) {
+	w := &messages.Work{Id: 3, Kind: "order", Key: "7", Name: "Charge", Payload: []byte("x")}
+	if got, want := ID("c", 2, w), "9450639b-0646-899f-8286-4578f2860d00"; got != want {
+		t.Errorf("the derived ID is %s, want %s", got, want)
+	}
+	uuid, seen := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`), map[string]bool{}
+	for _, id := range []string{ID("c", 2, w), ID("d", 2, w), NewID("c", 2, 3, 4), NewID("d", 2, 3, 4), NewID("c", 1, 3, 4), NewID("c", 2, 1, 4), NewID("c", 2, 3, 1)} {
+		if seen[id] || !uuid.MatchString(id) {
+			t.Errorf("%s is not a new UUID", id)
+		}
+		seen[id] = true
+	}
+	if w.Uid = "stored"; ID("d", 9, w) != "stored" {
+		t.Error("the stored ID is not used")
+	}
+}
+
+func TestReportEndsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	delivered := 0
+	a := &Attempt{Deliver: func([]byte, func(error)) { delivered++; cancel() }}
+	ctx = a.Into(ctx)
+	for _, ctx := range []context.Context{ctx, context.WithoutCancel(ctx)} {
+		if err := a.Report(ctx, nil); !errors.Is(err, context.Canceled) || delivered != 1 {
+			t.Errorf("%v, after %d deliveries", err, delivered)
+		}
+	}
+}
