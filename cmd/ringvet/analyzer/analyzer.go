@@ -9,8 +9,8 @@
 // known functions of other modules. It does not follow calls through interfaces and function
 // values.
 //
-// The rules do not apply to tasks, the functions passed to actors.Do. Test files are not checked,
-// because their behaviors signal and wait on purpose.
+// The rules do not apply to tasks, the functions passed to actors.Do and DoWith. Test files are not
+// checked, because their behaviors signal and wait on purpose.
 package analyzer
 
 import (

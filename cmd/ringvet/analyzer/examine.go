@@ -134,7 +134,7 @@ func (w *walker) call(n *ast.CallExpr) bool {
 	if fn == nil {
 		return true
 	}
-	if isActors(fn, "Do") {
+	if isActors(fn, "Do") || isActors(fn, "DoWith") {
 		w.task(n)
 		return false
 	}

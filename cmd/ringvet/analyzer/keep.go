@@ -30,7 +30,7 @@ func (w *walker) asyncCall(n *ast.CallExpr) {
 	}
 }
 
-// task checks a call of actors.Do.
+// task checks a call of actors.Do or actors.DoWith.
 func (w *walker) task(n *ast.CallExpr) {
 	for _, a := range n.Args {
 		if id := w.turnIn(a); id != nil {

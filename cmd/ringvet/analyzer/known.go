@@ -67,6 +67,7 @@ var knownPackages = map[string]knownPackage{
 		"List": calls, "Count": calls, "Inspect": calls, "Watch": calls, "Delete": calls,
 		"Directory.ListActors": calls, "Directory.CountActors": calls, "Directory.ReadActor": calls,
 		"Directory.DeleteActor": calls, "Directory.Outcome": calls, "Directory.WatchEvents": calls,
+		"RunningTask": taskContext, "Report": taskContext, "LastReport": taskContext,
 	}},
 }
 
@@ -75,7 +76,7 @@ var starters = []string{"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/syn
 
 // ordered lists the methods in package actors whose effects depend on the order of the calls. Tx
 // embeds turn, and Work is the former name of Task.
-var ordered = []string{"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand"}
+var ordered = []string{"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand"}
 
 // mutators maps functions to the index of the argument through which they change data; -1 is the
 // receiver.

@@ -19,6 +19,7 @@ const (
 	timers          ruleName = "timers"
 	randomness      ruleName = "randomness"
 	calls           ruleName = "calls"
+	taskContext     ruleName = "task-context"
 	keeping         ruleName = "keeping-the-tx"
 	order           ruleName = "map-order"
 	queries         ruleName = "queries"
@@ -71,6 +72,10 @@ var rules = map[ruleName]rule{
 	calls: {
 		"two actors that call each other in their turns deadlock",
 		"send the request with Command.Send or Query.Send, and get the answer with actors.ReplyTo",
+	},
+	taskContext: {
+		"only the function of a task has a task's context",
+		"use tx.Task() and tx.Failure() in the commands that take its reports and results",
 	},
 	keeping: {
 		"it ends with the turn, and its methods panic after that",

@@ -1,6 +1,7 @@
 package bad
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -58,4 +59,9 @@ type step struct{ tx tx }
 
 func (s step) rest() {
 	time.Sleep(1) // want `time.Sleep in a turn`
+}
+
+func reports(ctx context.Context, tx *actors.Tx[*pb.Room]) error {
+	_ = actors.RunningTask(ctx)         // want `actors.RunningTask in a turn: only the function of a task .*tx.Task\(\).*#task-context`
+	return actors.Report(ctx, tx.State) // want `actors.Report in a turn`
 }

@@ -46,6 +46,10 @@ func Behavior(client *http.Client) *actors.Behavior {
 			return say(tx, m)
 		}),
 		actors.Read(Members, members),
+		actors.DoWith(Fetch, actors.TaskPolicy{MaxAttempts: 3}, func(ctx context.Context, m *pb.HistoryRequest) (*pb.PostRequest, error) {
+			time.Sleep(time.Duration(actors.RunningTask(ctx).Attempt))
+			return nil, actors.Report(ctx, m)
+		}),
 		actors.Do(Fetch, func(ctx context.Context, m *pb.HistoryRequest) (*pb.PostRequest, error) {
 			mu.Lock()
 			defer mu.Unlock()
