@@ -31,6 +31,7 @@ const (
 	DefaultReplicas     = 3
 	DefaultTickInterval = 50 * time.Millisecond
 	DefaultDrainTimeout = 30 * time.Second
+	DefaultTaskHandover = 5 * time.Minute
 	DefaultReplaceAfter = 5 * time.Minute
 	DefaultJoinStable   = 10 * time.Second
 	DefaultRejoinWait   = time.Second
@@ -164,6 +165,10 @@ type Config struct {
 	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; more
 	// wait. Default 256: most tasks wait for the network and use little CPU time.
 	Works int
+	// TaskHandover limits how long a running task may finish on this node after its actor's
+	// mastership has moved away, or after the node began to stop. Then its context ends, and the
+	// new master runs it again. Default 5 minutes; negative: tasks end with the mastership.
+	TaskHandover time.Duration
 	// DrainTimeout limits how long Drain waits for the transfer of masterships. Default
 	// 30 s: more than the transfer of every group takes.
 	DrainTimeout time.Duration
@@ -255,6 +260,7 @@ func (c Config) WithDefaults() (Config, error) {
 	setDefault(&c.Partitions, DefaultPartitions)
 	setDefault(&c.Replicas, DefaultReplicas)
 	setDefault(&c.DrainTimeout, DefaultDrainTimeout)
+	setDefault(&c.TaskHandover, DefaultTaskHandover)
 	setDefault(&c.TickInterval, DefaultTickInterval)
 	setDefault(&c.ReplaceAfter, DefaultReplaceAfter)
 	setDefault(&c.JoinStable, DefaultJoinStable)

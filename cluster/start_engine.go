@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"sync"
@@ -69,7 +70,8 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 
-		Workers: p.workers, Work: (&workers.Tasks{Max: p.cfg.Works}).Run,
+		Workers: p.workers, Work: func(f func()) { go f() },
+		TaskTimeout: context.WithTimeoutCause, TasksMax: p.cfg.Works, TaskHandover: p.cfg.TaskHandover,
 		Background: func(f func()) { go f() },
 		Awake: func() {
 			select {

@@ -18,6 +18,7 @@ func wireTypes() []proto.Message {
 		&messages.NodeReport{}, &messages.TableUpdate{}, &messages.TableRequest{},
 		&messages.TransferMastership{}, &messages.MasterAnnounce{},
 		&messages.ReplicaCheck{}, &messages.ReplicaGone{},
+		&messages.AttemptPoll{}, &messages.AttemptStatus{},
 		&messages.MemoryAsk{}, &messages.MemoryAnswer{},
 		&messages.OwnerAsk{}, &messages.OwnerView{},
 		&messages.BootstrapOffer{}, &messages.BootstrapAnswer{}, &messages.BootstrapAsk{},

@@ -1589,9 +1589,12 @@ type TaskState struct {
 	// Number of the newest attempt's reports so far.
 	Reports uint64 `protobuf:"varint,6,opt,name=reports,proto3" json:"reports,omitempty"`
 	// The last report that the actor accepted, of any attempt.
-	Checkpoint    []byte `protobuf:"bytes,7,opt,name=checkpoint,proto3,oneof" json:"checkpoint,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Checkpoint []byte `protobuf:"bytes,7,opt,name=checkpoint,proto3,oneof" json:"checkpoint,omitempty"`
+	// Why the actor did not accept the newest report; absent: it did. The next master may have to
+	// pass it on.
+	ReportRejection *Rejection `protobuf:"bytes,8,opt,name=report_rejection,json=reportRejection,proto3" json:"report_rejection,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *TaskState) Reset() {
@@ -1669,6 +1672,13 @@ func (x *TaskState) GetReports() uint64 {
 func (x *TaskState) GetCheckpoint() []byte {
 	if x != nil {
 		return x.Checkpoint
+	}
+	return nil
+}
+
+func (x *TaskState) GetReportRejection() *Rejection {
+	if x != nil {
+		return x.ReportRejection
 	}
 	return nil
 }
@@ -4789,7 +4799,7 @@ const file_log_proto_rawDesc = "" +
 	"\bfailures\x18\x04 \x01(\rR\bfailures\x12\x19\n" +
 	"\bretry_at\x18\x05 \x01(\x03R\aretryAt\x124\n" +
 	"\n" +
-	"last_error\x18\x06 \x01(\v2\x15.ringmaster.RejectionR\tlastError\"\xf4\x01\n" +
+	"last_error\x18\x06 \x01(\v2\x15.ringmaster.RejectionR\tlastError\"\xb6\x02\n" +
 	"\tTaskState\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
@@ -4800,7 +4810,8 @@ const file_log_proto_rawDesc = "" +
 	"\areports\x18\x06 \x01(\x04R\areports\x12#\n" +
 	"\n" +
 	"checkpoint\x18\a \x01(\fH\x00R\n" +
-	"checkpoint\x88\x01\x01B\r\n" +
+	"checkpoint\x88\x01\x01\x12@\n" +
+	"\x10report_rejection\x18\b \x01(\v2\x15.ringmaster.RejectionR\x0freportRejectionB\r\n" +
 	"\v_checkpoint\"g\n" +
 	"\vBucketWrite\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
@@ -5166,44 +5177,45 @@ var file_log_proto_depIdxs = []int32{
 	4,  // 21: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
 	4,  // 22: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
 	4,  // 23: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	12, // 24: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 25: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 26: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	21, // 27: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 28: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 29: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	12, // 30: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 31: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	17, // 32: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	27, // 33: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	30, // 34: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 35: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	25, // 36: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	33, // 37: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	40, // 38: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 39: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	32, // 40: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	35, // 41: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	40, // 42: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	40, // 43: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	44, // 44: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	43, // 45: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	45, // 46: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	50, // 47: ringmaster.Table.members:type_name -> ringmaster.Member
-	51, // 48: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	47, // 49: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	48, // 50: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	49, // 51: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	46, // 52: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 53: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	51, // 54: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	40, // 55: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	40, // 56: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	57, // [57:57] is the sub-list for method output_type
-	57, // [57:57] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	4,  // 24: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	12, // 25: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 26: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 27: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	21, // 28: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 29: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 30: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	12, // 31: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 32: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	17, // 33: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	27, // 34: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	30, // 35: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 36: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	25, // 37: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	33, // 38: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	40, // 39: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 40: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	32, // 41: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	35, // 42: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	40, // 43: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	40, // 44: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	44, // 45: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	43, // 46: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	45, // 47: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	50, // 48: ringmaster.Table.members:type_name -> ringmaster.Member
+	51, // 49: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	47, // 50: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	48, // 51: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	49, // 52: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	46, // 53: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	1,  // 54: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	51, // 55: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	40, // 56: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	40, // 57: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }

@@ -64,6 +64,16 @@ type Config struct {
 	// ends; then it returns the context's error. It is for simulations, whose tasks are coroutines.
 	// Nil: tasks block their goroutines.
 	TaskWait func(ctx context.Context, start func(wake func())) error
+	// TaskClient is the client that tasks find in their context; it may be nil.
+	TaskClient actors.Directory
+	// TaskTimeout is context.WithTimeoutCause, which gives an attempt a deadline that it can pass on to
+	// other systems. Nil: its context has no deadline, and ends at the first tick after its timeout.
+	TaskTimeout func(parent context.Context, d time.Duration, cause error) (context.Context, context.CancelFunc)
+	// TasksMax limits the attempts of tasks that run at a time; 0: no limit.
+	TasksMax int
+	// TaskHandover limits how long an attempt continues after its mastership has left the node, or
+	// after [Node.FinishTasks]. Default: 5 minutes. Negative: not at all.
+	TaskHandover time.Duration
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
 	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())
@@ -143,6 +153,9 @@ type Observer struct {
 	Applied func(partition, index, term uint64, data []byte)
 	// Subscription receives the keys of cursors that need delivery; see replica.Config.
 	Subscription func(key string)
+	// TaskAttempt receives each attempt of a task that ends on this node. outcome is one of the
+	// constants such as [AttemptSucceeded].
+	TaskAttempt func(kind, name, outcome string, took time.Duration)
 	// Panicked receives the stacks of handlers that panicked.
 	Panicked    func(id actors.ActorID, stack []byte)
 	Coordinator func(coordinator.Event)

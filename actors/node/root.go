@@ -101,8 +101,9 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
-		DiskFull: cfg.DiskFull,
-		Mark:     r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
+		TaskClient: cfg.TaskClient, TaskTimeout: cfg.TaskTimeout, TasksMax: cfg.TasksMax, TaskHandover: cfg.TaskHandover, TaskAttempt: cfg.Observer.TaskAttempt,
+		DiskFull: cfg.DiskFull, Linked: func(node string) bool { return v.up[node] },
+		Mark: r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {
 			return r.onLostEntries(group.ID(g), master, last, known)
 		},
@@ -174,6 +175,10 @@ func (r *root) Receive(ctx actor.Context) {
 		r.onGivenUp(ctx, m)
 	case *drain:
 		r.onDrain(ctx, m)
+	case *tasksRequest:
+		r.onTasks(m)
+	case *finishTasks:
+		r.host.FinishTasks(m.done)
 	case *replicasRequest:
 		r.onReplicas(ctx, m)
 	case *statusRequest:

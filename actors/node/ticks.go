@@ -41,7 +41,7 @@ func (r *root) catchUp(ctx actor.Context) {
 		return
 	}
 	switch ctx.Message().(type) {
-	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicasRequest:
+	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicasRequest, *tasksRequest:
 		return // these are periodic
 	}
 	r.onTick(ctx)
@@ -66,6 +66,7 @@ func (r *root) onTick(ctx actor.Context) {
 		if r.clock.number == passed {
 			r.toReplicas(ctx, m)
 			r.coordinators.tick(ctx, m)
+			r.host.TickTasks()
 		}
 		r.updateRestarted(ctx)
 		r.continueCheck(ctx)

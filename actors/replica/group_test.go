@@ -388,6 +388,7 @@ func (g *testGroup) ticks(count int) {
 		for _, id := range g.order {
 			if n := g.nodes[id]; n.up {
 				n.broadcast(&call.Tick{Now: g.now, Number: g.tick})
+				n.host.TickTasks()
 			}
 		}
 		for g.pass() {

@@ -87,8 +87,14 @@ func (h *Host) receive(ctx actor.Context) {
 		} else { // no actor runs, so the node itself has asked
 			h.node.ToParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
 		}
+	case *messages.AttemptStatus:
+		h.toReplica(group.ID(m.GetGroup()), m)
+	case *actor.Stopping:
+		h.masters.Tasks.Stop()
 	default:
-		h.masters.Rounds.Receive(m)
+		if !h.masters.Tasks.Receive(m) {
+			h.masters.Rounds.Receive(m)
+		}
 	}
 }
 
@@ -135,7 +141,7 @@ func (h *Host) Resting() bool {
 			return false
 		}
 	}
-	return !h.members.Disk.Pending() && h.masters.Rounds.Idle()
+	return !h.members.Disk.Pending() && h.masters.Rounds.Idle() && h.masters.Tasks.Idle()
 }
 
 // Rest sets, at each tick, whether the node is idle.
@@ -145,6 +151,22 @@ func (h *Host) Rest(is bool) { h.members.Network.Tick(is) }
 // and the most ticks that the node gets at once. It is at most half an election timeout, unless
 // Limits.HeartbeatTicks is longer.
 func (h *Host) RestTicks() uint64 { return h.members.Network.IdleTicks() }
+
+// TickTasks ends the attempts of tasks that have run past a time limit. The node calls it at each tick.
+func (h *Host) TickTasks() { h.masters.Tasks.Tick() }
+
+// FinishTasks starts no more attempts, and calls done once none is left.
+func (h *Host) FinishTasks(done func()) { h.masters.Tasks.Finish(done) }
+
+// EachTask visits the node's attempts and the other open tasks of its masters, in no order.
+func (h *Host) EachTask(visit func(call.Task)) {
+	h.masters.Tasks.Each(visit)
+	for _, r := range h.replicas {
+		if m := r.master(); m != nil {
+			m.EachWaitingTask(visit)
+		}
+	}
+}
 
 // BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 func (h *Host) BlockingDisks() []string {

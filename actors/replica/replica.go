@@ -82,6 +82,10 @@ func (r *Replica) handle(message any) {
 		r.request(m)
 	case master.Result:
 		m.Deliver()
+	case *messages.AttemptStatus:
+		if leading := r.master(); leading != nil {
+			leading.TaskStatus(m)
+		}
 	case *query.Batch:
 		r.reader.Finished(m)
 		r.env.Wake()

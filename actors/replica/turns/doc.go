@@ -23,6 +23,5 @@
 //  4. The batch returns to the replica as a message.
 //
 // The other types track which actors are active and which may be passivated ([Pool]), how long a
-// failing actor backs off ([Backoff]), which requests are quarantined ([Failures]), and the
-// running tasks ([Tasks]).
+// failing actor backs off ([Backoff]), and which requests are quarantined ([Failures]).
 package turns

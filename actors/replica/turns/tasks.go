@@ -7,6 +7,8 @@ import (
 )
 
 // Tasks runs the asynchronous tasks of actors outside the loop. Its zero value is ready.
+//
+// Deprecated: the engine no longer uses it. Use [actors.WorkMethod.Run].
 type Tasks struct {
 	ctx  context.Context // nil until there is a task
 	stop context.CancelFunc

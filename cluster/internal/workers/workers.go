@@ -1,5 +1,4 @@
-// Package workers runs user code outside a node's loop: slow handlers in a [Pool], and the tasks of
-// behaviors in [Tasks].
+// Package workers runs slow handlers outside a node's loop.
 //
 // A Pool has one slot per processor, so handlers that compute leave time for the loop. A handler
 // that waits, for a lock or a lookup, needs no processor. While a processor is idle, handlers lose

@@ -23,10 +23,11 @@ type changes struct {
 	space uint64
 	// next is the partition's future part of the applied row.
 	next *messages.AppliedRow
-	// states and sessions are the changed rows of actors and sessions, and ops has all other
-	// operations by key. The range deletions in ranges are written before all of them.
+	// states, sessions and tasks are the changed rows of these types; a task that ended is nil. ops
+	// has all other operations by key. The range deletions in ranges are written before all of them.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
+	tasks    map[uint64]*messages.Work
 	ranges   []rows.Op
 	ops      map[string]rows.Op
 	sends    map[uint64]uint64
@@ -46,7 +47,7 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := &changes{
 		env: pt.env, group: g, pt: pt, space: pt.Space, next: g.next,
 		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{},
-		ops: map[string]rows.Op{}, sends: map[uint64]uint64{},
+		ops: map[string]rows.Op{}, sends: map[uint64]uint64{}, tasks: map[uint64]*messages.Work{},
 	}
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
@@ -144,13 +145,7 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 		c.sends[s.GetPartition()] = max(c.sends[s.GetPartition()], s.GetSequence())
 		c.op(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), SendOf(id, s)))
 	}
-	for _, w := range t.GetWorks() {
-		c.next.LastWork = max(c.next.GetLastWork(), w.GetId())
-		c.op(rows.PutMessage(rows.WorkKey(c.space, w.GetId()), TaskOf(id, w)))
-	}
-	if w := t.GetCause().GetWork(); w != nil {
-		c.op(rows.Op{Kind: rows.Delete, Key: rows.WorkKey(c.space, w.GetId())})
-	}
+	c.taskEffects(id, t)
 }
 
 func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
@@ -221,6 +216,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	for _, client := range slices.Sorted(maps.Keys(c.sessions)) {
 		ops = append(ops, rows.PutMessage(rows.SessionKey(c.space, client), c.sessions[client].row()))
 	}
+	c.finishTasks()
 	for _, key := range slices.Sorted(maps.Keys(c.ops)) {
 		ops = append(ops, c.ops[key])
 	}
@@ -233,7 +229,8 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 
 // HasOtherEffects reports whether a turn has effects besides state and answer; most have none.
 func HasOtherEffects(t *messages.Turn) bool {
-	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil
+	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil ||
+		len(t.CanceledTasks) > 0
 }
 
 // Patch applies a delta; the version proves that it belongs to this state.
@@ -251,13 +248,5 @@ func SendOf(from actors.ActorID, s *messages.Send) *messages.Send {
 		Partition: s.GetPartition(), Sequence: s.GetSequence(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
 		Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), FromKind: from.Kind, FromKey: from.Key,
 		ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(), Trace: s.GetTrace(), Rejection: s.GetRejection(),
-	}
-}
-
-// TaskOf is a task with its actor, as it is stored.
-func TaskOf(of actors.ActorID, w *messages.Work) *messages.Work {
-	return &messages.Work{
-		Id: w.GetId(), Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed(),
-		Kind: of.Kind, Key: of.Key, Trace: w.GetTrace(),
 	}
 }

@@ -161,6 +161,8 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		case *messages.SessionRow:
 			c.lastSession = nil
 			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)
+		case *messages.Work:
+			c.tasks[v.GetId()] = v
 		case *messages.EventRow:
 			v.Measured = 0 // measured in another log
 			c.op(rows.PutMessage(rows.EventKey(c.space, index, number), v))
@@ -182,6 +184,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	}
 	clear(c.states)
 	clear(c.sessions)
+	clear(c.tasks)
 	c.deleteRange(rows.SpaceSpan(c.space))
 	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
 }

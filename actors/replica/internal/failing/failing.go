@@ -157,6 +157,9 @@ func (l *List) RetryLater(r *Record, reply *messages.Reply, attempt func()) {
 	}
 }
 
+// After calls f at the first call of Retry after some ticks.
+func (l *List) After(ticks uint64, f func()) { l.retries.add(l.env.Tick, ticks, f) }
+
 // Ended records the end of some work.
 func (l *List) Ended(r *Record, wasDiscarded bool) {
 	if r == nil {

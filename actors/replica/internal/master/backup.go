@@ -18,7 +18,7 @@ import (
 // A backup is a consistent snapshot of all partitions. Its driver pauses the masters of all
 // partitions at the same time.
 //
-// A paused master queues requests, and the results of turns and tasks. It commits what it
+// A paused master queues requests, and the results of turns; its tasks take no steps. It commits what it
 // had computed, writes the rows and takes a view of the store. Until it is released,
 // nothing changes in the group. Once every master reported that, there is a moment at which all of
 // them are paused, and the views together are the cluster at that moment: a send is in the outbox
@@ -150,7 +150,7 @@ func (m *Master) Postpone(message any) bool {
 			return true
 		}
 		p.requests++
-	case *turnRun, *taskEnded:
+	case *turnRun:
 	default:
 		return false
 	}
@@ -164,8 +164,6 @@ func (m *Master) handlePostponed(message any) {
 		m.Request(v)
 	case *turnRun:
 		v.runner.finished(v)
-	case *taskEnded:
-		v.Deliver()
 	}
 }
 
@@ -294,7 +292,7 @@ func (bs *backups) drop() {
 	bs.pause.waiting = nil
 	bs.endPause("its master changed")
 	for _, message := range waiting {
-		// Turns and tasks among them belong to the dropped speculation.
+		// Turns among them belong to the dropped speculation.
 		if req, ok := message.(*call.Request); ok {
 			reply := bs.ledger.notMaster()
 			reply.Partition, reply.Term = bs.env.PartitionOf(req), bs.ledger.term

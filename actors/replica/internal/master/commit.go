@@ -171,9 +171,7 @@ func (m *Master) startEffects(b *batch) {
 			}
 		}
 		m.firing.queue.Committed(t)
-		if len(t.GetWorks()) > 0 || t.GetCause().GetWork() != nil {
-			m.tasks.committed(t)
-		}
+		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t)
 	}
 }
 

@@ -80,7 +80,7 @@ func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
 		f.env.Wake()
 	default:
-		f.ledger.abandon(t, waitForProgram(shared.NoBehavior(d.Actor.Kind)))
+		f.ledger.abandon(t, shared.WaitForProgram(shared.NoBehavior(d.Actor.Kind)))
 	}
 }
 

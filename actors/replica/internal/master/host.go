@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -14,6 +15,7 @@ type Host struct {
 	// Turns configures all activations of the node, including those of stale reads.
 	Turns  turns.Config
 	Rounds *rounds.Scheduler
+	Tasks  *taskpool.Pool
 	// groups returns the number of replicas on the node, which share the time for index builds.
 	groups func() int
 
@@ -26,7 +28,7 @@ type Host struct {
 // NewHost returns the host of a node's masters.
 func NewHost(node *shared.Node, groups func() int) *Host {
 	cfg, p := &node.Cfg, programs{node}
-	return &Host{Rounds: rounds.New(node), groups: groups, programs: p, Turns: turns.Config{
+	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), groups: groups, programs: p, Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,

@@ -86,16 +86,21 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 		kind, t.pt.Number, haveIt(nodes))}
 	if t.req.Call.GetCause() != nil {
 		// A send waits for the upgrade, however long that takes.
-		waitForProgram(reply)
+		shared.WaitForProgram(reply)
 	}
 	ks.reads.answerError(t, reply)
 	return true
 }
 
-// waitForProgram turns a refusal into one that makes a send, timer or task wait.
-func waitForProgram(reply *messages.Reply) *messages.Reply {
-	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, shared.SlowRetryMs, true
-	return reply
+// behaviorOf returns the behavior of an actor, or the reply that makes its task wait for another program.
+func (ks *kinds) behaviorOf(pt *apply.Partition, id actors.ActorID) (*actors.Behavior, *messages.Reply) {
+	if version := ks.newer.versionOf(pt, id); version > 0 {
+		return nil, shared.WaitForProgram(ks.newerReply(id, version))
+	}
+	if b := ks.env.Cfg.Behaviors[id.Kind]; b != nil {
+		return b, nil
+	}
+	return nil, shared.WaitForProgram(shared.NoBehavior(id.Kind))
 }
 
 // haveIt names the nodes that serve a kind.
@@ -113,7 +118,7 @@ func (ks *kinds) refuseNewer(t *turn, id actors.ActorID, version uint64) {
 	case ks.hasSuccessor(id.Kind):
 		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
 	case t.req.Call.GetCause() != nil:
-		ks.reads.answerError(t, waitForProgram(reply))
+		ks.reads.answerError(t, shared.WaitForProgram(reply))
 	default:
 		ks.reads.answerError(t, reply)
 	}

@@ -99,6 +99,7 @@ type Result interface{ Deliver() }
 
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
+	m.advanceTasks()
 	m.runner.readStates()
 	m.Propose()
 }
@@ -107,6 +108,7 @@ func (m *Master) Work() {
 func (m *Master) Tick() {
 	m.runner.checkSlowActors()
 	m.reads.ticked()
+	m.tasks.Tick()
 	m.resume()
 	m.kinds.transferForKind()
 	m.openIfRestored()

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"encoding/binary"
 	"math"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -27,9 +29,9 @@ type recorder struct {
 	active   *activations
 	sets     *timers.Sets
 	outbox   *outbox.Outbox
-	// indexes and lastTask are by offset. lastTask is the newest ID of a task, speculation included.
-	indexes  []indexes
-	lastTask []uint64
+	tasks    *tasks.Table
+	// indexes are by offset.
+	indexes []indexes
 }
 
 // These estimate, in bytes, what the parts of an entry take besides their keys and payloads.
@@ -74,7 +76,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	if rc.env.WritesLevel2() {
 		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
 	}
-	rc.appendTurn(t, e, reply, size)
+	rc.appendTurn(t, e, reply, size, done.Canceled...)
 }
 
 func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages.Turn) int {
@@ -131,7 +133,7 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	return size
 }
 
-// recordEnd ends a send, timer or task without a turn.
+// recordEnd ends a send or timer, or records the step of a task, without a handler. why may be nil.
 func (rc *recorder) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) {
 	e := &messages.Turn{Kind: id.Kind, Key: id.Key, Rejection: why}
 	rc.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}, 0)
@@ -140,7 +142,7 @@ func (rc *recorder) recordEnd(id actors.ActorID, t *turn, why *messages.Rejectio
 
 // appendTurn numbers the sends and tasks of a turn, adds its cause and its answer, and puts all
 // of it into the open entry.
-func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply, size int) {
+func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply, size int, canceled ...actors.CanceledTask) {
 	b := rc.pipeline.open
 	e.Offset = t.pt.Offset
 	if cause := t.req.Call.GetCause(); cause != nil {
@@ -152,12 +154,11 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 			rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}})
 		}
 	}
-	for _, task := range e.GetWorks() {
-		rc.lastTask[e.GetOffset()]++
-		task.Id = rc.lastTask[e.GetOffset()]
-	}
 	if t.req.Span != nil {
 		size += rc.traceEffects(t, e)
+	}
+	if len(e.GetWorks())+len(canceled) > 0 || e.GetCause().GetWork() != nil {
+		rc.tasks.Record(t.pt, e, canceled)
 	}
 	if t.session != nil {
 		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest
@@ -195,7 +196,7 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	e.Cause = cause
 	d := cause.GetDelivery()
 	if d == nil {
-		return causeOverhead
+		return causeOverhead + proto.Size(cause)
 	}
 	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
 		back := answerTo(d, c.GetMethod(), c.GetPayload())
@@ -239,7 +240,7 @@ func otherEffectsBytes(e *messages.Turn) int {
 	for _, w := range e.GetWorks() {
 		n += proto.Size(w)
 	}
-	return n
+	return n + binary.MaxVarintLen64*len(e.GetCanceledTasks())
 }
 
 // hopsMax ends a trace after a chain of that many sends, timers and tasks. Actors that keep sending

@@ -81,7 +81,7 @@ func (m *Master) backlog() *messages.Backlog {
 // Report adds what only the master knows to a replica's report, and to the figures in it.
 func (m *Master) Report(rep *messages.ReplicaReport) {
 	rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(m.env.Tick, m.active.backoffOf), m.blocked(), m.backlog()
-	rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.pool.Len()), uint64(m.outbox.Count()), uint64(len(m.tasks.open))
+	rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.pool.Len()), uint64(m.outbox.Count()), uint64(m.tasks.Len())
 	for _, part := range m.ledger.parts[:m.state.Count()] {
 		rep.Turns += part.turns
 		rep.Reads += part.queries
@@ -93,11 +93,7 @@ func (m *Master) Report(rep *messages.ReplicaReport) {
 		f.LiveActors, f.Turns, f.Reads = m.active.counts[i], m.ledger.parts[i].turns, m.ledger.parts[i].queries
 	}
 	m.outbox.CountByPartition(rep.GetFigures())
-	for id := range m.tasks.open {
-		if m.state.Serves(id.offset) {
-			rep.Figures[id.offset].WorksOpen++
-		}
-	}
+	m.tasks.CountByPartition(rep.GetFigures())
 }
 
 // idleWindow is how far away the next timer must be for a master to be idle. An idle node gets its
@@ -109,7 +105,7 @@ func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
 	case m.kinds.newer.counting(), !m.failing.Idle():
 		return false
-	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue)+len(m.tasks.open) > 0:
+	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue)+m.tasks.Len() > 0:
 		return false
 	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed) > 0:
 		return false

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -32,6 +34,7 @@ type runner struct {
 	pipeline *pipeline
 	active   *activations
 	sets     *timers.Sets
+	tasks    *tasks.Table
 	recorder *recorder
 
 	stateReads stateReads
@@ -91,6 +94,7 @@ func (rn *runner) start(a *activation) {
 		run.requests, a.queue = slices.Clip(run.requests[:batchTurnsMax]), run.requests[batchTurnsMax:]
 	}
 	rn.resolveTimers(a, run)
+	rn.dropCanceled(run)
 	if len(run.requests) == 0 {
 		a.warm = a.warm && run.Start == nil // its start was not sent
 		rn.startOrIdle(a)
@@ -163,6 +167,19 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 			rn.env.Trace(t.req)
 		}
 		return false
+	})
+}
+
+// dropCanceled answers the turns of tasks that an earlier batch has canceled. The activation handles
+// cancellations within a batch.
+func (rn *runner) dropCanceled(run *turnRun) {
+	run.requests = slices.DeleteFunc(run.requests, func(t *turn) bool {
+		if t.Task == nil || !rn.tasks.Ended(t.pt, attempt.TaskOf(t.req.Call.GetCause())) || rn.env.Planted("task-canceled-delivered") {
+			return false
+		}
+		rn.env.Reached("a task was canceled while its turn was queued")
+		rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
+		return true
 	})
 }
 
@@ -273,7 +290,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	case done.Err != nil:
 		rn.answerFailure(t, reply)
 	case done.Effects.Stale:
-		rn.ledger.abandon(t, reply) // the timer was no longer set: nothing happened
+		rn.ledger.abandon(t, reply) // the timer or task was canceled: nothing happened
 	default:
 		t.took = done.Took
 		rn.recorder.record(a, t, &done.Effects, reply)

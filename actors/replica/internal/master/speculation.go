@@ -4,6 +4,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,16 +19,15 @@ type speculation struct {
 	sets     *timers.Sets
 	failing  *failing.List
 	outbox   *outbox.Outbox
+	tasks    *tasks.Table
 	recorder *recorder
 	runner   *runner
 	firing   *firing
-	tasks    *tasks
 }
 
 // speculate creates those parts, empty.
 func (m *Master) speculate() {
 	env, state, ledger, s := m.env, m.state, &m.ledger, &m.speculation
-	lastTask := make([]uint64, len(ledger.parts))
 	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
 	m.reads.pipeline = s.pipeline
 	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}
@@ -39,9 +39,10 @@ func (m *Master) speculate() {
 	s.sets = timers.NewSets(env)
 	s.failing = failing.NewList(env, state, ledger.answer)
 	s.outbox = outbox.New(env, state, s.failing)
+	s.tasks = tasks.New(tasks.Config{Env: env, Clock: m.clock, Failing: s.failing, Pool: m.host.Tasks, Behavior: m.kinds.behaviorOf})
 	s.recorder = &recorder{
 		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets,
-		outbox: s.outbox, lastTask: lastTask,
+		outbox: s.outbox, tasks: s.tasks,
 	}
 	for _, part := range ledger.parts {
 		s.recorder.indexes = append(s.recorder.indexes, indexes{
@@ -52,15 +53,11 @@ func (m *Master) speculate() {
 	s.runner = &runner{
 		env: env, log: m.log, mode: m.mode, reader: m.reader, host: m.host, ledger: ledger, clock: m.clock,
 		reads: &m.reads, kinds: &m.kinds, failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets,
-		recorder: s.recorder,
+		tasks: s.tasks, recorder: s.recorder,
 	}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
 		recorder: s.recorder, runner: s.runner, queue: timers.NewQueue(env, state),
-	}
-	s.tasks = &tasks{
-		env: env, ledger: ledger, kinds: &m.kinds, failing: s.failing, recorder: s.recorder, runner: s.runner,
-		lastID: lastTask, open: map[taskID]*task{},
 	}
 }
 
@@ -83,7 +80,6 @@ func (m *Master) reset() {
 	m.reads.reset()
 	m.dedup.dropOutcomes()
 	m.failing.DropOperations(m.ledger.redirect)
-	m.tasks.running.Stop()
 	live := m.active.live
 	if m.speculate(); m.env.Planted("keep-speculation") {
 		m.active.live = live
@@ -94,6 +90,7 @@ func (m *Master) reset() {
 func (m *Master) ignoreResults() {
 	m.runner.closed = true
 	m.outbox.Close()
+	m.tasks.Close()
 }
 
 // resetUntil drops all speculation, and lets no turn run until an entry is applied.

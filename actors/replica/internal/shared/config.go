@@ -75,6 +75,20 @@ type Config struct {
 	// ends; then it returns the context's error. It is for simulations, whose tasks are coroutines.
 	// Nil: tasks block their goroutines.
 	TaskWait func(ctx context.Context, start func(wake func())) error
+	// TaskClient is the client that tasks find in their context; it may be nil.
+	TaskClient actors.Directory
+	// TaskTimeout is context.WithTimeoutCause, which gives an attempt a deadline that it can pass on to
+	// other systems. Nil: its context has no deadline, and ends at the first tick after its timeout.
+	TaskTimeout func(parent context.Context, d time.Duration, cause error) (context.Context, context.CancelFunc)
+	// TasksMax limits the attempts of tasks that run at a time; 0: no limit.
+	TasksMax int
+	// TaskHandover limits how long an attempt continues after its mastership has left the node.
+	// Default: 5 minutes. Negative: it ends with the mastership.
+	TaskHandover time.Duration
+	// TaskAttempt, if set, gets the outcome of each attempt on this node, on the loop.
+	TaskAttempt func(kind, name, outcome string, took time.Duration)
+	// Linked reports, on the loop, whether the link to another node works. Nil: all do.
+	Linked func(node string) bool
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
 	// waits for user code. Nil: the loop reads states and snapshots itself.
 	Background func(f func())

@@ -6,6 +6,7 @@ package shared
 import (
 	"cmp"
 	"log/slog"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -23,9 +24,13 @@ type Node struct {
 	Inbox *actor.PID
 }
 
+// defaultTaskHandover outlasts most calls to other systems, and still lets a deploy finish.
+const defaultTaskHandover = 5 * time.Minute
+
 // NewNode returns a Node with the defaults of a configuration filled in.
 func NewNode(cfg Config) *Node {
 	cfg.Limits = WithDefaults(cfg.Limits)
+	cfg.TaskHandover = cmp.Or(cfg.TaskHandover, defaultTaskHandover)
 	if cfg.Steady == nil {
 		cfg.Steady = cfg.Clock
 	}

@@ -1,0 +1,18 @@
+// Package taskpool runs the attempts of tasks on one node. It outlives masterships and replicas, so
+// an attempt can finish where it started.
+//
+// A master reserves a [Slot] for an attempt, writes to its log that the attempt runs on this node,
+// and calls [Pool.Start] after the commit. From then on, the attempt belongs to whichever master
+// polled it last, on any node. That master gets the attempt's reports and its end as numbered events,
+// one at a time: the next one follows when a poll confirms the commit. Polls and events may be lost,
+// repeated and reordered. Package tasks is the master's side.
+//
+// An attempt is dropped, and its context ends, when
+//
+//   - a master stops it, because a committed entry has ended or replaced it,
+//   - no master has polled it for orphanTime, or
+//   - its master has been on another node for Config.TaskHandover.
+//
+// It keeps its slot until its function returns, so the limits hold for functions that ignore their
+// context. Everything but these functions runs on the node's loop.
+package taskpool

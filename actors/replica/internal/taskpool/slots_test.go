@@ -1,0 +1,27 @@
+package taskpool
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+func TestSlotsAreSharedBetweenTasks(t *testing.T) {
+	ss := &Slots{limit: 3, queues: map[*actors.WorkMethod]*queue{}}
+	methods := map[byte]*actors.WorkMethod{'a': {Policy: actors.TaskPolicy{Concurrency: 2}}, 'b': {}, 'c': {}}
+	slots, granted := map[string]*Slot{}, []string(nil)
+	for name := range strings.FieldsSeq("a1 a2 a3 a4 b1 b2 b3 b4 c1 c2") {
+		grant := func() { granted = append(granted, name) }
+		if slots[name] = ss.Reserve(methods[name[0]], grant); slots[name].Held() {
+			grant()
+		}
+	}
+	// b3 leaves the queue. A second release does nothing.
+	for name := range strings.FieldsSeq("b3 b1 b1 b2 a1 c1 a2 a3 a4") {
+		ss.Release(slots[name])
+	}
+	if got, want := strings.Join(granted, " "), "a1 a2 b1 b2 c1 a3 b4 c2 a4"; got != want || ss.held != 2 {
+		t.Errorf("granted %s, want %s; %d slots are held, want 2", got, want, ss.held)
+	}
+}

@@ -1,0 +1,122 @@
+package tasks
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// pollInterval is the time between two polls of an attempt on another node.
+	pollInterval = 500 * time.Millisecond
+	// silenceMax is how long a linked node may leave polls unanswered before its attempts start again.
+	// It is long, because such a node is probably only busy.
+	silenceMax = 5 * time.Second
+	// unlinkedMax replaces silenceMax while the link to the node is down. It lets a link connect again.
+	unlinkedMax = 2 * time.Second
+)
+
+// launch runs the attempt whose start is committed, unless a later turn has canceled the task.
+func (tb *Table) launch(t *task) {
+	if t.ended {
+		return
+	}
+	w, slot := t.row, t.slot
+	t.running, t.slot = true, nil
+	span := tb.Env.StartSpan(t.pt.Number, w.GetTrace(), actors.SpanConsumer, "task "+w.GetKind()+"."+w.GetName(), "key", w.GetKey())
+	if number := t.state().GetAttempt(); span != nil && number > 1 {
+		span.Set("attempt", int(number))
+	}
+	tb.Pool.Start(tb.pollOf(t), w, t.uid, slot, span)
+}
+
+// pollOf returns a poll for the attempt in a task's row.
+func (tb *Table) pollOf(t *task) *messages.AttemptPoll {
+	return &messages.AttemptPoll{
+		Attempt: &messages.AttemptID{Partition: t.pt.Number, Task: t.row.GetId(), Number: t.state().GetAttempt()},
+		NodeId:  tb.Env.Cfg.NodeID, Group: tb.Env.Group.First(), Term: tb.term,
+		Received: max(t.event.GetSequence(), t.state().GetReports()), Committed: t.state().GetReports(), Rejection: t.state().GetReportRejection(),
+	}
+}
+
+func (tb *Table) poll(t *task) { tb.send(t.state().GetNode(), tb.pollOf(t)) }
+
+// stop ends the attempt in a task's row, after the commit of the step that ends or replaces it. If the
+// message is lost, the attempt ends because nobody polls it.
+func (tb *Table) stop(t *task) {
+	if t.state().GetNode() == "" {
+		return
+	}
+	m := tb.pollOf(t)
+	m.Stop = true
+	tb.send(t.state().GetNode(), m)
+	t.running, t.since = false, tb.Env.Cfg.Clock()
+}
+
+func (tb *Table) send(node string, m *messages.AttemptPoll) {
+	if node == tb.Env.Cfg.NodeID {
+		tb.Pool.Poll(m)
+	} else {
+		tb.Env.Cfg.System.Root.Send(actor.NewPID(node, tb.Env.Inbox.GetId()), m)
+	}
+}
+
+// Status takes the news of an attempt. It ignores attempts that were replaced, and events that it has.
+func (tb *Table) Status(m *messages.AttemptStatus) {
+	id, e := m.GetAttempt(), m.GetEvent()
+	t := tb.open[taskID{id.GetPartition(), id.GetTask()}]
+	if t == nil || !t.running || t.state().GetAttempt() != id.GetNumber() || t.state().GetNode() != m.GetNodeId() {
+		return
+	}
+	t.heardAt = tb.Env.Cfg.Steady()
+	remote := m.GetNodeId() != tb.Env.Cfg.NodeID
+	next := e.GetSequence() == t.state().GetReports()+1 || e != nil && remote && tb.Env.Planted("task-report-twice")
+	switch {
+	case m.GetGone():
+		tb.interrupted(t)
+	case t.event == nil && next:
+		tb.Env.ReachedIf(remote && e.GetEnd(), "a task's result came from another node")
+		tb.Env.ReachedIf(remote && !e.GetEnd(), "a task's report came from another node")
+		t.event = e
+		tb.wake(t)
+	}
+}
+
+// interrupted gives up an attempt. An event that has arrived still takes effect.
+func (tb *Table) interrupted(t *task) {
+	tb.Env.Reached("an attempt was interrupted")
+	t.running, t.since = false, tb.Env.Cfg.Clock()
+	tb.wake(t)
+}
+
+// Tick polls the attempts on other nodes, and gives up those whose nodes are silent.
+func (tb *Table) Tick() {
+	if len(tb.remote) == 0 {
+		return
+	}
+	cfg := &tb.Env.Cfg
+	now := cfg.Steady()
+	if now-tb.polledAt < int64(pollInterval) {
+		return
+	}
+	// Answers may wait behind this tick if the loop was blocked, so that time is nobody's silence.
+	blocked := max(now-tb.polledAt-int64(2*pollInterval), 0)
+	tb.polledAt = now
+	tb.remote = slices.DeleteFunc(tb.remote, func(t *task) bool { return !t.running || t.state().GetNode() == cfg.NodeID })
+	for _, t := range tb.remote {
+		t.heardAt = min(t.heardAt+blocked, now)
+		limit := silenceMax
+		if cfg.Linked != nil && !cfg.Linked(t.state().GetNode()) {
+			limit = unlinkedMax
+		}
+		if now-t.heardAt >= int64(limit) {
+			tb.interrupted(t)
+		} else {
+			tb.poll(t)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+// Package tasks is a master's record of the open tasks of its group. It decides when and where an
+// attempt starts, and turns the events of attempts into turns. Package taskpool runs the attempts.
+//
+// # Steps
+//
+// Every step of a task is a turn whose cause names the task; attempt.After says how it changes the
+// task's row.
+//
+//	start     an attempt gets its number and its node, and runs after the commit
+//	report    a report of that attempt runs the progress command, and becomes the checkpoint
+//	retry     the attempt failed; the next one may start at a later time
+//	end       the result or the last failure runs its command, and the row is deleted
+//
+// If a slot is free, the turn that creates a task includes its first start. A task has one
+// uncommitted step at a time, and a master takes only the next event of the attempt in the row. Each
+// event therefore takes effect once and in order, whichever masters get it. A canceled task takes no
+// step from the moment at which the canceling turn is recorded.
+//
+// # Handover
+//
+// A new master polls the node in the row of each task, and starts the next attempt only if that node
+// says that the attempt is gone, or stays silent. A transfer therefore needs no preparation and does
+// not wait, and the mastership can move any number of times during one attempt. A wrong guess
+// about a silent node costs a second run, but no second result.
+//
+// # Before feature level 3
+//
+// The log of a task that was created earlier has only its end. Its other steps happen in the
+// master's memory, and its attempt ends with the mastership.
+package tasks

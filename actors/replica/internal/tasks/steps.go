@@ -1,0 +1,279 @@
+package tasks
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Step is a turn that a task needs. The master answers its request.
+type Step struct {
+	// Request has the cause and the command. Without a method, no handler runs.
+	Request *call.Request
+	// Task and Failure are for the handler.
+	Task    *actors.TaskInfo
+	Failure *messages.Rejection
+	// Rejection is for a turn without a handler; it may be nil.
+	Rejection *messages.Rejection
+}
+
+// wake makes the next call of Advance look at a task.
+func (tb *Table) wake(t *task) {
+	tb.ready = append(tb.ready, t)
+	tb.Env.Wake()
+}
+
+// Advance passes the steps that tasks can take now to take. The master calls it only while it may
+// start work, so that a transfer or a backup waits for no new turn.
+func (tb *Table) Advance(take func(*Step)) {
+	for len(tb.ready) > 0 {
+		ready := tb.ready
+		tb.ready = nil
+		for _, t := range ready {
+			if t.busy || t.ended {
+				continue
+			}
+			if s := tb.next(t); s != nil {
+				tb.submit(t, s, take)
+			}
+		}
+	}
+}
+
+// next returns the next step of a task, or nil if the task waits for something.
+func (tb *Table) next(t *task) *Step {
+	switch {
+	case t.failure.Discarding():
+		t.discarded = true
+		return tb.endStep(t, "", nil, failing.Discarded)
+	case t.event != nil:
+		return tb.eventStep(t)
+	case t.running:
+		return nil
+	}
+	if wait := time.Duration(t.state().GetRetryAt() - tb.Clock.Now()); wait > 0 {
+		tb.pause(t)
+		tb.Failing.After(uint64(wait/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
+		return nil
+	}
+	method, refusal := tb.method(t)
+	if refusal != nil {
+		tb.repeat(t, refusal)
+		return nil
+	}
+	if !tb.reserve(t, method) {
+		return nil
+	}
+	return t.updateStep(&messages.TaskUpdate{
+		Attempt: t.state().GetAttempt() + 1, Node: tb.Env.Cfg.NodeID, Failures: t.state().GetFailures(), LastError: t.state().GetLastError(),
+	})
+}
+
+// eventStep returns the step for the event of an attempt, or nil if the program can't take it.
+func (tb *Table) eventStep(t *task) *Step {
+	e := t.event
+	_, refusal := tb.Behavior(t.pt, t.actor())
+	var method *actors.WorkMethod
+	if e.GetFailure() != nil && !e.GetPermanent() {
+		method, refusal = tb.method(t) // its policy decides
+	}
+	if refusal != nil {
+		tb.repeat(t, refusal)
+		return nil
+	}
+	if !e.GetEnd() {
+		return t.reportStep()
+	}
+	if failures := t.state().GetFailures() + 1; method != nil && attempt.Policy(method.Policy).Retries(failures, nil) {
+		delay := attempt.Policy(method.Policy).Delay(failures, tb.Env.Cfg.Rand.Uint64())
+		return t.updateStep(&messages.TaskUpdate{
+			Attempt: t.state().GetAttempt(), Failures: failures, RetryAt: tb.Clock.Now() + int64(delay), LastError: e.GetFailure(),
+		})
+	}
+	command, payload := t.endCommand()
+	return tb.endStep(t, command, payload, "no command takes the task's result")
+}
+
+// endCommand returns the command that takes the result or the failure of the task.
+func (t *task) endCommand() (method string, payload []byte) {
+	if t.event.GetFailure() != nil {
+		return t.row.GetIfFailed().GetMethod(), t.row.GetIfFailed().GetPayload()
+	}
+	return t.row.GetDone(), t.event.GetPayload()
+}
+
+// endStep returns the step that ends a task. Without a command, the log gets the reason.
+func (tb *Table) endStep(t *task, command string, payload []byte, reason string) *Step {
+	done := &messages.WorkDone{Id: t.row.GetId()}
+	if attempt.Logged(t.row) || tb.Env.WritesLevel3() {
+		done.Attempt, done.Error = t.state().GetAttempt(), t.event.GetFailure()
+	}
+	s := t.step(&messages.Cause{Cause: &messages.Cause_Work{Work: done}}, command, payload)
+	if s.Failure = t.event.GetFailure(); command == "" {
+		s.Rejection = &messages.Rejection{Code: attempt.CodeError, Message: reason}
+	}
+	return s
+}
+
+// reportStep returns the step for a report, or for the failure of its command.
+func (t *task) reportStep() *Step {
+	report := &messages.TaskReport{Id: t.row.GetId(), Attempt: t.state().GetAttempt(), Number: t.event.GetSequence()}
+	cause := &messages.Cause{Cause: &messages.Cause_Report{Report: report}}
+	if t.rejection != nil {
+		s := t.step(cause, "", nil)
+		s.Rejection = t.rejection
+		return s
+	}
+	report.Payload = t.event.GetPayload()
+	return t.step(cause, t.row.GetOnProgress(), report.GetPayload())
+}
+
+// updateStep returns the step that starts an attempt, or records its failure.
+func (t *task) updateStep(u *messages.TaskUpdate) *Step {
+	u.Id = t.row.GetId()
+	return t.step(&messages.Cause{Cause: &messages.Cause_Update{Update: u}}, "", nil)
+}
+
+func (t *task) step(cause *messages.Cause, command string, payload []byte) *Step {
+	c := &messages.Call{Kind: t.row.GetKind(), Key: t.row.GetKey(), Method: command, Payload: payload, Cause: cause}
+	s := &Step{Request: &call.Request{Call: c, Partition: t.pt.Number}}
+	if command != "" {
+		c.Trace = t.event.GetTrace()
+		s.Task = &actors.TaskInfo{
+			ID: t.uid, Actor: t.actor(), Name: t.row.GetName(), Label: t.row.GetLabel(), Attempt: int(t.state().GetAttempt()),
+		}
+	}
+	return s
+}
+
+// submit passes a step to the master, or takes it at once if the log does not record it.
+func (tb *Table) submit(t *task, s *Step, take func(*Step)) {
+	if cause := s.Request.Call.GetCause(); !attempt.Logged(t.row) && cause.GetWork() == nil {
+		tb.stepCommitted(t, cause, s.Rejection)
+		return
+	}
+	t.busy = true
+	s.Request.Done = func(reply *messages.Reply) {
+		if !failing.Ends(reply) {
+			tb.Env.Post(&refused{tb, t, reply})
+		}
+	}
+	take(s)
+}
+
+// stepCommitted continues after a step has taken effect.
+func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *messages.Rejection) {
+	tb.Failing.Ended(t.failure, t.discarded)
+	tb.logFailure(t, step)
+	t.busy, t.event, t.rejection, t.failure = false, nil, nil, nil
+	row := attempt.After(t.row, step, rejection)
+	if row == nil {
+		tb.release(t)
+		return
+	}
+	if step.GetUpdate() != nil {
+		tb.stop(t)
+	}
+	switch t.row = row; {
+	case step.GetUpdate().GetNode() != "":
+		tb.launch(t)
+	case t.running:
+		tb.poll(t)
+	default:
+		tb.wake(t)
+	}
+}
+
+// logFailure logs the first and the last failed attempt of a task.
+func (tb *Table) logFailure(t *task, step *messages.Cause) {
+	failure := t.event.GetFailure()
+	if failure == nil {
+		return
+	}
+	logger := tb.Env.LoggerOf(&messages.Call{Trace: t.event.GetTrace()}).With(
+		"actor", t.actor().String(), "task", t.row.GetName(), "attempt", t.state().GetAttempt(), "error", failure.GetMessage())
+	if step.GetWork() != nil {
+		logger.Warn("task failed")
+	} else if t.state().GetFailures() == 0 {
+		logger.Warn("task failed and will be retried; see 'ringmaster tasks'")
+	}
+}
+
+// refused is the reply to a step that changed nothing.
+type refused struct {
+	table *Table
+	task  *task
+	reply *messages.Reply
+}
+
+// Deliver implements master.Result.
+func (r *refused) Deliver() {
+	tb, t := r.table, r.task
+	switch {
+	case tb.closed || t.ended:
+	case t.event != nil && !t.event.GetEnd() && failing.Fails(r.reply) && !r.reply.GetNeedsProgram():
+		// The task can handle the error. It goes through the log, or a later master could run the
+		// command for a report that the task has given up.
+		t.rejection = &messages.Rejection{Code: attempt.CodeError, Message: actors.ErrorText(r.reply.GetMessage(), rejectionBytes)}
+		tb.resume(t)
+	default:
+		tb.repeat(t, r.reply)
+	}
+}
+
+// rejectionBytes limits the stored error of a progress command, like the message of a rejection.
+const rejectionBytes = 1024
+
+// repeat schedules another try of a step that was refused or failed.
+func (tb *Table) repeat(t *task, reply *messages.Reply) {
+	if t.failure == nil && failing.Fails(reply) {
+		w := &messages.FailingWork{
+			Type: messages.WorkType_WORK_TYPE_TASK, Kind: t.row.GetKind(), Key: t.row.GetKey(), Name: t.row.GetName(),
+			Method: t.row.GetDone(),
+		}
+		if t.event.GetEnd() {
+			w.Method, w.Payload = t.endCommand()
+		}
+		t.failure = failing.NewRecord(t.pt.Number, t.pt.Offset, w, t.row.GetId())
+	}
+	tb.pause(t)
+	tb.Failing.RetryLater(t.failure, reply, func() { tb.resume(t) })
+}
+
+// pause keeps a task from taking steps until resume. It holds no slot meanwhile.
+func (tb *Table) pause(t *task) {
+	tb.Pool.Release(t.slot)
+	t.busy, t.slot = true, nil
+}
+
+func (tb *Table) resume(t *task) {
+	t.busy = false
+	tb.wake(t)
+}
+
+// method returns the function of a task, or the reply that makes it wait for another program.
+func (tb *Table) method(t *task) (*actors.WorkMethod, *messages.Reply) {
+	b, refusal := tb.Behavior(t.pt, t.actor())
+	if refusal != nil {
+		return nil, refusal
+	}
+	if method, ok := b.Work(t.row.GetName()); ok {
+		return method, nil
+	}
+	return nil, shared.WaitForProgram(&messages.Reply{Message: fmt.Sprintf("%s has no task %q", t.row.GetKind(), t.row.GetName())})
+}
+
+// reserve reports whether a task holds a slot. If not, the task is woken when it does.
+func (tb *Table) reserve(t *task, method *actors.WorkMethod) bool {
+	if t.slot == nil {
+		t.slot = tb.Pool.Reserve(method, func() { tb.wake(t) })
+		tb.Env.ReachedIf(!t.slot.Held(), "a task waited for a slot")
+	}
+	return t.slot.Held()
+}

@@ -1,0 +1,293 @@
+package tasks
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Config connects a table to its master.
+type Config struct {
+	Env     *shared.Env
+	Clock   *clock.Clock
+	Failing *failing.List
+	Pool    *taskpool.Pool
+	// Behavior returns the behavior of an actor, or why this node's program can't serve it.
+	Behavior func(*apply.Partition, actors.ActorID) (*actors.Behavior, *messages.Reply)
+}
+
+// Table has the open tasks of a group. It is part of its master's speculation.
+type Table struct {
+	Config
+	term uint64
+	// lastID has the newest ID of a task, by partition.
+	lastID map[uint64]uint64
+	open   map[taskID]*task
+	// labeled has the tasks that a turn can still cancel.
+	labeled map[taskLabel]*task
+	// ready are the tasks that may be able to take a step.
+	ready []*task
+	// remote are the tasks whose attempts ran on other nodes when the table was loaded.
+	remote []*task
+	// polledAt is the time of the newest round of polls, by the steady clock.
+	polledAt int64
+	closed   bool
+}
+
+// taskID identifies a task in a cluster.
+type taskID struct{ partition, id uint64 }
+
+// taskLabel identifies a task by the label that its turn gave it.
+type taskLabel struct {
+	actor       actors.ActorID
+	task, label string
+}
+
+// task is an open task.
+type task struct {
+	pt *apply.Partition
+	// row has the committed steps. It is replaced, never changed.
+	row *messages.Work
+	uid string
+	// since is when the task began to wait, by the wall clock.
+	since int64
+
+	// busy is set while the turn that creates the task, or one of its steps, is not committed or waits
+	// to be repeated. ended is set once a turn is recorded that ends or cancels the task.
+	busy, ended bool
+	// slot is for the next attempt.
+	slot *taskpool.Slot
+	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
+	// sign of that, by the steady clock.
+	running bool
+	heardAt int64
+	// event is the attempt's event that is not committed yet, and rejection is set if it is a report
+	// whose command has failed.
+	event     *messages.AttemptEvent
+	rejection *messages.Rejection
+	// failure is set while a step keeps failing. discarded is set if the pending step is an operator's.
+	failure   *failing.Record
+	discarded bool
+}
+
+func (t *task) id() taskID { return taskID{t.pt.Number, t.row.GetId()} }
+
+func (t *task) actor() actors.ActorID {
+	return actors.ActorID{Kind: t.row.GetKind(), Key: t.row.GetKey()}
+}
+
+func (t *task) state() *messages.TaskState { return t.row.GetState() }
+
+func (t *task) label() taskLabel { return taskLabel{t.actor(), t.row.GetName(), t.row.GetLabel()} }
+
+// New returns an empty table. A master calls Load, Recall and Start before it runs turns.
+func New(cfg Config) *Table {
+	return &Table{Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{}}
+}
+
+// Load reads the tasks of a partition from the store.
+func (tb *Table) Load(pt *apply.Partition) error {
+	tb.lastID[pt.Number] = pt.Base.GetLastWork()
+	from, to := rows.WorkSpan(pt.Space)
+	return tb.Env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		w := &messages.Work{}
+		if err := proto.Unmarshal(value, w); err != nil {
+			return rows.Corrupt("task", key, err)
+		}
+		tb.add(pt, w)
+		return nil
+	})
+}
+
+// Recall takes what a turn did that is committed and not in the rows.
+func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn) {
+	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
+		if row := attempt.After(t.row, turn.GetCause(), turn.GetRejection()); row != nil {
+			t.row = row
+		} else if !tb.Env.Planted("task-result-twice") {
+			tb.remove(t)
+		}
+	}
+	for _, id := range turn.GetCanceledTasks() {
+		if t := tb.open[taskID{pt.Number, id}]; t != nil {
+			tb.remove(t)
+		}
+	}
+	for _, w := range turn.GetWorks() {
+		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], w.GetId())
+		tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, w))
+	}
+}
+
+// Start takes over the loaded tasks: it polls those that have an attempt, and queues the others.
+func (tb *Table) Start() {
+	tb.polledAt = tb.Env.Cfg.Steady()
+	for _, t := range tb.sorted() {
+		if t.state().GetFailures() > 0 && tb.Env.Planted("task-attempts-forgotten") {
+			t.row = proto.CloneOf(t.row)
+			t.row.State.Failures, t.row.State.RetryAt = 0, 0
+		}
+		if t.state().GetNode() == "" || tb.Env.Planted("task-handover-ignored") {
+			tb.wake(t)
+			continue
+		}
+		t.running, t.heardAt = true, tb.Env.Cfg.Steady()
+		if tb.poll(t); t.state().GetNode() != tb.Env.Cfg.NodeID {
+			tb.remote = append(tb.remote, t)
+		}
+	}
+}
+
+// Close drops the table. Attempts continue, for the next master.
+func (tb *Table) Close() {
+	if tb.closed {
+		return
+	}
+	tb.closed = true
+	for _, t := range tb.sorted() {
+		tb.Pool.Release(t.slot)
+		if t.running && t.state().GetNode() == tb.Env.Cfg.NodeID {
+			tb.Pool.Detach(tb.pollOf(t))
+		}
+	}
+}
+
+func (tb *Table) sorted() []*task {
+	return slices.SortedFunc(maps.Values(tb.open), func(a, b *task) int {
+		return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
+	})
+}
+
+func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {
+	t := &task{pt: pt, row: row, uid: attempt.ID(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+	if tb.open[t.id()] = t; row.GetLabel() != "" {
+		tb.labeled[t.label()] = t
+	}
+	return t
+}
+
+// end marks a task that takes no further step. Its label is free again.
+func (tb *Table) end(t *task) {
+	if t.ended = true; tb.labeled[t.label()] == t {
+		delete(tb.labeled, t.label())
+	}
+}
+
+func (tb *Table) remove(t *task) {
+	tb.end(t)
+	delete(tb.open, t.id())
+}
+
+// Record completes a turn that is about to join the open entry: it ends the tasks with the canceled
+// labels, and numbers the new ones.
+func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []actors.CanceledTask) {
+	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
+	if t := tb.open[taskID{pt.Number, turn.GetCause().GetWork().GetId()}]; t != nil {
+		tb.end(t)
+	}
+	for _, c := range canceled {
+		if t := tb.labeled[taskLabel{id, c.Name, c.Label}]; t != nil {
+			tb.end(t)
+			turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
+		}
+	}
+	for _, w := range turn.GetWorks() {
+		tb.create(pt, id, w)
+	}
+}
+
+// create adds the task of a recorded turn, with its first start if a slot is free.
+func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work) {
+	tb.lastID[pt.Number]++
+	w.Id = tb.lastID[pt.Number]
+	if tb.Env.WritesLevel3() {
+		w.Uid = attempt.NewID(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
+	}
+	t := tb.add(pt, apply.TaskOf(id, w))
+	t.busy = true
+	if method, _ := tb.method(t); method == nil || !tb.reserve(t, method) {
+		return
+	}
+	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}
+	if attempt.Logged(w) {
+		w.State = t.state()
+	}
+}
+
+// Committed takes what a committed turn did to tasks.
+func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn) {
+	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
+		tb.stepCommitted(t, turn.GetCause(), turn.GetRejection())
+	}
+	for _, id := range turn.GetCanceledTasks() {
+		t := tb.open[taskID{pt.Number, id}]
+		tb.Env.ReachedIf(t.running && t.state().GetNode() != tb.Env.Cfg.NodeID, "a task was canceled while it ran on another node")
+		tb.Failing.Ended(t.failure, false)
+		tb.release(t)
+	}
+	for _, w := range turn.GetWorks() {
+		t := tb.open[taskID{pt.Number, w.GetId()}]
+		if t.busy = false; t.state().GetNode() != "" {
+			tb.launch(t)
+		} else {
+			tb.wake(t)
+		}
+	}
+}
+
+// release removes a task whose end is committed.
+func (tb *Table) release(t *task) {
+	tb.stop(t)
+	tb.Pool.Release(t.slot)
+	tb.remove(t)
+}
+
+// Ended reports whether a recorded turn has ended or canceled a task. No turn about it may run then.
+func (tb *Table) Ended(pt *apply.Partition, id uint64) bool {
+	t := tb.open[taskID{pt.Number, id}]
+	return t == nil || t.ended
+}
+
+// Len is the number of open tasks.
+func (tb *Table) Len() int { return len(tb.open) }
+
+// CountByPartition adds the open tasks to the figures of the partitions, which are by offset.
+func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
+	for _, t := range tb.open {
+		if int(t.pt.Offset) < len(figures) {
+			figures[t.pt.Offset].WorksOpen++
+		}
+	}
+}
+
+// EachWaiting visits the tasks without an attempt, in no order. The pools have the others.
+func (tb *Table) EachWaiting(visit func(call.Task)) {
+	if len(tb.open) == 0 {
+		return // the clock may not have started
+	}
+	now := tb.Clock.Now()
+	for _, t := range tb.open {
+		if t.running || t.ended {
+			continue
+		}
+		info := taskpool.Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since)
+		if at := t.state().GetRetryAt(); at > now {
+			info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, at)
+		}
+		visit(info)
+	}
+}
