@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -142,9 +143,9 @@ type Config struct {
 	// GossipKeyFile has the gossip keys, one per line, and replaces GossipKeys. The node follows changes of the
 	// file, and stores keys there that 'ringmaster keyring' changes. Default: none.
 	GossipKeyFile string
-	// AccessFile has the rules for who may do what; see type File in package access. It needs Certificates or
-	// APITLS. Clients then need a certificate or a token. Default: every client that can
-	// connect may do everything.
+	// AccessFile has the rules for who may do what; see type File in package access. Clients then need a
+	// certificate or a token. Without Certificates or APITLS, all nodes must be on loopback and use the
+	// same file. Default: every client that can connect may do everything.
 	AccessFile string
 	// OIDCCAFile has CAs in PEM to trust for the OIDC issuers of AccessFile. Default: only
 	// those of the system.
@@ -377,8 +378,8 @@ func (c Config) check() error {
 			return fmt.Errorf("AllowOrigins (--allow-origin): %w", err)
 		}
 	}
-	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil {
-		return errors.New("AccessFile (--access-file) needs certificates (APITLS, --certs-dir): tokens would cross the network in clear text")
+	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil && c.exposed() {
+		return errors.New("AccessFile (--access-file) needs certificates (APITLS, --certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
 	}
 	if err := checkAdvertise(c.Advertise); err != nil {
 		return err
@@ -389,6 +390,14 @@ func (c Config) check() error {
 		}
 	}
 	return c.checkTracing()
+}
+
+// exposed reports whether other machines may reach one of the node's ports, or its handler.
+func (c Config) exposed() bool {
+	return c.Insecure || slices.ContainsFunc(c.ports(), func(p port) bool {
+		host, _, err := net.SplitHostPort(p.address)
+		return err == nil && !isLoopback(host)
+	})
 }
 
 // port is one address that the node listens on.

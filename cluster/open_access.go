@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -38,6 +40,15 @@ func (p *parts) openAccess() (err error) {
 	cfg.IsNode = func(cert *x509.Certificate) bool { return trust.IsMember(p.members.Table(), p.self.GetName(), cert) }
 	if p.cfg.Dir != "" {
 		cfg.HistoryFile = filepath.Join(p.cfg.Dir, accessHistoryFile)
+	}
+	if !p.trust.Secure() {
+		if _, err := access.ReadFile(cfg.File); errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%w: %w; create it with 'ringmaster access init --access-file %s'", ErrConfig, err, cfg.File)
+		}
+		if p.trust.Token, err = trust.NodeToken(cfg.File); err != nil {
+			return err
+		}
+		cfg.NodeToken = p.trust.Token
 	}
 	p.trust.Policy, err = access.New(cfg)
 	return err

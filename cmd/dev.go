@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
@@ -35,6 +36,8 @@ type devConfig struct {
 	dataDir                     string
 	allowOrigins                []string
 	allowChaos                  bool
+	accessFile                  string
+	limits                      api.Limits
 	// traces has only the settings for traces.
 	traces cluster.Config
 	log    noderun.Logging
@@ -67,6 +70,8 @@ free block is used. Ctrl-C stops the cluster.`,
 	f.StringVar(&d.dataDir, "data-dir", "", "directory for the data; default: in memory")
 	allowOriginFlag(f, &d.allowOrigins)
 	f.BoolVar(&d.allowChaos, "allow-chaos", false, "let clients inject faults: stop, pause, isolate and slow down nodes")
+	f.StringVar(&d.accessFile, "access-file", "", "file with tokens and roles; default: every client may do everything")
+	userLimitFlags(f, &d.limits)
 	traceFlags(f, &d.traces, 1)
 	logFlags(c, &d.log, "error")
 	return c
@@ -86,7 +91,7 @@ func (a *app) dev(ctx context.Context, d *devConfig) error {
 		Listen: d.listen, Dir: d.dataDir, Behaviors: a.Behaviors, Partitions: d.partitions, Replicas: d.replicas,
 		AllowOrigins: d.allowOrigins, AllowChaos: d.allowChaos, Version: version, Logger: logger,
 		TraceEndpoint: d.traces.TraceEndpoint, TraceSample: d.traces.TraceSample, TraceKeys: d.traces.TraceKeys,
-		TraceFromEnvironment: d.traces.TraceFromEnvironment,
+		TraceFromEnvironment: d.traces.TraceFromEnvironment, AccessFile: d.accessFile, APILimits: d.limits,
 	})
 	if err != nil {
 		return err
@@ -163,8 +168,13 @@ func (a *app) banner(d *devConfig, local *cluster.Local) string {
 	if len(kinds) == 0 {
 		kinds = []string{"none: this program has no behaviors"}
 	}
+	if d.accessFile != "" {
+		fmt.Fprintf(&b, "  Access     %s: clients need a token or ticket\n", d.accessFile)
+	}
 	fmt.Fprintf(&b, "  Kinds      %s\n\n", strings.Join(kinds, ", "))
-	a.writeTries(&b, base)
+	if d.accessFile == "" {
+		a.writeTries(&b, base)
+	}
 	return b.String()
 }
 

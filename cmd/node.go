@@ -70,6 +70,7 @@ the nodes of a running cluster.`,
 	f.StringVar(&n.AccessFile, "access-file", "", "file with tokens and roles; default: access.yaml in --certs-dir, if it exists")
 	f.StringVar(&n.OIDCCAFile, "oidc-ca-file", "", "PEM file with private CAs of the OIDC issuers in the access file")
 	f.StringVar(&n.AuditLog, "audit-log", "", "file that records administrative actions, with roles; default: audit.log in --data-dir")
+	userLimitFlags(f, &n.APILimits)
 	f.StringVar(&n.KeyFile, "gossip-key-file", "", "file with gossip keys, one per line; the first one encrypts")
 	f.StringVar(&n.Key, "gossip-key", "", "gossip key: 16, 24 or 32 bytes in base64 or hex")
 	f.BoolVar(&n.Insecure, "insecure", false, "allow non-loopback listeners without TLS and gossip encryption")
@@ -90,6 +91,11 @@ the nodes of a running cluster.`,
 
 func allowOriginFlag(f *pflag.FlagSet, origins *[]string) {
 	f.StringSliceVar(origins, "allow-origin", nil, "web origin that may call this node from a browser, such as https://app.example; comma-separated or repeated")
+}
+
+func userLimitFlags(f *pflag.FlagSet, limits *api.Limits) {
+	f.IntVar(&limits.UserRate, "user-rate", 50, "requests per second that one end user may send to a node")
+	f.IntVar(&limits.UserStreams, "user-streams", 32, "streams and waits that one end user may have open on a node")
 }
 
 // ringFlags adds the flags that matter to the ring owner and to a returning node.

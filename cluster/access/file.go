@@ -2,11 +2,13 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +30,8 @@ type File struct {
 	Certificates []CertificateRule `yaml:"certificates,omitempty"`
 	// OIDC are the identity providers whose tokens are accepted.
 	OIDC []OIDCConfig `yaml:"oidc,omitempty"`
+	// Users revoke end users.
+	Users []UserRule `yaml:"users,omitempty"`
 }
 
 // Grant has the rights of a client.
@@ -36,6 +40,9 @@ type Grant struct {
 	// Kinds and Methods limit a client; nil: no limit.
 	Kinds   []string `yaml:"kinds,omitempty,flow"`
 	Methods []string `yaml:"methods,omitempty,flow"`
+	// Keys are the keys of the role user, as patterns such as "{sub}" or "{org}/{sub}/*". Braces
+	// hold a claim of an OIDC token; for other clients, {sub} is their name.
+	Keys []string `yaml:"keys,omitempty,flow"`
 	// ReadState allows the reading of actor states.
 	ReadState bool `yaml:"read_state,omitempty"`
 }
@@ -47,6 +54,9 @@ type Token struct {
 	Grant   `yaml:",inline"`
 	Expires Date `yaml:"expires,omitempty"`
 	Revoked bool `yaml:"revoked,omitempty"`
+	// TicketKey is the public key that verifies the token's tickets; see [TicketKeyOf]. Empty: the
+	// token cannot issue any.
+	TicketKey string `yaml:"ticket_key,omitempty"`
 }
 
 // CertificateRule has the rights of the certificates with a name or serial number. They
@@ -68,13 +78,16 @@ type OIDCConfig struct {
 	// Claim is the claim, a text or a list, whose values the grants name. Dots separate
 	// nested claims. Default "groups".
 	Claim string `yaml:"claim,omitempty"`
+	// Claims are the claims that handlers see; see actors.Caller. Default: none.
+	Claims []string `yaml:"claims,omitempty,flow"`
 	// Grants are the rights by value of the claim. The first match applies.
 	Grants []OIDCGrant `yaml:"grants"`
 }
 
 // OIDCGrant has the rights of tokens with a value in their claim.
 type OIDCGrant struct {
-	Value string `yaml:"value"`
+	// Value may be empty with the role user. The grant then applies to all tokens of the audience.
+	Value string `yaml:"value,omitempty"`
 	Grant `yaml:",inline"`
 }
 
@@ -89,7 +102,7 @@ func (r *RoleList) UnmarshalYAML(n *yaml.Node) error {
 	} else if err := n.Decode(&list); err != nil {
 		return err
 	}
-	if err := CheckRoles(list); err != nil {
+	if err := CheckRoles(slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == RoleUser })); err != nil {
 		return fmt.Errorf("line %d: %w", n.Line, err)
 	}
 	*r = list
@@ -196,7 +209,7 @@ func readable(err error, text []byte) error {
 	}
 	known := []string{
 		"revision", "tokens", "certificates", "oidc", "name", "hash", "role", "kinds", "methods", "read_state", "expires", "revoked",
-		"issuer", "audience", "claim", "grants", "value",
+		"issuer", "audience", "claim", "grants", "value", "keys", "claims", "ticket_key", "users",
 	}
 	lines := make([]string, len(wrong.Errors))
 	for i, text := range wrong.Errors {
@@ -227,7 +240,7 @@ func (f *File) check() error {
 			return fmt.Errorf("token %q has no hash; create tokens with 'ringmaster access token'", t.Name)
 		}
 		names[t.Name] = true
-		if err := t.check("token " + t.Name); err != nil && !t.Revoked {
+		if err := t.check(); err != nil && !t.Revoked {
 			return err
 		}
 	}
@@ -236,8 +249,13 @@ func (f *File) check() error {
 		if c.Name == "" {
 			return fmt.Errorf("certificate %d has no name", i+1)
 		}
-		if err := c.check("certificate " + c.Name); err != nil && !c.Revoked {
+		if err := c.check("certificate "+c.Name, false); err != nil && !c.Revoked {
 			return err
+		}
+	}
+	for i, u := range f.Users {
+		if u.Name == "" || !u.Revoked {
+			return fmt.Errorf("user %d needs a name and 'revoked: true'; to admit a user again, remove the entry", i+1)
 		}
 	}
 	for i := range f.OIDC {
@@ -248,13 +266,21 @@ func (f *File) check() error {
 	return nil
 }
 
-// check rejects grants that mean nothing. An empty list would look like a limit.
-func (g *Grant) check(of string) error {
+func (t *Token) check() error {
+	return cmp.Or(t.Grant.check("token "+t.Name, false), t.checkTicketKey())
+}
+
+// check rejects grants that mean nothing. An empty list would look like a limit. anyClaim is set
+// for OIDC tokens.
+func (g *Grant) check(of string, anyClaim bool) error {
 	switch {
 	case len(g.Roles) == 0 && !g.ReadState:
 		return fmt.Errorf("%s has no role; the roles are %s", of, strings.Join(RoleNames(), ", "))
 	case g.Kinds != nil && len(g.Kinds) == 0, g.Methods != nil && len(g.Methods) == 0:
 		return fmt.Errorf("%s has an empty list of kinds or methods; name some, or remove the field for no limit", of)
+	}
+	if err := g.checkUser(anyClaim); err != nil {
+		return fmt.Errorf("%s %w", of, err)
 	}
 	return nil
 }
@@ -272,10 +298,10 @@ func (c *OIDCConfig) check() error {
 		return fmt.Errorf("oidc: the issuer %s has no grants, so its tokens would have no role", c.Issuer)
 	}
 	for i := range c.Grants {
-		if err := c.Grants[i].check("the grant for " + c.Grants[i].Value + " of " + c.Issuer); err != nil {
+		if err := c.Grants[i].check("the grant for "+cmp.Or(c.Grants[i].Value, "all users")+" of "+c.Issuer, true); err != nil {
 			return err
 		}
-		if c.Grants[i].Value == "" {
+		if c.Grants[i].Value == "" && c.Grants[i].Keys == nil {
 			return fmt.Errorf("oidc: grant %d of %s has no value", i+1, c.Issuer)
 		}
 	}

@@ -10,6 +10,8 @@ type follower struct {
 	policy      *Policy
 	credentials Credentials
 	changed     func(*Identity)
+	// issuer is the OIDC issuer that a check may have to wait for.
+	issuer string
 
 	// mu orders the checks, so that the last call of changed has the newest rights.
 	mu       sync.Mutex
@@ -22,7 +24,7 @@ type follower struct {
 // identity after a change of the rules, and with [Nobody] once the credentials have expired or
 // were revoked. It ends with stop. changed must not block.
 func (p *Policy) Follow(c Credentials, i *Identity, changed func(*Identity)) (stop func()) {
-	f := &follower{policy: p, credentials: c, changed: changed, identity: i}
+	f := &follower{policy: p, credentials: c, changed: changed, identity: i, issuer: i.issuer}
 	p.followers.Lock()
 	defer p.followers.Unlock()
 	p.followers.all[f] = struct{}{}
@@ -65,11 +67,20 @@ func (f *follower) stop() {
 	}
 }
 
-// notifyFollowers authenticates all open connections again. It does not wait for them.
+// notifyFollowers authenticates all open connections again. It does not wait for them. Each issuer
+// gets one goroutine, so that one that hangs delays no other revocation.
 func (p *Policy) notifyFollowers() {
 	p.followers.Lock()
 	defer p.followers.Unlock()
+	byIssuer := make(map[string][]*follower)
 	for f := range p.followers.all {
-		go f.check()
+		byIssuer[f.issuer] = append(byIssuer[f.issuer], f)
+	}
+	for _, followers := range byIssuer {
+		go func() {
+			for _, f := range followers {
+				f.check()
+			}
+		}()
 	}
 }

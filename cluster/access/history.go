@@ -58,7 +58,7 @@ func (h *history) clone() *history {
 }
 
 // record returns the history after an edit that changed the settings before into a file. A
-// token stays revoked forever. With lift, the edit may end the revocation of a certificate.
+// token stays revoked forever. With lift, the edit may end the revocation of a certificate or user.
 func (h *history) record(before settings, f *File, lift bool) *history {
 	next, after := h.clone(), settingsOf(f)
 	for _, side := range []settings{before, after} {

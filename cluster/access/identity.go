@@ -116,10 +116,19 @@ type Identity struct {
 	Node bool `json:"node,omitempty"`
 	// Claims are those of a ticket, or those of an OIDC token that the access file selects.
 	Claims map[string][]string `json:"claims,omitempty"`
+	// User identifies an end user among those of all issuers; empty for other clients.
+	User string `json:"user,omitempty"`
+	// Keys and KeyPrefixes name the actors of an end user, who may use no others.
+	Keys        []string `json:"keys,omitempty"`
+	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	// TicketKey is that of its token, if it may issue tickets.
+	TicketKey string `json:"-"`
 
 	permissions Permission
 	// expires is when its credentials expire; zero: never.
 	expires time.Time
+	// issuer is the OIDC issuer of its token, if any.
+	issuer string
 }
 
 // Everyone is the identity of all clients of a node without a policy.
@@ -139,6 +148,9 @@ func (i *Identity) complete() *Identity {
 		p, _ := permissionsOf(name)
 		i.permissions |= p
 	}
+	if i.EndUser() {
+		i.permissions = Describe | Call
+	}
 	if i.ReadState {
 		i.permissions |= ReadState
 	}
@@ -157,9 +169,10 @@ func (i *Identity) Permissions() Permission { return i.permissions }
 func (i *Identity) Has(p Permission) bool { return i.permissions&p == p }
 
 // Allows reports whether the identity has the permissions for actors of a kind, and for a method
-// if one is given. Reading all actors, with kind "", needs an identity without limits.
+// if one is given. Reading all actors, with kind "", needs an identity without limits. End
+// users are never allowed a whole kind; see [Identity.AllowsActor].
 func (i *Identity) Allows(p Permission, kind, method string) bool {
-	return i.permissions&p == p && i.allowsKind(p, kind) && i.allowsMethod(p, method)
+	return !i.EndUser() && i.permissions&p == p && i.allowsKind(p, kind) && i.allowsMethod(p, method)
 }
 
 func (i *Identity) allowsKind(p Permission, kind string) bool {

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -11,27 +12,18 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-)
 
-// verifiedMax limits the tokens whose signature is known to be valid.
-const verifiedMax = 10_000
+	"github.com/ringmaster/ringmaster/internal/claims"
+)
 
 // issuer verifies the tokens of an OpenID Connect provider by the rules of one file.
 type issuer struct {
 	*provider
 	// entries are those of the file for this issuer.
-	entries []OIDCConfig
-
-	// verified saves the signature check of repeated tokens, while the keys stay the same.
-	verified struct {
-		sync.Mutex
-		keys   *keySet
-		tokens map[[sha256.Size]byte]*Identity
-	}
+	entries  []OIDCConfig
+	verified verifiedTokens
 }
 
 // isJWT distinguishes signed tokens from those in the file, which have no dot.
@@ -59,7 +51,15 @@ func (r *ruleSet) jwt(ctx context.Context, token string) (*Identity, error) {
 	if i == nil {
 		return nil, fmt.Errorf("token of the issuer %.200q: %w", claims.Issuer, ErrUnknownToken)
 	}
-	return i.verify(ctx, header.KeyID, token)
+	identity, err := i.verify(ctx, header.KeyID, token)
+	if err != nil || !identity.EndUser() {
+		return identity, err
+	}
+	subject := strings.TrimPrefix(identity.User, userID(i.issuer, ""))
+	if err := cmp.Or(r.checkUserName(subject), r.checkUserName(identity.Name)); err != nil {
+		return nil, fmt.Errorf("token of %s: %w", i.issuer, err)
+	}
+	return identity, nil
 }
 
 func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, error) {
@@ -68,10 +68,7 @@ func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, er
 		return nil, err
 	}
 	hash := sha256.Sum256([]byte(token))
-	i.verified.Lock()
-	known, checked := i.verified.tokens[hash], i.verified.keys
-	i.verified.Unlock()
-	if known != nil && checked == keys && known.Valid(time.Now()) {
+	if known := i.verified.get(hash, keys); known != nil {
 		return known, nil
 	}
 	verified, err := keys.verify(ctx, i.issuer, keyID, token)
@@ -90,20 +87,16 @@ func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, er
 	if err != nil {
 		return nil, err
 	}
-	i.verified.Lock()
-	defer i.verified.Unlock()
-	if i.verified.keys != keys || len(i.verified.tokens) >= verifiedMax {
-		i.verified.keys, i.verified.tokens = keys, make(map[[sha256.Size]byte]*Identity)
-	}
-	i.verified.tokens[hash] = identity
+	identity.issuer = i.issuer
+	i.verified.put(hash, keys, identity)
 	return identity, nil
 }
 
 // identity returns the rights of the first grant whose audience and value a token has. Without
 // one, the caller has no role.
 func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
-	var claims map[string]any
-	if err := token.Claims(&claims); err != nil {
+	claims, err := claimsOf(token)
+	if err != nil {
 		return nil, fmt.Errorf("the claims of a token of %s: %w", i.issuer, err)
 	}
 	var withoutRole *Identity
@@ -115,9 +108,18 @@ func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
 		name = cmp.Or(name, token.Subject)
 		values := valuesOf(claims, e.claim())
 		for _, g := range e.Grants {
-			if slices.Contains(values, g.Value) {
-				return g.identity(name, token.Expiry), nil
+			if g.Value != "" && !slices.Contains(values, g.Value) {
+				continue
 			}
+			identity := g.identity(name, token.Expiry)
+			if g.Keys != nil {
+				identity.User = userID(i.issuer, token.Subject)
+				identity.bindKeys(g.Keys, func(claim string) string { return textOf(claimAt(claims, claim)) })
+			}
+			if identity.Claims, err = selectClaims(claims, e.Claims); err != nil {
+				return nil, fmt.Errorf("token of %s: the selected %w", i.issuer, err)
+			}
+			return identity, nil
 		}
 		withoutRole = cmp.Or(withoutRole, (&Grant{}).identity(name, token.Expiry))
 	}
@@ -126,6 +128,58 @@ func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
 	}
 	return withoutRole, nil
 }
+
+// claimsOf returns all claims of a token. Numbers keep their digits, because they may be IDs.
+func claimsOf(token *oidc.IDToken) (all map[string]any, err error) {
+	var text json.RawMessage
+	if err := token.Claims(&text); err != nil {
+		return nil, err
+	}
+	in := json.NewDecoder(bytes.NewReader(text))
+	in.UseNumber()
+	err = in.Decode(&all)
+	return all, err
+}
+
+// selectClaims returns the claims that handlers see. It fails rather than omit a value, which a
+// handler could take for a permission.
+func selectClaims(all map[string]any, names []string) (map[string][]string, error) {
+	var selected map[string][]string
+	for _, name := range names {
+		claim := claimAt(all, name)
+		list, isList := claim.([]any)
+		if !isList {
+			list = []any{claim}
+		}
+		var values []string
+		for _, v := range list {
+			if text := textOf(v); isScope(name) {
+				values = append(values, strings.Fields(text)...)
+			} else if text != "" {
+				values = append(values, text)
+			}
+		}
+		if values == nil {
+			continue
+		}
+		if selected == nil {
+			selected = make(map[string][]string, len(names))
+		}
+		selected[name] = values
+	}
+	return selected, claims.Check(selected)
+}
+
+// textOf returns a claim that is a text, number or boolean; otherwise "".
+func textOf(claim any) string {
+	switch claim.(type) {
+	case string, json.Number, bool:
+		return fmt.Sprint(claim)
+	}
+	return ""
+}
+
+func isScope(claim string) bool { return claim == "scope" || claim == "scp" }
 
 // claim returns the claim whose values the grants name.
 func (c *OIDCConfig) claim() string { return cmp.Or(c.Claim, "groups") }
@@ -160,7 +214,7 @@ func valuesOf(claims map[string]any, path string) []string {
 	var texts []string
 	switch c := claimAt(claims, path).(type) {
 	case string:
-		if texts = []string{c}; path == "scope" || path == "scp" {
+		if texts = []string{c}; isScope(path) {
 			texts = append(texts, strings.Fields(c)...)
 		}
 	case []any:

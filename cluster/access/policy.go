@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/subtle"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -34,6 +35,9 @@ type Config struct {
 	// IsNode reports whether a certificate belongs to a member of the cluster. Default: none
 	// does.
 	IsNode func(*x509.Certificate) bool
+	// NodeToken is the bearer token of the cluster's nodes, if they have no certificates. Default:
+	// there is none.
+	NodeToken string
 	// Logger gets the problems of the file. Default: no log.
 	Logger *slog.Logger
 }
@@ -263,6 +267,8 @@ func (p *Policy) Authenticate(ctx context.Context, c Credentials) (*Identity, er
 	switch {
 	case c.malformed:
 		return nil, errors.New("the Authorization header is not 'Bearer TOKEN'")
+	case c.Token != "" && subtle.ConstantTimeCompare([]byte(c.Token), []byte(p.cfg.NodeToken)) == 1:
+		return nodeIdentity(c, "node", time.Time{})
 	case c.Token != "":
 		return rules.token(ctx, c.Token)
 	case c.Certificate == nil:
@@ -275,13 +281,18 @@ func (p *Policy) Authenticate(ctx context.Context, c Credentials) (*Identity, er
 	if !p.cfg.IsNode(cert) {
 		return rules.certificate(cert), nil
 	}
+	return nodeIdentity(c, nameOf(cert), cert.NotAfter)
+}
+
+// nodeIdentity returns the identity of a node, or of the client whose request it forwards.
+func nodeIdentity(c Credentials, name string, expires time.Time) (*Identity, error) {
 	if c.Behalf != "" {
 		return identityFrom(c.Behalf)
 	}
 	if c.Forwarded {
-		return nil, fmt.Errorf("node %s forwarded a request without the caller's identity; start it with the same access file", nameOf(cert))
+		return nil, fmt.Errorf("node %s forwarded a request without the caller's identity; start it with the same access file", name)
 	}
-	return (&Identity{Name: nameOf(cert), Roles: []string{RoleAdmin}, Node: true, expires: cert.NotAfter}).complete(), nil
+	return (&Identity{Name: name, Roles: []string{RoleAdmin}, Node: true, expires: expires}).complete(), nil
 }
 
 // Revoked reports whether the access file revokes a certificate.

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 )
 
 // ruleSet is a parsed access file. It does not change.
@@ -22,6 +25,10 @@ type ruleSet struct {
 	tokens       map[tokenIndex][]*Token
 	certificates []CertificateRule
 	issuers      map[string]*issuer
+	// ticketIssuers finds tokens by their ticket keys.
+	ticketIssuers   map[string]*Token
+	verifiedTickets verifiedTokens
+	revokedUsers    map[string]bool
 }
 
 type tokenIndex [8]byte
@@ -32,11 +39,18 @@ func newRuleSet(p *Policy, v *version, previous *ruleSet) *ruleSet {
 	r := &ruleSet{
 		version: v, shared: sync.OnceValue(v.withHistory),
 		tokens: make(map[tokenIndex][]*Token), certificates: f.Certificates, issuers: make(map[string]*issuer),
+		ticketIssuers: make(map[string]*Token), revokedUsers: make(map[string]bool),
 	}
 	for i := range f.Tokens {
 		t := &f.Tokens[i]
 		at := tokenIndex(t.Hash[:8])
 		r.tokens[at] = append(r.tokens[at], t)
+		if t.TicketKey != "" && r.ticketIssuers[t.TicketKey] == nil {
+			r.ticketIssuers[t.TicketKey] = t
+		}
+	}
+	for _, u := range f.Users {
+		r.revokedUsers[u.Name] = true
 	}
 	for _, cfg := range f.OIDC {
 		i := r.issuers[cfg.Issuer]
@@ -54,23 +68,32 @@ func newRuleSet(p *Policy, v *version, previous *ruleSet) *ruleSet {
 
 // token authenticates a bearer token.
 func (r *ruleSet) token(ctx context.Context, secret string) (*Identity, error) {
+	if key, ok := tickets.KeyOf(secret); ok {
+		return r.ticket(secret, key)
+	}
 	if isJWT(secret) {
 		return r.jwt(ctx, secret)
 	}
 	hash := sha256.Sum256([]byte(secret))
 	for _, t := range r.tokens[tokenIndex(hash[:8])] {
-		if subtle.ConstantTimeCompare(hash[:], t.Hash[:]) != 1 {
-			continue
+		if subtle.ConstantTimeCompare(hash[:], t.Hash[:]) == 1 {
+			return t.authenticate()
 		}
-		switch {
-		case t.Revoked:
-			return nil, fmt.Errorf("token %s: %w", t.Name, ErrRevoked)
-		case !t.Expires.IsZero() && !time.Now().Before(t.Expires.Time):
-			return nil, fmt.Errorf("token %s: %w at %s", t.Name, ErrExpired, t.Expires)
-		}
-		return t.Grant.identity(t.Name, t.Expires.Time), nil
 	}
 	return nil, ErrUnknownToken
+}
+
+// authenticate returns the identity of a token, unless it was revoked or has expired.
+func (t *Token) authenticate() (*Identity, error) {
+	switch {
+	case t.Revoked:
+		return nil, fmt.Errorf("token %s: %w", t.Name, ErrRevoked)
+	case !t.Expires.IsZero() && !time.Now().Before(t.Expires.Time):
+		return nil, fmt.Errorf("token %s: %w at %s", t.Name, ErrExpired, t.Expires)
+	}
+	i := t.named("token", t.Name, t.Expires.Time)
+	i.TicketKey = t.TicketKey
+	return i, nil
 }
 
 // checkCertificate returns an error for an expired or revoked certificate. Its issuer was
@@ -94,7 +117,7 @@ func (r *ruleSet) checkCertificate(cert *x509.Certificate) error {
 func (r *ruleSet) certificate(cert *x509.Certificate) *Identity {
 	for i := range r.certificates {
 		if c := &r.certificates[i]; c.matches(cert) {
-			return c.Grant.identity(nameOf(cert), cert.NotAfter)
+			return c.named("certificate", nameOf(cert), cert.NotAfter)
 		}
 	}
 	var g Grant
@@ -150,9 +173,18 @@ func (g *Grant) identity(name string, expires time.Time) *Identity {
 	}).complete()
 }
 
+// forwardedUser is the header of an end user. Programs that don't know keys find no rights in it.
+type forwardedUser struct {
+	EndUser *Identity `json:"end_user"`
+}
+
 // HeaderText returns the identity for [HeaderIdentity].
 func (i *Identity) HeaderText() string {
-	text, err := json.Marshal(i)
+	var header any = i
+	if i.EndUser() {
+		header = forwardedUser{i}
+	}
+	text, err := json.Marshal(header)
 	if err != nil {
 		return "{}" // strings always have a JSON form
 	}
@@ -161,9 +193,12 @@ func (i *Identity) HeaderText() string {
 
 // identityFrom reads an identity that a node sent.
 func identityFrom(text string) (*Identity, error) {
-	var i Identity
-	if err := json.Unmarshal([]byte(text), &i); err != nil {
+	var header struct {
+		Identity
+		forwardedUser
+	}
+	if err := json.Unmarshal([]byte(text), &header); err != nil {
 		return nil, fmt.Errorf("the identity in a forwarded request: %w", err)
 	}
-	return i.complete(), nil
+	return cmp.Or(header.forwardedUser.EndUser, &header.Identity).complete(), nil
 }

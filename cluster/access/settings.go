@@ -24,6 +24,7 @@ const (
 	tokensList       = "tokens"
 	certificatesList = "certificates"
 	oidcList         = "oidc"
+	usersList        = "users"
 	grantsList       = "/grants"
 	revokedField     = "/revoked"
 	// present is the value of an entry's own path. It is not JSON.
@@ -38,12 +39,14 @@ func isRevocation(path string) bool {
 type fields map[string]any
 
 func (g *Grant) fields(more fields) fields {
-	maps.Copy(more, fields{"/role": &g.Roles, "/kinds": &g.Kinds, "/methods": &g.Methods, "/read_state": &g.ReadState})
+	maps.Copy(more, fields{"/role": &g.Roles, "/kinds": &g.Kinds, "/methods": &g.Methods, "/keys": &g.Keys, "/read_state": &g.ReadState})
 	return more
 }
 
 func (t *Token) fields() fields {
-	return t.Grant.fields(fields{"/name": &t.Name, "/hash": (*hexHash)(&t.Hash), "/expires": &t.Expires.Time, revokedField: &t.Revoked})
+	return t.Grant.fields(fields{
+		"/name": &t.Name, "/hash": (*hexHash)(&t.Hash), "/expires": &t.Expires.Time, revokedField: &t.Revoked, "/ticket_key": &t.TicketKey,
+	})
 }
 
 func (c *CertificateRule) fields() fields {
@@ -51,8 +54,10 @@ func (c *CertificateRule) fields() fields {
 }
 
 func (c *OIDCConfig) fields() fields {
-	return fields{"/issuer": &c.Issuer, "/audience": &c.Audience, "/name": &c.Name, "/claim": &c.Claim}
+	return fields{"/issuer": &c.Issuer, "/audience": &c.Audience, "/name": &c.Name, "/claim": &c.Claim, "/claims": &c.Claims}
 }
+
+func (u *UserRule) fields() fields { return fields{revokedField: &u.Revoked} }
 
 func (g *OIDCGrant) fields() fields { return g.Grant.fields(fields{"/value": &g.Value}) }
 
@@ -60,7 +65,8 @@ func (g *OIDCGrant) fields() fields { return g.Grant.fields(fields{"/value": &g.
 func (t *Token) id() string           { return hex.EncodeToString(t.Hash[:8]) }
 func (c *CertificateRule) id() string { return c.Name }
 func (c *OIDCConfig) id() string      { return c.Issuer + " " + c.Audience + " " + c.claim() }
-func (g *OIDCGrant) id() string       { return g.Value }
+func (g *OIDCGrant) id() string       { return cmp.Or(g.Value, "(all users)") }
+func (u *UserRule) id() string        { return u.Name }
 
 // listEntry is a pointer to an entry of a list.
 type listEntry[T any] interface {
@@ -87,6 +93,7 @@ func settingsOf(f *File) settings {
 	putList(s, tokensList, f.Tokens)
 	delete(s, tokensList) // their order has no meaning
 	putList(s, certificatesList, f.Certificates)
+	putList(s, usersList, f.Users)
 	for i, path := range putList(s, oidcList, f.OIDC) {
 		putList(s, path+grantsList, f.OIDC[i].Grants)
 	}
@@ -127,7 +134,7 @@ func putList[T any, P listEntry[T]](s settings, list string, entries []T) (paths
 func listOf[T any, P listEntry[T]](s settings, list string) (entries []T, paths []string) {
 	for path, value := range s {
 		rest, ok := strings.CutPrefix(path, list+"/")
-		if list == certificatesList && isRevocation(path) {
+		if (list == certificatesList || list == usersList) && isRevocation(path) {
 			rest, value = strings.TrimSuffix(rest, revokedField), present // the revocation needs its entry
 		}
 		if ok && value == present && !strings.Contains(rest, "/") {
@@ -156,7 +163,7 @@ func listOf[T any, P listEntry[T]](s settings, list string) (entries []T, paths 
 func (s settings) file() *File {
 	f := new(File)
 	f.Tokens, _ = listOf[Token](s, tokensList)
-	f.Tokens = slices.DeleteFunc(f.Tokens, func(t Token) bool { return t.Name == "" || t.Hash == Hash{} || t.check("") != nil && !t.Revoked })
+	f.Tokens = slices.DeleteFunc(f.Tokens, func(t Token) bool { return t.Name == "" || t.Hash == Hash{} || t.check() != nil && !t.Revoked })
 	names := make(map[string]bool)
 	for _, revoked := range []bool{false, true} { // a valid token keeps its name
 		for i := range f.Tokens {
@@ -172,17 +179,28 @@ func (s settings) file() *File {
 	f.Certificates, paths = listOf[CertificateRule](s, certificatesList)
 	for i := range f.Certificates {
 		c := &f.Certificates[i]
-		c.Name, _ = url.QueryUnescape(strings.TrimRight(strings.TrimPrefix(paths[i], certificatesList+"/"), "*")) // putList escaped it
+		c.Name = idIn(paths[i], certificatesList)
 		// Without its entry, the certificate would have the roles in it again.
-		c.Revoked = c.Revoked || c.check("") != nil
+		c.Revoked = c.Revoked || c.check("", false) != nil
 	}
+	f.Users, paths = listOf[UserRule](s, usersList)
+	for i := range f.Users {
+		f.Users[i].Name = idIn(paths[i], usersList)
+	}
+	f.Users = slices.DeleteFunc(f.Users, func(u UserRule) bool { return !u.Revoked })
 	f.OIDC, paths = listOf[OIDCConfig](s, oidcList)
 	for i, path := range paths {
 		grants, _ := listOf[OIDCGrant](s, path+grantsList)
-		f.OIDC[i].Grants = slices.DeleteFunc(grants, func(g OIDCGrant) bool { return g.check("") != nil })
+		f.OIDC[i].Grants = slices.DeleteFunc(grants, func(g OIDCGrant) bool { return g.check("", true) != nil })
 	}
 	f.OIDC = slices.DeleteFunc(f.OIDC, func(c OIDCConfig) bool { return c.check() != nil })
 	return f
+}
+
+// idIn returns the ID in the path of an entry.
+func idIn(path, list string) string {
+	id, _ := url.QueryUnescape(strings.TrimRight(strings.TrimPrefix(path, list+"/"), "*")) // putList escaped it
+	return id
 }
 
 // secondName is the name of a token whose name another token has, too.

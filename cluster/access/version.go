@@ -86,6 +86,9 @@ func (e *editor) replace(f *File) error {
 	if err := replaceList(e, certificatesList, e.file.Certificates, f.Certificates); err != nil {
 		return err
 	}
+	if err := replaceList(e, usersList, e.file.Users, f.Users); err != nil {
+		return err
+	}
 	return replaceList(e, oidcList, e.file.OIDC, f.OIDC)
 }
 

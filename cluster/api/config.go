@@ -125,6 +125,13 @@ type Limits struct {
 	// proxies with an idle timeout. Default 15 s.
 	Heartbeat time.Duration
 
+	// UserRate limits the requests per second of one end user; more get status 429. A user may
+	// send twice as many at once. Default 50.
+	UserRate int
+	// UserStreams limits the open streams, waits and links of one end user; more get status 429.
+	// Default 32.
+	UserStreams int
+
 	// BackupIdle is how long the view of a partition stays open while its backup reads
 	// nothing. Default 1 min: until then the disk keeps overwritten data.
 	BackupIdle time.Duration
@@ -168,6 +175,8 @@ func (l Limits) withDefaults() Limits {
 	set(&l.WatchBytes, 16<<20)
 	set(&l.WatchWait, directory.WatchWait)
 	set(&l.Heartbeat, 15*time.Second)
+	set(&l.UserRate, 50)
+	set(&l.UserStreams, 32)
 	set(&l.BackupIdle, time.Minute)
 	set(&l.RestoreChunkBytes, 64<<20)
 	return l

@@ -9,11 +9,13 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -50,15 +52,35 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 		}
 		return
 	}
-	// The methods of ActorService have the kind in their message; see [auth.Callers.Permit].
-	if allowed := c.Allows(rule.Needs, on.Kind, on.Method); !allowed && (on.Kind != "" || !g.endpoints[r.URL.Path].RPC || !c.Has(rule.Needs)) {
-		lacks := c.Lacks(rule.Needs, on.Kind, on.Method)
+	if p := g.callers.Limits.Admit(c.Identity); p != nil {
+		g.deny(w, r, p)
+		return
+	}
+	if !g.admits(r, c.Identity, rule, on) {
+		lacks := c.LacksActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
 		g.reject(r, c, m.Route, on, "lacks "+lacks)
 		g.deny(w, r, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
 	}
 	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, rule.Action, on, m.Handler)
+}
+
+// admits reports whether a request may reach its handler. RPCs name their actor, or its key, in
+// their message, so their handlers check the rest; see [auth.Callers.Permit].
+func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on routing.Target) bool {
+	rpc := g.endpoints[r.URL.Path].RPC
+	if !i.EndUser() {
+		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
+	}
+	switch rule.Route {
+	case "GET /v1/access", "GET " + wire.LinkPath, access.RouteForward:
+		return true
+	}
+	if rpc && rule.Needs&(access.Call|access.ReadState) != 0 {
+		return i.Has(rule.Needs)
+	}
+	return i.AllowsActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
 }
 
 // recorded serves a request. If it is an administrative action, the audit log gets its result.
@@ -194,8 +216,11 @@ func (g *guard) deny(w http.ResponseWriter, r *http.Request, p *respond.Problem)
 		code = messages.Code_CODE_UNAUTHENTICATED
 	case http.StatusServiceUnavailable:
 		code = messages.Code_CODE_UNAVAILABLE
+	case http.StatusTooManyRequests:
+		code = messages.Code_CODE_OVERLOADED
 	}
-	_ = g.rpcErrors.Write(w, r, respond.RPCError(&messages.Reply{Code: code, Message: p.Message})) // fails only if the client is gone
+	reply := &messages.Reply{Code: code, Message: p.Message, RetryAfterMs: uint32(p.RetryAfterMillis)}
+	_ = g.rpcErrors.Write(w, r, respond.RPCError(reply)) // fails only if the client is gone
 }
 
 // recordedStatus remembers the status of a response.

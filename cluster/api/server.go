@@ -133,12 +133,17 @@ func (s *Server) Close() error {
 // counts as one of this cluster, and Shutdown neither rejects nor awaits its other requests. The
 // Handler of a cluster.Node takes care of both.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	r, badTicket := withTicketInHeader(r)
 	defer s.recovered(w, r)
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		s.access.ServesAt(local)
 	}
 	r = withBodyTimeout(w, r, &s.cfg.Limits, s.router.endpoints[r.URL.Path])
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
+		return
+	}
+	if badTicket != nil {
+		badTicket.Write(w)
 		return
 	}
 	if binary := binaryGRPCWeb(r); binary != nil {

@@ -49,7 +49,7 @@ type parts struct {
 func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p := &parts{
 		names:    respond.NewNames(cfg.Engine.Route),
-		callers:  auth.Callers{Policy: cfg.Access},
+		callers:  auth.Callers{Policy: cfg.Access, Limits: auth.NewUserLimits(cfg.Limits.UserRate, cfg.Limits.UserStreams)},
 		timeouts: parse.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:  dispatch.NewMetrics(),
 		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
@@ -62,7 +62,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Name: "ringmaster_watches",
 		Help: "Open event streams over HTTP and gRPC.",
 	})
-	for _, c := range append(p.metrics.Collectors(), p.openLinks, openWatches) {
+	for _, c := range append(p.metrics.Collectors(), p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}
@@ -179,6 +179,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Names: p.names}
 	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
 		status, s.access, s.events, s.router.chaos,
+		&admin.Tickets{Callers: p.callers, Kinds: p.kinds},
 		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},

@@ -1,12 +1,56 @@
-// Package claims encodes what a call carries about its caller besides the name.
+// Package claims limits and encodes what a call carries about its caller besides the name.
 package claims
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+const (
+	// BytesMax limits the names and values of a caller's claims, which travel with each call.
+	BytesMax = 4 << 10
+	// SubjectBytesMax limits the name of an end user, which is stored with each turn.
+	SubjectBytesMax = 256
+	// overhead is added to the size of each name and value, so that empty ones count.
+	overhead = 4
+)
+
+// CheckSubject returns the mistake in the name of an end user, as the rest of a sentence.
+func CheckSubject(name string) error {
+	switch {
+	case name == "":
+		return errors.New("is empty")
+	case len(name) > SubjectBytesMax:
+		return fmt.Errorf("has %d bytes; the limit is %d", len(name), SubjectBytesMax)
+	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+		return errors.New("is not printable UTF-8")
+	}
+	return nil
+}
+
+// Check rejects claims that a call cannot carry. Its errors begin with "claims".
+func Check(claims map[string][]string) error {
+	size := 0
+	for name, values := range claims {
+		for _, text := range append([]string{name}, values...) {
+			if !utf8.ValidString(text) {
+				return errors.New("claims are not valid UTF-8")
+			}
+			size += len(text) + overhead
+		}
+	}
+	if size > BytesMax {
+		return fmt.Errorf("claims have %d bytes; the limit is %d", size, BytesMax)
+	}
+	return nil
+}
 
 // none is shared by all callers without claims.
 var none = &messages.CallerClaims{}

@@ -31,6 +31,9 @@ const (
 	Debug        = "debug"
 )
 
+// Deletion stands for the deletion of an actor in a list of methods.
+const Deletion = "(delete)"
+
 // Route is a row of the table.
 type Route struct {
 	// Name is the HTTP method and path, such as "GET /v1/status", or one of the constants above.
@@ -60,6 +63,7 @@ var table = []Route{
 	{Forward, Describe, "", "A request for a kind that only other nodes serve; the other node checks it again."},
 	{"GET /", Describe, "", "Lists the node's kinds and paths."},
 	{"GET /v1/access", Describe, "", "Shows the caller's name, roles and permissions."},
+	{"POST /v1/tickets", Describe, "", "Issues a ticket, within the rights of the caller's token, which must have a ticket key."},
 	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods."},
 	{"GET /v1/schema", Describe, "", "Describes the methods and message types of one kind."},
 	{"GET /openapi.json", Describe, "", "Describes the methods of all behaviors in OpenAPI."},

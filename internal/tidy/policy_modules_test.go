@@ -94,9 +94,15 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/go-jose/go-jose/v4",
-		[]string{"cluster/access"},
+		[]string{"cluster/access", "cluster/internal/tickets"},
+		[]string{"cluster", "cluster/access", "cluster/internal/tickets"},
+		"signs tickets, and reads the keys of identity providers; go-oidc uses it, but never drops a withdrawn key",
+	},
+	{
+		"golang.org/x/time",
+		[]string{"cluster/api/internal/auth"},
 		nil,
-		"reads the keys of identity providers; go-oidc uses it, but never drops a withdrawn key",
+		"the token bucket that limits the requests of each end user",
 	},
 	{
 		"go.yaml.in/yaml/v3",

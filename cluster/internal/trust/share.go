@@ -40,6 +40,7 @@ type Share struct {
 	policy *access.Policy
 	others func() []*messages.Member
 	http   *http.Client
+	secure bool
 	logger *slog.Logger
 	// running counts the exchanges in progress.
 	running sync.WaitGroup
@@ -55,7 +56,7 @@ type Share struct {
 func NewShare(t *TLS, others func() []*messages.Member, logger *slog.Logger) *Share {
 	return &Share{
 		policy: t.Policy, others: others, logger: logger, http: &http.Client{Transport: t.OneShotTransport(), Timeout: shareTimeout},
-		sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
+		secure: t.Secure(), sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
 	}
 }
 
@@ -135,7 +136,11 @@ func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, 
 
 // post sends a file to a member and returns the member's.
 func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+to.GetApiAddress()+api.AccessFilePath, bytes.NewReader(text))
+	scheme := "http://"
+	if s.secure {
+		scheme = "https://"
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+to.GetApiAddress()+api.AccessFilePath, bytes.NewReader(text))
 	if err != nil {
 		return nil, err
 	}

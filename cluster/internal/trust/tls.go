@@ -26,6 +26,8 @@ type TLS struct {
 	API, Peer *tls.Config
 	// Policy has the access rules, or is nil if there are no roles.
 	Policy *access.Policy
+	// Token authenticates a node that has a Policy but no certificates; see [NodeToken].
+	Token string
 }
 
 // Secure reports whether the port for clients uses TLS.
@@ -61,7 +63,7 @@ func (t *TLS) Server() *tls.Config {
 	switch {
 	case t.Source != nil:
 		return t.Source.Server(tls.VerifyClientCertIfGiven)
-	case t.Policy == nil && !t.RequiresCertificate():
+	case t.API == nil || t.Policy == nil && !t.RequiresCertificate():
 		return t.API
 	}
 	c := t.API.Clone()
@@ -84,6 +86,8 @@ func (t *TLS) Transport() *http.Transport {
 	others := &http.Transport{ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
 	if t.Secure() {
 		others.DialTLSContext = t.dial
+	} else if t.Token != "" {
+		others.RegisterProtocol("http", asNode{&access.Transport{RoundTripper: &http.Transport{DisableKeepAlives: true}, Token: t.Token}})
 	}
 	return others
 }

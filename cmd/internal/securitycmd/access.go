@@ -1,6 +1,7 @@
 package securitycmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -61,7 +62,7 @@ Roles:
 		Args: cli.KnownCommand,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(accessInitCommand(env), accessTokenCommand(env), accessRevokeCommand(env), accessListCommand(env))
+	c.AddCommand(accessInitCommand(env), accessTokenCommand(env), accessTicketCommand(env), accessRevokeCommand(env), accessListCommand(env))
 	return c
 }
 
@@ -70,6 +71,7 @@ func rolesText() string {
 	for _, r := range access.Roles() {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", r.Name, r.About))
 	}
+	lines = append(lines, fmt.Sprintf("  %-9s %s", access.RoleUser, "Calls only the actors with its keys; for end users."))
 	return strings.Join(lines, "\n")
 }
 
@@ -105,6 +107,7 @@ type tokenConfig struct {
 	grant   access.Grant
 	roles   []string
 	expires string
+	tickets bool
 }
 
 func accessTokenCommand(env *cli.Env) *cobra.Command {
@@ -116,6 +119,7 @@ func accessTokenCommand(env *cli.Env) *cobra.Command {
 send it as 'Authorization: Bearer TOKEN'. Commands read it from --token-file
 or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 		Example: `  ringmaster access token web --role caller --kind counter --method Add
+  ringmaster access token backend --role caller --kind cart --tickets
   ringmaster access token prometheus --role viewer > token
   ringmaster access token support --role viewer --read-state --expires 7d`,
 		Args: cli.Between(1, 1, "the name of the token"),
@@ -123,9 +127,11 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 	}
 	t.path.flags(c)
 	f := c.Flags()
-	f.StringSliceVar(&t.roles, "role", nil, strings.Join(access.RoleNames(), ", ")+"; comma-separated or repeated")
+	f.StringSliceVar(&t.roles, "role", nil, strings.Join(access.RoleNames(), ", ")+" or user; comma-separated or repeated")
 	f.StringSliceVar(&t.grant.Kinds, "kind", nil, "allow only these kinds of actors")
 	f.StringSliceVar(&t.grant.Methods, "method", nil, "allow only calls of these methods")
+	f.StringArrayVar(&t.grant.Keys, "key", nil, "with the role user: allow only these keys, such as '{sub}/*'; {sub} is NAME")
+	f.BoolVar(&t.tickets, "tickets", false, "allow issuing tickets to end users, within the token's own rights")
 	f.BoolVar(&t.grant.ReadState, "read-state", false, "allow reading states and events of actors")
 	f.StringVar(&t.expires, "expires", "", "time until the token expires, such as 90d, or a date; default: never")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(access.RoleNames(), cobra.ShellCompDirectiveNoFileComp))
@@ -133,7 +139,7 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 }
 
 func createToken(env *cli.Env, t *tokenConfig, name string) error {
-	if err := access.CheckRoles(t.roles); err != nil {
+	if err := access.CheckRoles(slices.DeleteFunc(slices.Clone(t.roles), func(role string) bool { return role == access.RoleUser })); err != nil {
 		return exit.Errorf(exit.Usage, "--role: %w", err)
 	}
 	if len(t.roles) == 0 && !t.grant.ReadState {
@@ -150,6 +156,9 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 	}
 	secret, hash := access.NewToken()
 	token := access.Token{Name: name, Hash: hash, Grant: t.grant, Expires: access.Date{Time: expires}}
+	if t.tickets {
+		token.TicketKey = access.TicketKeyOf(secret)
+	}
 	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
 		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
 	} else if err != nil {
@@ -198,6 +207,9 @@ func grantText(g *access.Grant) string {
 	if g.Kinds != nil {
 		text += " of " + strings.Join(g.Kinds, ", ")
 	}
+	if g.Keys != nil {
+		text += " with the keys " + strings.Join(g.Keys, ", ")
+	}
 	if g.Methods != nil {
 		text += ", only " + strings.Join(g.Methods, ", ")
 	}
@@ -206,15 +218,23 @@ func grantText(g *access.Grant) string {
 
 func accessRevokeCommand(env *cli.Env) *cobra.Command {
 	var path accessPath
+	var user bool
 	c := &cobra.Command{
 		Use:   "revoke NAME",
-		Short: "Revoke a token or certificate",
+		Short: "Revoke a token, certificate or end user",
 		Long: `Revokes the token with this name. If there is none, it revokes certificates:
 those with this name, or the one with this serial number. Open connections end
-within seconds.`,
-		Example: "  ringmaster access revoke web\n  ringmaster access revoke 0A:1B:2C",
+within seconds, and so do the tickets that the token has issued.`,
+		Example: "  ringmaster access revoke web\n  ringmaster access revoke --user alice\n  ringmaster access revoke 0A:1B:2C",
 		Args:    cli.Between(1, 1, "the name of a token or certificate"),
 		RunE: func(_ *cobra.Command, args []string) error {
+			if user {
+				if err := access.RevokeUser(path.name(), args[0]); err != nil {
+					return path.failed(err)
+				}
+				env.Say("user %q is revoked, also for future tickets and OIDC tokens", args[0])
+				return nil
+			}
 			what, err := access.Revoke(path.name(), args[0])
 			if err != nil {
 				return path.failed(err)
@@ -228,6 +248,7 @@ within seconds.`,
 		},
 	}
 	path.flags(c)
+	c.Flags().BoolVar(&user, "user", false, "revoke the end user with this subject")
 	c.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var names []string
 		if file, err := access.ReadFile(path.name()); err == nil && len(args) == 0 {
@@ -243,19 +264,22 @@ within seconds.`,
 // accessView is an entry of an access file.
 type accessView struct {
 	Name string `json:"name"`
-	// Type is "token", "certificate" or "oidc".
+	// Type is "token", "certificate", "oidc" or "user".
 	Type      string   `json:"type"`
 	Roles     []string `json:"roles"`
 	Kinds     []string `json:"kinds,omitempty"`
 	Methods   []string `json:"methods,omitempty"`
+	Keys      []string `json:"keys,omitempty"`
 	ReadState bool     `json:"read_state"`
+	// Tickets means that the token may issue tickets.
+	Tickets bool `json:"tickets,omitempty"`
 	// State is "valid", "revoked" or "expired".
 	State   string     `json:"state"`
 	Expires *time.Time `json:"expires,omitempty"`
 }
 
 func viewOfGrant(name, kind string, g access.Grant, revoked bool, expires time.Time) accessView {
-	v := accessView{Name: name, Type: kind, Roles: slices.Concat([]string{}, g.Roles), Kinds: g.Kinds, Methods: g.Methods, ReadState: g.ReadState, State: "valid"}
+	v := accessView{Name: name, Type: kind, Roles: slices.Concat([]string{}, g.Roles), Kinds: g.Kinds, Methods: g.Methods, Keys: g.Keys, ReadState: g.ReadState, State: "valid"}
 	if !expires.IsZero() {
 		v.Expires = &expires
 	}
@@ -297,15 +321,20 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 func accessEntries(file *access.File) []accessView {
 	entries := []accessView{}
 	for _, t := range file.Tokens {
-		entries = append(entries, viewOfGrant(t.Name, "token", t.Grant, t.Revoked, t.Expires.Time))
+		v := viewOfGrant(t.Name, "token", t.Grant, t.Revoked, t.Expires.Time)
+		v.Tickets = t.TicketKey != ""
+		entries = append(entries, v)
 	}
 	for _, c := range file.Certificates {
 		entries = append(entries, viewOfGrant(c.Name, "certificate", c.Grant, c.Revoked, time.Time{}))
 	}
 	for _, o := range file.OIDC {
 		for _, g := range o.Grants {
-			entries = append(entries, viewOfGrant(g.Value, "oidc", g.Grant, false, time.Time{}))
+			entries = append(entries, viewOfGrant(cmp.Or(g.Value, "(all users)"), "oidc", g.Grant, false, time.Time{}))
 		}
+	}
+	for _, u := range file.Users {
+		entries = append(entries, viewOfGrant(u.Name, "user", access.Grant{}, u.Revoked, time.Time{}))
 	}
 	return entries
 }
@@ -325,7 +354,14 @@ func showAccess(p *term.Page, entries []accessView) {
 		if e.ReadState {
 			reads = "yes"
 		}
-		rows = append(rows, []string{e.Name, e.Type, strings.Join(e.Roles, ","), strings.Join(e.Kinds, ","), strings.Join(e.Methods, ","), reads, state})
+		roles, kinds := strings.Join(e.Roles, ","), strings.Join(e.Kinds, ",")
+		if e.Tickets {
+			roles += " (issues tickets)"
+		}
+		if e.Keys != nil {
+			kinds += " (keys " + strings.Join(e.Keys, ",") + ")"
+		}
+		rows = append(rows, []string{e.Name, e.Type, roles, kinds, strings.Join(e.Methods, ","), reads, state})
 	}
 	p.Table([]string{"NAME", "TYPE", "ROLE", "KINDS", "METHODS", "READS STATE", "STATE"}, rows)
 }

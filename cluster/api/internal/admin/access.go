@@ -77,6 +77,7 @@ func (a *Access) serveAccess(w http.ResponseWriter, r *http.Request) {
 	c := a.Callers.Of(r.Context())
 	view := views.AccessView{
 		Mode: a.mode(), Name: c.Name, Roles: []string{}, Kinds: c.Kinds, Methods: c.Methods, Permissions: c.Permissions().Names(),
+		Keys: c.Keys, KeyPrefixes: c.KeyPrefixes, Claims: c.Claims,
 	}
 	view.Roles = append(view.Roles, c.Roles...)
 	respond.JSON(w, http.StatusOK, view)

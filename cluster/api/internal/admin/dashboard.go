@@ -91,6 +91,7 @@ func (d *DashboardFeed) serveWatch(w http.ResponseWriter, r *http.Request) {
 		case <-beat.C:
 			stream.Comment("alive")
 		case <-ctx.Done():
+			d.Watches.ReportEnd(ctx, stream)
 			return
 		}
 	}

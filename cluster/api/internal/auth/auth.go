@@ -1,5 +1,5 @@
-// Package auth carries the authenticated client of a request to its handler, and follows the
-// client's rights while a stream is open.
+// Package auth carries the authenticated client of a request to its handler and its calls, limits
+// end users, and follows the client's rights while a stream is open.
 //
 // It fails closed: if the node has access rules, a request that did not pass the server's guard
 // has no permissions.
@@ -12,7 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/internal/claims"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -37,6 +36,8 @@ func WithCaller(ctx context.Context, c *Caller) context.Context {
 type Callers struct {
 	// Policy is nil if every client may do everything.
 	Policy *access.Policy
+	// Limits are required with a Policy.
+	Limits *UserLimits
 }
 
 // Of returns the client of a request. Without roles, every client may do everything.
@@ -54,24 +55,16 @@ func (cs Callers) Of(ctx context.Context) *Caller {
 // cannot see. An empty key means all actors of the kind.
 func (cs Callers) Permit(ctx context.Context, p access.Permission, id actors.ActorID, method string) error {
 	c := cs.Of(ctx)
-	if c.Allows(p, id.Kind, method) {
+	if c.AllowsActor(p, id, method) {
 		c.Kind, c.Key, c.Method = id.Kind, id.Key, method
 		return nil
 	}
-	return respond.RPCError(ForbiddenReply(c.Identity, p, id.Kind, method))
-}
-
-// SetCaller makes a client the caller of a call, whatever the call claimed before.
-func SetCaller(call *messages.Call, i *access.Identity) {
-	call.Caller, call.Claims = i.Name, nil
-	if i != access.Everyone() {
-		call.Claims = claims.Encode(false, i.Claims)
-	}
+	return respond.RPCError(ForbiddenReply(c.Identity, p, id, method))
 }
 
 // ForbiddenReply is the reply to a client that lacks a permission.
-func ForbiddenReply(i *access.Identity, p access.Permission, kind, method string) *messages.Reply {
-	return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf("%.80s needs %s", i.Name, i.Lacks(p, kind, method))}
+func ForbiddenReply(i *access.Identity, p access.Permission, id actors.ActorID, method string) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf("%.80s needs %s", i.Name, i.LacksActor(p, id, method))}
 }
 
 // FollowRights ends a forwarded request when the rights with which it was sent change.
@@ -80,5 +73,5 @@ func (cs Callers) FollowRights(ctx context.Context, end func(error)) (stop func(
 	if cs.Policy == nil || c.Credentials.Token != "" { // the other node follows a token itself
 		return func() {}
 	}
-	return cs.Policy.Follow(c.Credentials, c.Identity, func(*access.Identity) { end(ErrAccessEnded) })
+	return cs.Policy.Follow(c.Credentials, c.Identity, func(*access.Identity) { end(errAccessEnded) })
 }

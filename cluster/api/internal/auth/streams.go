@@ -3,14 +3,17 @@ package auth
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 )
 
-// ErrAccessEnded is in the cause of a stream whose client lost its rights.
-var ErrAccessEnded = errors.New("the certificate, token or ticket has expired, was revoked, or no longer permits this request")
+// errAccessEnded is in the cause of a stream whose client lost its rights.
+var errAccessEnded = errors.New("access ended")
 
 // Stream declares that a request is a stream or a long wait, until release is called. It counts
 // toward the limit of an end user. Call it after the request's permissions were checked.
@@ -27,10 +30,10 @@ func (cs Callers) Stream(ctx context.Context) (stream context.Context, release f
 		return nil, nil, p
 	}
 	stream, cancel := context.WithCancelCause(ctx)
-	needs, kind, method := c.Needs, c.Kind, c.Method
-	unfollow := cs.Policy.Follow(c.Credentials, c.Identity, func(now *access.Identity) {
-		if !now.Allows(needs, kind, method) {
-			cancel(&actors.Error{Code: actors.CodeUnauthenticated, Message: ErrAccessEnded.Error(), Err: ErrAccessEnded})
+	before, needs, id, method := c.Identity, c.Needs, actors.ActorID{Kind: c.Kind, Key: c.Key}, c.Method
+	unfollow := cs.Policy.Follow(c.Credentials, before, func(now *access.Identity) {
+		if !now.AllowsActor(needs, id, method) || needs&access.Call != 0 && !sameCaller(before, now) {
+			cancel(EndOf(before, now))
 		}
 	})
 	return stream, func() {
@@ -41,15 +44,34 @@ func (cs Callers) Stream(ctx context.Context) (stream context.Context, release f
 }
 
 // CountStream counts a stream toward the limit of an end user, until release is called. It is for
-// links, which follow their client's rights themselves.
-func (cs Callers) CountStream(*access.Identity) (release func(), p *respond.Problem) {
-	return func() {}, nil
+// links, which follow their client's rights themselves. Further calls of release do nothing.
+func (cs Callers) CountStream(i *access.Identity) (release func(), p *respond.Problem) {
+	return cs.Limits.open(i)
+}
+
+// sameCaller reports whether handlers see two identities as the same caller.
+func sameCaller(a, b *access.Identity) bool {
+	return a.Name == b.Name && a.EndUser() == b.EndUser() && maps.EqualFunc(a.Claims, b.Claims, slices.Equal)
+}
+
+// EndOf returns the error that ends a stream because the identity of its client has changed.
+func EndOf(before, now *access.Identity) *actors.Error {
+	e := &actors.Error{Code: actors.CodeUnauthenticated, Err: errAccessEnded}
+	switch {
+	case now != access.Nobody():
+		e.Code, e.Message = actors.CodeForbidden, "the access rules for this client have changed; send the request again to check it under the new ones"
+	case before.Valid(time.Now()):
+		e.Message = "the certificate, token or ticket was revoked"
+	default:
+		e.Message = "the certificate, token or ticket has expired; continue with a new one"
+	}
+	return e
 }
 
 // Ended returns why a context of [Callers.Stream] has ended, if its client lost its rights.
 // Otherwise it returns nil.
 func Ended(stream context.Context) *actors.Error {
-	if e, ok := errors.AsType[*actors.Error](context.Cause(stream)); ok && errors.Is(e, ErrAccessEnded) {
+	if e, ok := errors.AsType[*actors.Error](context.Cause(stream)); ok && errors.Is(e, errAccessEnded) {
 		return e
 	}
 	return nil

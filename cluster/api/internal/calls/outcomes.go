@@ -116,13 +116,15 @@ const deletionTurn = "delete"
 func (o *Outcomes) resolve(
 	ctx context.Context, c *messages.Call, age, timeout time.Duration,
 ) (*messages.OutcomeOf, *messages.Reply, error) {
-	caller, id := o.Callers.Of(ctx), c.GetRequest()
-	allows := func(method string) bool { return caller.Allows(access.Call, c.GetKind(), method) }
+	caller, actor := o.Callers.Of(ctx), actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
+	auth.SetCaller(c, caller.Identity)
+	id := c.GetRequest()
+	allows := func(method string) bool { return caller.AllowsActor(access.Call, actor, method) }
 	denied := func(text string) error {
 		return &actors.Error{Code: actors.CodeForbidden, Message: fmt.Sprintf("%.80s %s", caller.Name, text)}
 	}
 	if !allows(c.GetMethod()) {
-		return nil, nil, denied("needs " + caller.Lacks(access.Call, c.GetKind(), c.GetMethod()))
+		return nil, nil, denied("needs " + caller.LacksActor(access.Call, actor, c.GetMethod()))
 	}
 	if !anyCommand(o.Kinds.Get(c.GetKind()), allows) {
 		return nil, nil, denied("may call no command of " + c.GetKind() + ", so it cannot resolve or fence one")

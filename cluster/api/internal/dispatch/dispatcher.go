@@ -9,7 +9,7 @@
 //  2. Only a few lists and reads of events are in the engine at a time, so they cannot starve
 //     calls. The others wait, and that time counts toward their timeout.
 //
-// It assumes that its caller has checked the client's permissions.
+// Dispatcher.Call checks the client's permissions. For all else, its caller has done that.
 package dispatch
 
 import (
@@ -20,6 +20,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
@@ -46,14 +47,29 @@ func (d *Dispatcher) Call(ctx context.Context, m *Method, c *messages.Call) *mes
 	if d.Engine.Route().GetPartitionCount() == 0 {
 		return NoCluster()
 	}
+	caller := access.Everyone()
+	if d.Callers.Policy != nil {
+		caller = d.Callers.Of(ctx).Identity
+		// The guard cannot see a key that is in the request's message.
+		id, method := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}, MethodOf(c)
+		if !caller.AllowsActor(access.Call, id, method) {
+			return auth.ForbiddenReply(caller, access.Call, id, method)
+		}
+		auth.SetCaller(c, caller)
+	}
 	running := d.Begin(m, c)
 	d.Metrics.CountStale(c)
-	if d.Callers.Policy != nil {
-		auth.SetCaller(c, d.Callers.Of(ctx).Identity)
-	}
 	reply := d.wait(ctx, c, m.Query)
 	running.End(reply)
-	return reply
+	return auth.Redact(caller, reply)
+}
+
+// MethodOf returns the method of a call, as access rules name it.
+func MethodOf(c *messages.Call) string {
+	if c.GetDelete() {
+		return DeletionName
+	}
+	return c.GetMethod()
 }
 
 // Running is a call in flight.

@@ -11,13 +11,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
 // The labels in metrics of calls without a method or kind of this node. No method or kind can have
 // these names.
 const (
 	// DeletionName is the method of deletes.
-	DeletionName = "(delete)"
+	DeletionName = routes.Deletion
 	// elsewhereName is the method of calls to kinds that only other nodes serve.
 	elsewhereName = "(other node)"
 	// leftoverName is the kind of actors that no node serves.

@@ -77,7 +77,8 @@ func (l *link) endMalformed(err error) {
 // submit checks and submits one call.
 func (l *link) submit(c *messages.Call) {
 	id, size := c.GetId(), len(c.GetPayload())
-	m, problem := l.check(c)
+	caller := l.caller.Load()
+	m, problem := l.check(c, caller)
 	if problem == nil {
 		problem = l.reserve(size)
 	}
@@ -86,10 +87,10 @@ func (l *link) submit(c *messages.Call) {
 		l.reply(problem, 0, nil)
 		return
 	}
-	auth.SetCaller(c, l.caller.Load())
+	auth.SetCaller(c, caller)
 	l.cfg.Metrics.CountStale(c)
 	if m == nil {
-		l.submitQuestion(c) // l.check found no method
+		l.submitQuestion(c, caller) // l.check found no method
 		return
 	}
 	c.Trace = checkTrace(c.GetTrace())
@@ -97,7 +98,7 @@ func (l *link) submit(c *messages.Call) {
 	l.cfg.Engine.Submit(c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
-		l.answer(withID(r, id), size)
+		l.answer(withID(auth.Redact(caller, r), id), size)
 	})
 }
 

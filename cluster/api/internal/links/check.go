@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,7 +15,10 @@ import (
 
 // check returns the method of a call, or the reply to an invalid call. A question to a
 // partition has no method.
-func (l *link) check(c *messages.Call) (*dispatch.Method, *messages.Reply) {
+func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Method, *messages.Reply) {
+	if p := l.cfg.Callers.Limits.Admit(caller); p != nil {
+		return nil, respond.OverloadedReply(p)
+	}
 	var m *dispatch.Method
 	var problem *messages.Reply
 	switch {
@@ -24,11 +28,12 @@ func (l *link) check(c *messages.Call) (*dispatch.Method, *messages.Reply) {
 	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes:
 		problem = respond.InvalidReply(respond.TooLarge(l.cfg.Limits.PayloadBytes).Message)
 	case c.GetQuestion() != nil:
-		if problem = checkQuestion(l.cfg.Kinds, l.partitions(), c); problem == nil {
-			problem = l.permitQuestion(c)
+		// The errors of invalid questions list all kinds, which end users must not learn.
+		if problem = checkQuestion(l.cfg.Kinds, l.partitions(), c); problem == nil || caller.EndUser() {
+			problem = cmp.Or(permitQuestion(caller, c), problem)
 		}
 	default:
-		if problem = l.permitCall(c); problem != nil {
+		if problem = permit(caller, access.RouteLinkCall, c.GetKind(), c.GetKey(), dispatch.MethodOf(c)); problem != nil {
 			break
 		}
 		m, problem = checkMethod(l.cfg.Kinds, c)
@@ -47,53 +52,45 @@ func (l *link) check(c *messages.Call) (*dispatch.Method, *messages.Reply) {
 	return m, nil
 }
 
-// permitCall returns the reply to a call that the client may not make, else nil.
-func (l *link) permitCall(c *messages.Call) *messages.Reply {
-	method := c.GetMethod()
-	if c.GetDelete() {
-		method = dispatch.DeletionName
-	}
-	return l.permit(access.RouteLinkCall, c.GetKind(), method)
-}
-
 // permitQuestion returns the reply to a question that the client may not ask, else nil.
-func (l *link) permitQuestion(c *messages.Call) *messages.Reply {
+func permitQuestion(i *access.Identity, c *messages.Call) *messages.Reply {
 	switch q := c.GetQuestion().GetQuestion().(type) {
 	case *messages.Question_List:
-		return l.permit(access.RouteLinkList, q.List.GetKind(), "")
+		return permit(i, access.RouteLinkList, q.List.GetKind(), "", "")
 	case *messages.Question_Find:
-		return l.permit(access.RouteLinkRead, q.Find.GetKind(), "")
+		return permit(i, access.RouteLinkRead, q.Find.GetKind(), "", "")
 	case *messages.Question_Indexes:
-		return l.permit(access.RouteLinkList, q.Indexes.GetKind(), "")
+		return permit(i, access.RouteLinkList, q.Indexes.GetKind(), "", "")
 	case *messages.Question_Read:
-		return l.permit(access.RouteLinkRead, q.Read.GetKind(), "")
+		return permit(i, access.RouteLinkRead, q.Read.GetKind(), q.Read.GetKey(), "")
 	case *messages.Question_Watch:
-		return l.permit(access.RouteLinkWatch, q.Watch.GetKind(), "")
+		return permit(i, access.RouteLinkWatch, q.Watch.GetKind(), q.Watch.GetKey(), "")
 	case *messages.Question_Outcome:
 		// It names no kind. A client with limits may ask for requests of a session, whose ID is
 		// random and so known only to its owner, but not for idempotency keys, which it could guess.
-		if q.Outcome.GetRequest().GetSequence() > 0 && l.caller.Load().Has(access.Call) {
+		if q.Outcome.GetRequest().GetSequence() > 0 && i.Has(access.Call) {
 			return nil
 		}
-		if i := l.caller.Load(); i.Methods != nil && i.Has(access.Call) {
+		if (i.Methods != nil || i.EndUser()) && i.Has(access.Call) {
 			return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf(
-				"%.80s may call only some methods, so it cannot resolve idempotency keys over a link; retry the command with its key", i.Name)}
+				"%.80s may call only some methods or actors, so it cannot resolve idempotency keys over a link; retry the command with its key", i.Name)}
 		}
-		return l.permit(access.RouteLinkOutcome, "", "")
+		return permit(i, access.RouteLinkOutcome, "", "", "")
 	}
-	return l.permit("link question", "", "") // a kind of question without a rule
+	return permit(i, "link question", "", "", "") // a kind of question without a rule
 }
 
-func (l *link) permit(route, kind, method string) *messages.Reply {
-	i := l.caller.Load()
+// permit returns the reply to a request that the client may not send, else nil.
+func permit(i *access.Identity, route, kind, key, method string) *messages.Reply {
 	if i == access.Everyone() {
 		return nil
 	}
 	rule, _ := access.RuleOf(route)
-	if i.Allows(rule.Needs, kind, method) {
+	id := actors.ActorID{Kind: kind, Key: key}
+	if i.AllowsActor(rule.Needs, id, method) {
 		return nil
 	}
-	return auth.ForbiddenReply(i, rule.Needs, kind, method)
+	return auth.ForbiddenReply(i, rule.Needs, id, method)
 }
 
 // checkMethod checks a call of an actor.

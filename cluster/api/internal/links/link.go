@@ -75,9 +75,9 @@ func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
 
 // setCaller changes the rights of the client. Without any, the link ends.
 func (l *link) setCaller(i *access.Identity) {
-	l.caller.Store(i)
+	before := l.caller.Swap(i)
 	if !i.Has(access.Describe) {
-		l.end(false, &messages.Reply{Code: messages.Code_CODE_UNAUTHENTICATED, Message: auth.ErrAccessEnded.Error()})
+		l.end(false, &messages.Reply{Code: messages.Code_CODE_UNAUTHENTICATED, Message: auth.EndOf(before, i).Message})
 	}
 }
 

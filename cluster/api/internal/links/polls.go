@@ -3,7 +3,8 @@ package links
 import (
 	"sync/atomic"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/internal/gate"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -17,25 +18,36 @@ type longPoll struct {
 	id uint64
 	// answered is set by the goroutine that replies: the engine's, or the link's at its end.
 	answered atomic.Bool
+	// release ends its count among the streams of the client.
+	release func()
 }
 
 // submitQuestion submits a checked question to a partition. A long poll must not delay the
 // end of the link, so [link.end] answers it.
-func (l *link) submitQuestion(c *messages.Call) {
-	p := &longPoll{id: c.GetId()}
-	polls := c.GetQuestion().GetWatch() != nil
-	if polls && !l.beginPoll(p) {
-		l.answer(shutdownReply(p.id), 0)
+func (l *link) submitQuestion(c *messages.Call, caller *access.Identity) {
+	p, watch := &longPoll{id: c.GetId()}, c.GetQuestion().GetWatch()
+	if watch == nil {
+		l.cfg.Questions.SubmitPaced(c, p.answered.Load, func(r *messages.Reply) { l.answer(withID(r, p.id), 0) })
 		return
 	}
-	reserved := 0
-	if polls {
-		reserved = l.limitEvents(c.GetQuestion().GetWatch())
+	release, problem := l.cfg.Callers.CountStream(caller)
+	if problem != nil {
+		l.answer(withID(respond.OverloadedReply(problem), p.id), 0)
+		return
 	}
+	if p.release = release; !l.beginPoll(p) {
+		release()
+		l.answer(endReply(p.id), 0)
+		return
+	}
+	reserved := l.limitEvents(watch)
 	l.cfg.Questions.SubmitPaced(c, p.answered.Load, func(r *messages.Reply) {
-		if polls && !l.endPoll(p) {
+		if !l.endPoll(p) {
 			l.cfg.Budget.Release(reserved)
 			return
+		}
+		if l.caller.Load() != caller {
+			r = &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the client's rights have changed; retry"}
 		}
 		l.reply(withID(r, p.id), reserved, func() { l.calls.Add(-1) })
 	})
@@ -74,21 +86,27 @@ func (l *link) endPoll(p *longPoll) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.polls, p)
+	p.release()
 	return p.answered.CompareAndSwap(false, true)
 }
 
 // endPolls answers all long polls, since the link ends. The caller holds the lock.
 func (l *link) endPolls() {
 	for p := range l.polls {
+		p.release()
 		if p.answered.CompareAndSwap(false, true) {
 			l.calls.Add(-1)
-			l.ready = append(l.ready, shutdownReply(p.id))
+			l.ready = append(l.ready, endReply(p.id))
 		}
 	}
 	clear(l.polls)
 }
 
-// shutdownReply is the reply to a long poll when the node shuts down.
-func shutdownReply(id uint64) *messages.Reply {
-	return &messages.Reply{Id: id, Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"}
+// endReply is the reply to a long poll when its link ends. The client may continue at another node,
+// or with a new token.
+func endReply(id uint64) *messages.Reply {
+	return &messages.Reply{
+		Id: id, Code: messages.Code_CODE_UNAVAILABLE,
+		Message: "this node is shutting down, or the link has ended; continue the watch on another link",
+	}
 }

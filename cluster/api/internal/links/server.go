@@ -111,7 +111,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	l := &link{cfg: &s.cfg, polls: make(map[*longPoll]struct{}), wake: make(chan struct{}, 1), drained: make(chan struct{}, 1)}
 	c := s.cfg.Callers.Of(r.Context())
 	l.caller.Store(c.Identity)
-	if p := s.admit(l); p != nil {
+	release, p := s.cfg.Callers.CountStream(c.Identity)
+	if p == nil {
+		defer release()
+		p = s.admit(l)
+	}
+	if p != nil {
 		p.Write(w)
 		return
 	}

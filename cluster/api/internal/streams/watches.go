@@ -121,3 +121,11 @@ func (ws *Watches) Serve(w http.ResponseWriter, r *http.Request, watching direct
 	}
 	_ = stream.Flush() // fails only if the client is gone
 }
+
+// ReportEnd sends the last event of a stream, if it ended because its client lost its rights.
+func (ws *Watches) ReportEnd(ctx context.Context, stream *SSE) {
+	if ended := auth.Ended(ctx); ended != nil {
+		stream.event(views.EventProblem, "", respond.ProblemOf(ended, ws.cfg.Names))
+		_ = stream.Flush() // fails only if the client is gone
+	}
+}

@@ -11,6 +11,11 @@ type AccessView struct {
 	Roles   []string `json:"roles"`
 	Kinds   []string `json:"kinds,omitempty"`
 	Methods []string `json:"methods,omitempty"`
+	// Keys and KeyPrefixes name the actors of an end user.
+	Keys        []string `json:"keys,omitempty"`
+	KeyPrefixes []string `json:"key_prefixes,omitempty"`
+	// Claims are what handlers see besides the name.
+	Claims map[string][]string `json:"claims,omitempty"`
 	// Permissions are those of the roles together.
 	Permissions []string `json:"permissions"`
 }

@@ -1,0 +1,74 @@
+package access
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
+)
+
+// ticketSource is the source of the users of all tickets. A user stays the same when the backend
+// replaces its token.
+const ticketSource = "ticket"
+
+// TicketKeyOf returns the value of Token.TicketKey for a token's secret.
+func TicketKeyOf(secret string) string { return tickets.PublicKey(secret) }
+
+// checkTicketKey rejects a key that cannot verify tickets, and issuers that cannot call.
+func (t *Token) checkTicketKey() error {
+	if t.TicketKey == "" {
+		return nil
+	}
+	if _, err := tickets.ParseKey(t.TicketKey); err != nil {
+		return fmt.Errorf("the ticket_key of token %s: %w; create the token with 'ringmaster access token --tickets'", t.Name, err)
+	}
+	if i := t.Grant.identity(t.Name, time.Time{}); i.EndUser() || !i.Has(Call) {
+		return fmt.Errorf("token %s issues tickets, which needs the role caller or admin", t.Name)
+	}
+	return nil
+}
+
+// ticket authenticates the holder of a ticket that names a key. The holder gets the rights that
+// both the ticket and its issuer have now.
+func (r *ruleSet) ticket(text, key string) (*Identity, error) {
+	hash := sha256.Sum256([]byte(text))
+	if known := r.verifiedTickets.get(hash, nil); known != nil {
+		return known, nil
+	}
+	token := r.ticketIssuers[key]
+	if token == nil {
+		return nil, errors.New("ticket: no token in the access file has its key; create the issuer with 'ringmaster access token --tickets'")
+	}
+	issuer, err := token.authenticate()
+	if err != nil {
+		return nil, fmt.Errorf("ticket of %w", err)
+	}
+	now := time.Now()
+	t, expires, err := tickets.Verify(text, key, now)
+	if err == nil && !now.Before(expires) {
+		err = fmt.Errorf("%w at %s", ErrExpired, Date{expires})
+	}
+	if err == nil {
+		err = r.checkUserName(t.Subject)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("ticket of token %s: %w", token.Name, err)
+	}
+	if !issuer.Valid(expires) {
+		expires = issuer.expires
+	}
+	i := &Identity{
+		Name: t.Subject, User: userID(ticketSource, t.Subject), Claims: t.Claims, expires: expires,
+		Roles: []string{RoleUser}, Kinds: []string{t.Actor.Kind}, Keys: []string{t.Actor.Key}, Methods: []string{},
+		ReadState: t.ReadState && issuer.Allows(ReadState, t.Actor.Kind, ""),
+	}
+	for _, method := range t.Methods {
+		if issuer.Allows(Call, t.Actor.Kind, method) {
+			i.Methods = append(i.Methods, method)
+		}
+	}
+	r.verifiedTickets.put(hash, nil, i.complete())
+	return i, nil
+}

@@ -1,0 +1,132 @@
+package admin
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
+)
+
+// ticketRequestBytes limits a request for a ticket.
+const ticketRequestBytes = 64 << 10
+
+// Tickets signs tickets for backends that don't do it themselves. It stores nothing: the key comes
+// from the token of the request.
+type Tickets struct {
+	Callers auth.Callers
+	Kinds   *dispatch.Kinds
+}
+
+// ticketRequest is the body of POST /v1/tickets.
+type ticketRequest struct {
+	Kind      string                 `json:"kind"`
+	Key       string                 `json:"key"`
+	Methods   []string               `json:"methods"`
+	ReadState bool                   `json:"read_state"`
+	Subject   string                 `json:"subject"`
+	Claims    map[string]claimValues `json:"claims"`
+	Lifetime  string                 `json:"lifetime"`
+}
+
+// claimValues is a text or a list of texts in JSON.
+type claimValues []string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (v *claimValues) UnmarshalJSON(text []byte) error {
+	if bytes.HasPrefix(text, []byte(`"`)) {
+		*v = make(claimValues, 1)
+		return json.Unmarshal(text, &(*v)[0])
+	}
+	return json.Unmarshal(text, (*[]string)(v))
+}
+
+// ticketView is the response of POST /v1/tickets.
+type ticketView struct {
+	Ticket  string    `json:"ticket"`
+	Expires time.Time `json:"expires"`
+}
+
+// Endpoints returns the path of tickets.
+func (ts *Tickets) Endpoints() routing.Endpoints {
+	return routing.Endpoints{"/v1/tickets": routing.Post(func(w http.ResponseWriter, r *http.Request) {
+		view, p := ts.issue(w, r)
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		w.Header().Set("Cache-Control", "no-store")
+		respond.JSON(w, http.StatusOK, view)
+	})}
+}
+
+func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *respond.Problem) {
+	if ts.Callers.Policy == nil {
+		return nil, respond.Conflict("this node has no access file, so it needs no tickets and cannot check them; start it with --access-file")
+	}
+	c := ts.Callers.Of(r.Context())
+	if c.TicketKey == "" || c.TicketKey != access.TicketKeyOf(c.Credentials.Token) {
+		return nil, respond.Forbidden(r, fmt.Sprintf("%.80s cannot issue tickets; use a token from 'ringmaster access token NAME --role caller --tickets'", c.Name))
+	}
+	t, p := readTicket(w, r)
+	if p != nil {
+		return nil, p
+	}
+	// Nodes check the rights again when the ticket is used. Here, the backend learns of its mistake.
+	if t.ReadState && !c.Allows(access.ReadState, t.Actor.Kind, "") {
+		return nil, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.ReadState, t.Actor.Kind, "")))
+	}
+	for _, method := range t.Methods {
+		if !c.Allows(access.Call, t.Actor.Kind, method) {
+			return nil, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.Call, t.Actor.Kind, method)))
+		}
+		if _, unknown := ts.Kinds.Callable(t.Actor.Kind, method, false); unknown != nil && method != dispatch.DeletionName {
+			return nil, respond.NotFound(unknown)
+		}
+	}
+	text, expires, err := tickets.Sign(c.Credentials.Token, *t, time.Now())
+	if err != nil {
+		return nil, respond.Invalid("%v", err)
+	}
+	return &ticketView{Ticket: text, Expires: expires.UTC()}, nil
+}
+
+// readTicket returns the valid ticket that a request describes.
+func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *respond.Problem) {
+	body, p := parse.Body(w, r, ticketRequestBytes)
+	if p != nil {
+		return nil, p
+	}
+	var in ticketRequest
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.DisallowUnknownFields()
+	err := decoder.Decode(&in)
+	if err != nil {
+		return nil, respond.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`, err)
+	}
+	t := &tickets.Ticket{
+		Actor: actors.ActorID{Kind: in.Kind, Key: in.Key}, Methods: in.Methods, ReadState: in.ReadState,
+		Subject: in.Subject, Claims: make(map[string][]string, len(in.Claims)),
+	}
+	for name, values := range in.Claims {
+		t.Claims[name] = values
+	}
+	if in.Lifetime != "" {
+		if t.Lifetime, err = parse.Duration(in.Lifetime); err != nil || t.Lifetime == 0 {
+			return nil, respond.Invalid("the lifetime %.40q is not a duration such as 15m", in.Lifetime)
+		}
+	}
+	if err := t.Check(); err != nil {
+		return nil, respond.Invalid("%v", err)
+	}
+	return t, nil
+}

@@ -1,0 +1,62 @@
+package auth
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// SetCaller makes a client the caller of a call, whatever the call claimed before. Call it once
+// for each call: it also replaces the request ID of an end user with one that only this user has.
+// So users who share an actor cannot read, block or fence each other's requests.
+func SetCaller(call *messages.Call, i *access.Identity) {
+	call.Caller, call.Claims = i.Name, nil
+	if i != access.Everyone() {
+		call.Claims = claims.Encode(i.EndUser(), i.Claims)
+	}
+	if !i.EndUser() {
+		return
+	}
+	// A link carries only the digest of an idempotency key, which could be one for another actor.
+	scope := []string{i.User}
+	if call.GetIdempotencyKey() {
+		scope = append(scope, call.GetKind(), call.GetKey())
+	}
+	if id := call.GetRequest(); id != nil {
+		id.Client = scoped(scope, id.GetClient())
+	}
+	call.KeyAlias = scoped(scope, call.GetKeyAlias())
+	if ask := call.GetQuestion().GetOutcome(); ask.GetRequest() != nil {
+		ask.Request.Client, ask.KeyAlias = scoped(scope, ask.GetRequest().GetClient()), nil
+	}
+}
+
+// scoped returns the session or digest that stands for id within a scope. It is stored with
+// requests, so it must never change.
+func scoped(scope []string, id []byte) []byte {
+	if len(id) == 0 {
+		return nil
+	}
+	text := []byte("ringmaster end user")
+	for _, part := range append(scope[:len(scope):len(scope)], string(id)) {
+		text = append(binary.BigEndian.AppendUint64(text, uint64(len(part))), part...)
+	}
+	sum := sha256.Sum256(text)
+	return sum[:min(len(id), len(sum))]
+}
+
+// Redact returns the reply that a client may see. For an end user without read_state, that excludes
+// the text of a handler's error or panic, which can quote any part of the state.
+func Redact(i *access.Identity, r *messages.Reply) *messages.Reply {
+	if r.GetCode() != messages.Code_CODE_FAILED || !i.EndUser() || i.ReadState {
+		return r
+	}
+	r = proto.CloneOf(r)
+	r.Message = "the handler failed, and nothing was changed; end users see the cause only with read_state"
+	return r
+}

@@ -1,0 +1,125 @@
+package auth
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+)
+
+const (
+	// usersMax limits the end users that a node tracks: those with open streams or recent requests.
+	usersMax = 100_000
+	// burstSeconds is how many seconds' worth of requests a user may send at once.
+	burstSeconds = 2
+	// sweepInterval is the least time between two searches for idle users.
+	sweepInterval = time.Second
+)
+
+// UserLimits limits the requests and streams of each end user on one node. Other clients have no
+// such limits. Its methods are safe for concurrent use.
+type UserLimits struct {
+	rate, streams, usersMax int
+	now                     func() time.Time
+	limited                 *prometheus.CounterVec
+
+	mu sync.Mutex
+	// users are by access.Identity.User. A user who is absent has used nothing.
+	users map[string]*usage
+	swept time.Time
+}
+
+// usage is what one end user has used.
+type usage struct {
+	requests *rate.Limiter
+	streams  int
+}
+
+// NewUserLimits returns limits of requests per second and of open streams.
+func NewUserLimits(requests, streams int) *UserLimits {
+	l := &UserLimits{rate: requests, streams: streams, usersMax: usersMax, now: time.Now, users: make(map[string]*usage)}
+	l.limited = prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "ringmaster_user_requests_limited_total",
+		Help: "Requests of end users that were rejected, by the limit that they exceeded: rate, streams or users.",
+	}, []string{"limit"})
+	for _, limit := range []string{"rate", "streams", "users"} {
+		l.limited.WithLabelValues(limit)
+	}
+	return l
+}
+
+// Collector returns the metric of rejected requests.
+func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
+
+// Admit counts a request. It returns a problem if its client exceeds the rate.
+func (l *UserLimits) Admit(i *access.Identity) *respond.Problem {
+	if !i.EndUser() {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.now()
+	u, p := l.usageOf(i, now)
+	if p != nil || u.requests.AllowN(now, 1) {
+		return p
+	}
+	p = l.reject("rate", fmt.Sprintf("%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate))
+	p.RetryAfterMillis = int64((1-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
+	return p
+}
+
+// open counts a stream until release is called.
+func (l *UserLimits) open(i *access.Identity) (release func(), p *respond.Problem) {
+	if !i.EndUser() {
+		return func() {}, nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	u, p := l.usageOf(i, l.now())
+	if p != nil {
+		return nil, p
+	}
+	if u.streams >= l.streams {
+		return nil, l.reject("streams", fmt.Sprintf("%.80s has reached the limit of open streams and waits, %d (--user-streams); close one, then retry", i.Name, l.streams))
+	}
+	u.streams++
+	released := false
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if !released {
+			released = true
+			u.streams--
+		}
+	}, nil
+}
+
+// usageOf returns the usage of a user. It forgets only users who have nothing counted, so nobody
+// escapes a limit by filling the table. The caller holds the lock.
+func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *respond.Problem) {
+	if u := l.users[i.User]; u != nil {
+		return u, nil
+	}
+	burst := l.rate * burstSeconds
+	if now.Sub(l.swept) >= sweepInterval {
+		l.swept = now
+		maps.DeleteFunc(l.users, func(_ string, u *usage) bool { return u.streams == 0 && u.requests.TokensAt(now) >= float64(burst) })
+	}
+	if len(l.users) >= l.usersMax {
+		return nil, l.reject("users", fmt.Sprintf("this node serves %d end users, its limit; retry, or use another node", len(l.users)))
+	}
+	u := &usage{requests: rate.NewLimiter(rate.Limit(l.rate), burst)}
+	l.users[i.User] = u
+	return u, nil
+}
+
+func (l *UserLimits) reject(limit, message string) *respond.Problem {
+	l.limited.WithLabelValues(limit).Inc()
+	return respond.Overloaded(message)
+}

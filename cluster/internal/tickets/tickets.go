@@ -1,0 +1,181 @@
+// Package tickets defines the format of tickets: JSON Web Tokens (RFC 7519), signed with Ed25519.
+//
+// The private key is derived from the secret of the issuer's token, and the access file has the
+// public key. So nodes store no secret, every node can verify every ticket, and a ticket ends with
+// the token that issued it.
+//
+// No error of this package contains a ticket or a token.
+package tickets
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/claims"
+)
+
+const (
+	// LifetimeDefault is the lifetime of a ticket that sets none.
+	LifetimeDefault = 15 * time.Minute
+	// LifetimeMax limits the lifetime of a ticket.
+	LifetimeMax = 24 * time.Hour
+	// methodsMax limits the methods of a ticket.
+	methodsMax = 64
+	// clockSkew is how far the issuer's clock may be ahead of a node's.
+	clockSkew = time.Minute
+	// mediaType is the typ of the header. It distinguishes tickets from OIDC tokens (RFC 8725).
+	mediaType = "ringmaster-ticket+jwt"
+	// keyPrefix names the algorithm of a public key.
+	keyPrefix = "ed25519:"
+)
+
+// Ticket is ticket.Ticket, which documents the fields.
+type Ticket struct {
+	Actor     actors.ActorID
+	Methods   []string
+	ReadState bool
+	Subject   string
+	Claims    map[string][]string
+	Lifetime  time.Duration
+}
+
+// payload has the claims of the JWT.
+type payload struct {
+	Subject   string              `json:"sub"`
+	IssuedAt  jwt.NumericDate     `json:"iat"`
+	Expiry    jwt.NumericDate     `json:"exp"`
+	Kind      string              `json:"kind"`
+	Key       string              `json:"key"`
+	Methods   []string            `json:"methods,omitempty"`
+	ReadState bool                `json:"read_state,omitempty"`
+	Claims    map[string][]string `json:"claims,omitempty"`
+}
+
+// Check returns the first mistake in a ticket.
+func (t *Ticket) Check() error {
+	if err := cmp.Or(actors.ValidateKind(t.Actor.Kind), actors.ValidateKey(t.Actor.Key)); err != nil {
+		return fmt.Errorf("the ticket's actor: %w", err)
+	}
+	switch {
+	case actors.ReservedKind(t.Actor.Kind):
+		return fmt.Errorf("the kind %s belongs to the cluster; a ticket cannot name it", t.Actor.Kind)
+	case len(t.Methods) == 0 && !t.ReadState:
+		return errors.New("the ticket allows nothing; name at least one method")
+	case len(t.Methods) > methodsMax:
+		return fmt.Errorf("the ticket has %d methods; the limit is %d", len(t.Methods), methodsMax)
+	case t.Lifetime != 0 && t.Lifetime < time.Second || t.Lifetime > LifetimeMax:
+		return fmt.Errorf("the ticket's lifetime is %v; it must be between 1s and 24h", t.Lifetime)
+	}
+	for _, m := range t.Methods {
+		if m == "" || len(m) > actors.KindBytesMax {
+			return fmt.Errorf("the ticket's method %.80q is not the name of a method", m)
+		}
+	}
+	if err := claims.CheckSubject(t.Subject); err != nil {
+		return fmt.Errorf("the ticket's subject %w", err)
+	}
+	if err := claims.Check(t.Claims); err != nil {
+		return fmt.Errorf("the ticket's %w", err)
+	}
+	return nil
+}
+
+func privateKey(token string) ed25519.PrivateKey {
+	// The only error of HKDF is a key that is too long.
+	seed, _ := hkdf.Key(sha256.New, []byte(strings.TrimSpace(token)), nil, "ringmaster ticket key", ed25519.SeedSize)
+	return ed25519.NewKeyFromSeed(seed)
+}
+
+// PublicKey returns the key that verifies the tickets of a token, as the access file has it. It is
+// also the key ID in their headers.
+func PublicKey(token string) string { return keyText(privateKey(token)) }
+
+func keyText(private ed25519.PrivateKey) string {
+	return keyPrefix + base64.RawURLEncoding.EncodeToString(private.Public().(ed25519.PublicKey))
+}
+
+// ParseKey reads the result of PublicKey.
+func ParseKey(text string) (ed25519.PublicKey, error) {
+	encoded, ok := strings.CutPrefix(text, keyPrefix)
+	key, err := base64.RawURLEncoding.DecodeString(encoded)
+	if !ok || err != nil || len(key) != ed25519.PublicKeySize {
+		return nil, errors.New("it is not " + keyPrefix + " and 43 characters of base64")
+	}
+	return key, nil
+}
+
+// Sign returns a ticket that is issued now, and when it expires.
+func Sign(token string, t Ticket, now time.Time) (text string, expires time.Time, err error) {
+	if strings.TrimSpace(token) == "" || strings.Contains(token, ".") {
+		return "", time.Time{}, errors.New("a ticket needs a token from 'ringmaster access token NAME --role caller --tickets'")
+	}
+	if err := t.Check(); err != nil {
+		return "", time.Time{}, err
+	}
+	key := privateKey(token)
+	options := (&jose.SignerOptions{}).WithType(mediaType).WithHeader("kid", keyText(key))
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: key}, options)
+	if err != nil {
+		return "", time.Time{}, fmt.Errorf("sign the ticket: %w", err)
+	}
+	p := payload{
+		Subject: t.Subject, IssuedAt: *jwt.NewNumericDate(now), Expiry: *jwt.NewNumericDate(now.Add(cmp.Or(t.Lifetime, LifetimeDefault))),
+		Kind: t.Actor.Kind, Key: t.Actor.Key, Methods: t.Methods, ReadState: t.ReadState, Claims: t.Claims,
+	}
+	if text, err = jwt.Signed(signer).Claims(&p).Serialize(); err != nil {
+		return "", time.Time{}, fmt.Errorf("sign the ticket: %w", err)
+	}
+	return text, p.Expiry.Time(), nil
+}
+
+// KeyOf returns the public key that a ticket names, without verifying anything. ok is false for
+// other tokens.
+func KeyOf(text string) (key string, ok bool) {
+	encoded, _, signed := strings.Cut(text, ".")
+	if !signed {
+		return "", false
+	}
+	var header struct {
+		Type  string `json:"typ"`
+		KeyID string `json:"kid"`
+	}
+	decoded, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || json.Unmarshal(decoded, &header) != nil {
+		return "", false
+	}
+	return header.KeyID, header.Type == mediaType
+}
+
+// Verify checks the signature and content of a ticket. The caller checks that it has not expired.
+func Verify(text, publicKey string, now time.Time) (t *Ticket, expires time.Time, err error) {
+	key, err := ParseKey(publicKey)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	var p payload
+	// The library's errors may quote the ticket.
+	if parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.EdDSA}); err != nil || parsed.Claims(key, &p) != nil {
+		return nil, time.Time{}, errors.New("it is malformed, or its signature is wrong")
+	}
+	issued, expires := p.IssuedAt.Time(), p.Expiry.Time()
+	if issued.After(now.Add(clockSkew)) {
+		return nil, time.Time{}, errors.New("it was issued in the future; check the clocks of its issuer and this node")
+	}
+	t = &Ticket{
+		Actor: actors.ActorID{Kind: p.Kind, Key: p.Key}, Methods: p.Methods, ReadState: p.ReadState,
+		Subject: p.Subject, Claims: p.Claims, Lifetime: expires.Sub(issued),
+	}
+	return t, expires, t.Check()
+}

@@ -1,0 +1,96 @@
+package securitycmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+)
+
+// ticketRequest is the body of POST /v1/tickets.
+type ticketRequest struct {
+	Kind      string              `json:"kind"`
+	Key       string              `json:"key"`
+	Methods   []string            `json:"methods"`
+	ReadState bool                `json:"read_state"`
+	Subject   string              `json:"subject"`
+	Claims    map[string][]string `json:"claims"`
+	Lifetime  string              `json:"lifetime"`
+}
+
+func accessTicketCommand(env *cli.Env) *cobra.Command {
+	var r nodeapi.Remote
+	var claims []string
+	t := ticketRequest{Claims: map[string][]string{}}
+	c := &cobra.Command{
+		Use:   "ticket KIND/KEY",
+		Short: "Issue an end user's ticket for one actor",
+		Long: `Asks a node for a ticket and prints it. The ticket lets one end user call some
+methods of one actor for a short time. Clients send it like a token, or in the
+URL as ?ticket=TICKET.
+
+The command needs a token from 'ringmaster access token NAME --tickets'. The
+ticket never allows more than that token, and ends when it is revoked.`,
+		Example: `  ringmaster access ticket counter/alice --subject alice --method Add,Get
+  ringmaster access ticket cart/7 --subject bob --method Get --claim org=acme`,
+		Args: cli.Between(1, 1, "the actor, as KIND/KEY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			var found bool
+			if t.Kind, t.Key, found = strings.Cut(args[0], "/"); !found {
+				return exit.Errorf(exit.Usage, "%.80q is not an actor; write KIND/KEY, such as counter/alice", args[0])
+			}
+			for _, claim := range claims {
+				name, value, found := strings.Cut(claim, "=")
+				if !found || name == "" {
+					return exit.Errorf(exit.Usage, "--claim %.80q is not NAME=VALUE", claim)
+				}
+				t.Claims[name] = append(t.Claims[name], value)
+			}
+			return issueTicket(c.Context(), env, &r, &t)
+		},
+	}
+	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
+	f := c.Flags()
+	f.StringVar(&t.Subject, "subject", "", "name of the end user")
+	f.StringSliceVar(&t.Methods, "method", nil, "methods that the user may call; comma-separated or repeated")
+	f.BoolVar(&t.ReadState, "read-state", false, "allow reading the actor's state, events and history")
+	f.StringArrayVar(&claims, "claim", nil, "NAME=VALUE for handlers; repeat a name for a list")
+	f.StringVar(&t.Lifetime, "lifetime", "15m", "time until the ticket expires, at most 24h")
+	return c
+}
+
+func issueTicket(ctx context.Context, env *cli.Env, r *nodeapi.Remote, t *ticketRequest) error {
+	switch {
+	case t.Subject == "":
+		return exit.Errorf(exit.Usage, "--subject is missing; it names the end user")
+	case len(t.Methods) == 0 && !t.ReadState:
+		return exit.Errorf(exit.Usage, "--method is missing; name the methods that the user may call")
+	}
+	c, err := r.NewClient()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	body, err := api.JSONText(t)
+	if err != nil {
+		return err
+	}
+	issued, err := nodeapi.Send[struct {
+		Ticket  string    `json:"ticket"`
+		Expires time.Time `json:"expires"`
+	}](ctx, c, http.MethodPost, "/v1/tickets", string(body))
+	if err != nil {
+		return err
+	}
+	env.Say("the ticket expires at %s", issued.Expires.Format(time.RFC3339))
+	fmt.Fprintln(env.Out, issued.Ticket)
+	return nil
+}
