@@ -14,6 +14,8 @@ type bucketReader struct {
 	// turn is nil in a query and in a hook.
 	turn  *turn
 	ended bool
+	// timeRead is set once a query has read the time.
+	timeRead bool
 	// err is the error that ended a query's reads.
 	err error
 }

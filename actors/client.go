@@ -41,6 +41,9 @@ type Invocation struct {
 	Receipt *Receipt
 	// Trace is the caller's span, or nil if the call is not traced.
 	Trace *messages.TraceContext
+	// Live is set for a step of [Query.Live]. Invoke then waits until the query's reply or rejection
+	// differs from the cursor's, however long that takes, and moves the cursor to the new one.
+	Live *LiveCursor
 }
 
 // ReadInfo describes the state from which a query was answered.

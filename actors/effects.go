@@ -85,6 +85,8 @@ type Effects struct {
 	Works []*messages.Work
 	// DependsOnCaller is set if the handler has read its caller, also if it then returned an error.
 	DependsOnCaller bool
+	// DependsOnTime is set if the handler of a query has read the time.
+	DependsOnTime bool
 	// Canceled identifies the tasks of earlier turns that end before Works start, each once. There
 	// may be no such task. Every task in Works with a label is listed, because it replaces its predecessor.
 	Canceled []CanceledTask

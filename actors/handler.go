@@ -59,7 +59,9 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 			if read.err != nil {
 				err = read.err
 			}
-			return a.finishQuery(m, rep, err)
+			effects, err = a.finishQuery(m, rep, err)
+			effects.DependsOnTime = read.timeRead
+			return effects, err
 		}
 		b.add(m, state)
 	})

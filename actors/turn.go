@@ -37,8 +37,13 @@ func (v View[S]) bucketReader() *bucketReader { return v.read }
 func (v View[S]) Actor() ActorID { return v.actor }
 
 // Now is the time of the query, in UTC. It is the partition's time, as far as the answering node
-// knows it.
-func (v View[S]) Now() time.Time { return wallTime(v.now) }
+// knows it. A live query that calls Now also runs without a change, about every 20 seconds.
+func (v View[S]) Now() time.Time {
+	if v.read != nil && !v.read.ended {
+		v.read.timeRead = true
+	}
+	return wallTime(v.now)
+}
 
 // turn is the part of a Tx that does not depend on the state's type.
 type turn struct {

@@ -10,14 +10,28 @@ import (
 type backlog struct {
 	queue []*call.Request
 	head  int
-	bytes int
+	// polls are those of live queries, and calls all other requests.
+	calls, polls load
+}
+
+// load measures requests.
+type load struct{ count, bytes int }
+
+// count adds a request to its load, or with a sign of -1 subtracts it.
+func (b *backlog) count(r *call.Request, sign int) {
+	l := &b.calls
+	if polls(r) > 0 {
+		l = &b.polls
+	}
+	l.count += sign
+	l.bytes += sign * weight(r)
 }
 
 func (b *backlog) len() int { return len(b.queue) - b.head }
 
 // add inserts a request by its number.
 func (b *backlog) add(r *call.Request) {
-	b.bytes += weight(r)
+	b.count(r, 1)
 	n := len(b.queue)
 	if n == b.head || b.queue[n-1].Trail.Number < r.Trail.Number {
 		b.queue = append(b.queue, r)
@@ -48,23 +62,22 @@ func (b *backlog) take() *call.Request {
 	if b.head == len(b.queue) {
 		b.queue, b.head = b.queue[:0], 0
 	}
-	b.bytes -= weight(r)
+	b.count(r, -1)
 	return r
 }
 
 // expire removes the requests for which end returns true, in order.
 func (b *backlog) expire(end func(*call.Request) bool) {
 	kept := b.queue[:0]
-	bytes := 0
 	for _, r := range b.queue[b.head:] {
 		if end(r) {
+			b.count(r, -1)
 			continue
 		}
 		kept = append(kept, r)
-		bytes += weight(r)
 	}
 	clear(b.queue[len(kept):])
-	b.queue, b.head, b.bytes = kept, 0, bytes
+	b.queue, b.head = kept, 0
 }
 
 // weight is the size of a request for Limits.MaxHeldBytes.

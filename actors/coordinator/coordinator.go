@@ -158,11 +158,13 @@ func (c *coordinator) sendToMaster(r *call.Request) {
 
 // overloaded returns the reply to a request over a limit, or nil.
 func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
-	l := c.cfg.Limits
+	l, held := c.cfg.Limits, c.backlog.calls
 	switch {
+	case polls(r) > 0:
+		return c.refusePoll(r)
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
-	case c.backlog.len() >= l.MaxHeld || c.backlog.len() > 0 && c.backlog.bytes+weight(r) > l.MaxHeldBytes:
+	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes:
 		return c.overloadedReply("too many requests are waiting for a master")
 	case c.route.open() && c.full(c.route.nextHop()):
 		return c.overloadedReply("too many requests are in flight")
@@ -179,7 +181,7 @@ func (c *coordinator) full(node string) bool {
 	if node == c.cfg.Self {
 		return c.inFlight.localFull(c.cfg.Limits.MaxInFlight)
 	}
-	return len(c.inFlight.remote) >= c.cfg.Limits.MaxInFlight
+	return len(c.inFlight.remote)-c.inFlight.remotePolls >= c.cfg.Limits.MaxInFlight
 }
 
 // enqueue adds a request to the backlog.
@@ -197,6 +199,9 @@ func (c *coordinator) enqueue(r *call.Request) {
 func (c *coordinator) send(r *call.Request, node string) {
 	r.Trail.Attempt++
 	r.Trail.Node = node
+	if r.Trail.Attempt > 1 || c.probe == r.Trail.Number {
+		dropWait(r)
+	}
 	c.observe(Event{Kind: Routed, Request: r.Call.GetId(), Node: node, Attempt: int(r.Trail.Attempt)})
 	if node != c.cfg.Self {
 		if r.Call.GetTrace() != nil { // the attributes need memory, also when nothing is traced

@@ -112,8 +112,8 @@ func TestBacklogKeepsTheOrder(t *testing.T) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	}
-	if b.bytes != 0 {
-		t.Errorf("empty backlog has %d bytes", b.bytes)
+	if b.calls.bytes != 0 {
+		t.Errorf("empty backlog has %d bytes", b.calls.bytes)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/internal/follow"
 )
 
 // onTick advances the time: it expires deadlines and ends back-offs.
@@ -92,8 +93,12 @@ func (c *coordinator) expireInFlight() {
 // and replies it carried. The time doubles with each unanswered attempt, up to eight times, since
 // more requests do not help an overloaded node.
 func replyTimeout(r *call.Request) int64 {
-	wait := int64(r.Call.GetQuestion().GetWatch().GetWaitMs()) * 1e6
-	return wait + replyTimeoutMin<<min(r.Trail.Unanswered, 8)
+	return int64(waitOf(r)) + replyTimeoutMin<<min(r.Trail.Unanswered, 8)
+}
+
+// waitOf is how long a watch or the poll of a live query may wait for a change.
+func waitOf(r *call.Request) time.Duration {
+	return time.Duration(r.Call.GetQuestion().GetWatch().GetWaitMs())*time.Millisecond + follow.Wait(r.Call)
 }
 
 // resendOverdue sends overdue requests again. They keep their numbers, so a duplicate has no
@@ -120,14 +125,11 @@ func (c *coordinator) setDeadline(r *call.Request) {
 	r.Deadline = min(r.Deadline, c.now+int64(c.cfg.Limits.TimeoutMax))
 }
 
-// timeout is how long the caller waits. For a watch that sets no timeout, its wait for events is
-// added to the default.
+// timeout is how long the caller waits. Without a timeout, the wait of a watch or a poll is added to
+// the default.
 func (c *coordinator) timeout(r *call.Request) time.Duration {
-	d := c.cfg.Limits.Timeout
 	if ms := r.Call.GetTimeoutMs(); ms != 0 {
-		d = time.Duration(ms) * time.Millisecond
-	} else if ms := r.Call.GetQuestion().GetWatch().GetWaitMs(); ms != 0 {
-		d += time.Duration(ms) * time.Millisecond
+		return time.Duration(ms) * time.Millisecond
 	}
-	return d
+	return c.cfg.Limits.Timeout + waitOf(r)
 }

@@ -22,6 +22,8 @@ type inFlight struct {
 	localHead int
 	// remote maps numbers to forwarded requests. Iterate with byNumber only.
 	remote map[uint64]*call.Request
+	// localPolls and remotePolls count the polls of live queries among them.
+	localPolls, remotePolls int
 	// due is a lower bound for the next deadline or resend.
 	due int64
 }
@@ -36,17 +38,29 @@ func (f *inFlight) addLocal(r *call.Request) {
 	if !r.Trail.Listed {
 		r.Trail.Listed = true
 		f.local = append(f.local, r)
+		f.localPolls += polls(r)
 	}
 }
 
 func (f *inFlight) addRemote(r *call.Request) {
 	f.due = min(f.due, r.Deadline, r.Trail.ResendAt)
 	f.remote[r.Trail.Number] = r
+	f.remotePolls += polls(r)
+}
+
+func (f *inFlight) removeRemote(r *call.Request) {
+	if f.remotePolls > 0 && f.remote[r.Trail.Number] != nil {
+		f.remotePolls -= polls(r)
+	}
+	delete(f.remote, r.Trail.Number)
 }
 
 // trim drops answered requests at the front of the local list.
 func (f *inFlight) trim() {
 	for f.localHead < len(f.local) && f.local[f.localHead].Answered() {
+		if f.localPolls > 0 {
+			f.localPolls -= polls(f.local[f.localHead])
+		}
 		f.local[f.localHead] = nil
 		f.localHead++
 	}
@@ -65,6 +79,7 @@ func (f *inFlight) sweepLocal(drop func(*call.Request) bool) {
 			continue
 		}
 		r.Trail.Listed = false
+		f.localPolls -= polls(r)
 	}
 	clear(f.local[len(kept):])
 	f.local, f.localHead = kept, 0
@@ -74,7 +89,7 @@ func (f *inFlight) sweepLocal(drop func(*call.Request) bool) {
 // sweep.
 func (f *inFlight) localFull(limit int) bool {
 	f.trim()
-	return len(f.local)-f.localHead >= limit
+	return len(f.local)-f.localHead-f.localPolls >= limit
 }
 
 // byNumber returns the forwarded requests that pick selects, in order.
@@ -134,6 +149,7 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 		Trace:          traceOf(r),
 		Caller:         c.GetCaller(),
 		Claims:         c.GetClaims(),
+		Follow:         c.GetFollow(),
 	}
 }
 

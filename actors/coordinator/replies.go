@@ -93,7 +93,7 @@ func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
 
 // untrack removes a request from those in flight at other nodes.
 func (c *coordinator) untrack(r *call.Request) {
-	delete(c.inFlight.remote, r.Trail.Number)
+	c.inFlight.removeRemote(r)
 	if c.probe == r.Trail.Number {
 		c.probe = 0
 	}

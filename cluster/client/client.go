@@ -171,6 +171,9 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	call := &messages.Call{
 		Kind: inv.Actor.Kind, Key: inv.Actor.Key, Method: inv.Method, Payload: inv.Payload, Query: inv.Query, Trace: inv.Trace,
 	}
+	if inv.Query && inv.Live != nil {
+		return c.awaitChange(ctx, call, inv.Live)
+	}
 	if inv.Query && inv.MaxLag > 0 {
 		call.MaxLagMs = uint32(min(max(inv.MaxLag.Milliseconds(), 1), math.MaxUint32))
 	}
@@ -208,6 +211,8 @@ func (c *Client) run(ctx context.Context, call *messages.Call) (*messages.Reply,
 	timeout := c.opts.timeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = time.Until(deadline)
+	} else if waitsForChange(call) {
+		timeout = noDeadline
 	}
 	if ms := call.GetTimeoutMs(); ms > 0 {
 		timeout = min(timeout, time.Duration(ms)*time.Millisecond)
@@ -228,6 +233,9 @@ func (c *Client) run(ctx context.Context, call *messages.Call) (*messages.Reply,
 	cause := ctx.Err()
 	if deadline, ok := ctx.Deadline(); ok && cause == nil && !time.Now().Before(deadline) {
 		cause = context.DeadlineExceeded // the client's clock was ahead of the context's timer
+	}
+	if cause != nil && waitsForChange(call) && reply.GetCode() == messages.Code_CODE_UNAVAILABLE {
+		return reply, waitEnded(cause, op.refusal.Load())
 	}
 	return reply, op.errorOf(reply, cause)
 }

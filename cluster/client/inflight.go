@@ -6,6 +6,8 @@ type inflight struct {
 	slots []slot
 	free  []uint32
 	count int
+	// polls counts the polls of live queries among them.
+	polls int
 }
 
 type slot struct {
@@ -14,6 +16,15 @@ type slot struct {
 	due int64
 	// uses is part of the call ID, so a late reply does not match the slot's next call.
 	uses uint32
+}
+
+// full reports whether a link has no room for a call. Polls have their own limit: they wait for
+// seconds, and would keep out all other calls.
+func (f *inflight) full(op *operation) bool {
+	if op.poll {
+		return f.polls >= linkPollsMax
+	}
+	return f.count-f.polls >= linkCallsMax
 }
 
 // put adds a call and returns its call ID, which is never 0.
@@ -30,6 +41,9 @@ func (f *inflight) put(op *operation, due int64) uint64 {
 	s.op, s.due = op, due
 	s.uses++
 	f.count++
+	if op.poll {
+		f.polls++
+	}
 	return uint64(s.uses)<<32 | uint64(at)
 }
 
@@ -47,6 +61,9 @@ func (f *inflight) take(id uint64) *operation {
 }
 
 func (f *inflight) release(at uint32) {
+	if f.slots[at].op.poll {
+		f.polls--
+	}
 	f.slots[at].op = nil
 	f.free = append(f.free, at)
 	f.count--

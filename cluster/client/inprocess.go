@@ -53,7 +53,7 @@ func (l *localNode) send(op *operation, due int64) bool {
 		Request: op.call.GetRequest(), TimeoutMs: op.call.GetTimeoutMs(), Query: op.call.GetQuery(),
 		IdempotencyKey: op.call.GetIdempotencyKey(), Question: op.call.GetQuestion(), Partition: op.call.GetPartition(),
 		MaxLagMs: op.call.GetMaxLagMs(), MinIndex: op.call.GetMinIndex(), Delete: op.call.GetDelete(), Trace: op.call.GetTrace(),
-		KeyAlias: op.call.GetKeyAlias(),
+		KeyAlias: op.call.GetKeyAlias(), Follow: op.call.GetFollow(),
 	}
 	l.node.Submit(call, func(r *messages.Reply) {
 		l.mu.Lock()

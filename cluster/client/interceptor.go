@@ -17,6 +17,10 @@ type Invoker func(ctx context.Context, inv actors.Invocation) ([]byte, error)
 // because the client does so until the deadline. If it does call next again for a
 // command, it must set the invocation's IdempotencyKey first: without one, each call of
 // next is a command of its own.
+//
+// A live query makes one call for each of its replies, with the invocation's Live set. Such a call
+// lasts until the reply changes, so leave it out of latency figures. A deadline that an interceptor
+// sets ends only that call; the live query continues with the next one.
 type Interceptor func(next Invoker) Invoker
 
 // WithInterceptor wraps every call that a contract makes through the client. The first

@@ -23,6 +23,8 @@ const (
 	// linkCallsMax limits the calls in flight on one link, to half of the node's own
 	// limit. Further calls wait.
 	linkCallsMax = 8192
+	// linkPollsMax is the same limit for the polls of live queries.
+	linkPollsMax = 65536
 	// linkBacklogMax limits the bytes that wait to be written, if the node stops reading. Further
 	// calls wait.
 	linkBacklogMax = 32 << 20
@@ -81,7 +83,7 @@ func newLink(p *peer, conn net.Conn, in *bufio.Reader) *link {
 func (l *link) send(op *operation, due int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed || l.inflight.count >= linkCallsMax || len(l.unsent) > linkBacklogMax {
+	if l.closed || l.inflight.full(op) || len(l.unsent) > linkBacklogMax {
 		return false
 	}
 	first := len(l.unsent) == 0

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/follow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,6 +32,8 @@ type operation struct {
 	partition uint64
 	// placed means that partition is set.
 	placed bool
+	// poll means that the call is the poll of a live query.
+	poll bool
 	// session gave the call its request ID; nil for queries and for calls that came with
 	// an ID.
 	session *session
@@ -59,6 +62,7 @@ type operation struct {
 
 func (c *Client) newOperation(call *messages.Call, timeout time.Duration, done func(*messages.Reply)) *operation {
 	op := &operation{call: call, done: done, created: time.Now(), deadline: c.now() + int64(timeout)}
+	op.poll = call.GetFollow() != nil
 	if call.GetRequest() != nil {
 		op.request.Store(call.GetRequest())
 		op.unsure.Store(true) // the caller may have sent it before
@@ -100,7 +104,7 @@ func (c *Client) dispatch(op *operation) {
 	}
 	timeout := time.Duration(op.deadline - now)
 	if op.call.GetQuestion().GetWatch() == nil { // a watch is a long poll
-		timeout = min(timeout, attemptTimeout)
+		timeout = min(timeout, follow.Wait(op.call)+attemptTimeout)
 	}
 	op.call.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
 	op.call.Elsewhere = !c.opts.failFast && c.hasAlternative(p)

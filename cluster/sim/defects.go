@@ -26,6 +26,8 @@ const (
 	NeedsTimers  Need = "timers"
 	NeedsBuckets Need = "buckets"
 	NeedsEvents  Need = "events"
+	// NeedsLiveQueries: clients that follow queries; see actors.Query.Live.
+	NeedsLiveQueries Need = "live queries"
 	// NeedsSubscriptions: a subscription; see World.Subscribe.
 	NeedsSubscriptions Need = "subscriptions"
 	// NeedsIndexes: a behavior with an index. NeedsIndexChanges: nodes that restart with other
@@ -82,6 +84,10 @@ var defects = []Defect{
 	{"index-unmaintained", "a master maintains indexes that its program does not declare", NeedsIndexChanges},
 	{"keep-speculation", "effects that depend on a refused proposal are discarded", NeedsCommands},
 	{"learner-ahead", "a new replica takes part after it knows its configuration", NeedsSteps},
+	{"live-buckets-ignored", "a write to a bucket reaches the followers of its actor", NeedsLiveQueries},
+	{"live-from-the-past", "a live query never goes back in time", NeedsLiveQueries},
+	{"live-inexact-index", "the reply of a live query holds at its index", NeedsLiveQueries},
+	{"live-wakeup-lost", "a change during the evaluation of a live query reaches its followers", NeedsLiveQueries},
 	{"missed-runs-dropped", "a schedule makes up for missed runs", NeedsSchedules},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},

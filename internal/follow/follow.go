@@ -57,12 +57,18 @@ func Wait(c *messages.Call) time.Duration {
 
 // Cursor is what a caller remembers between its polls. The zero value has seen nothing.
 type Cursor struct {
-	// Digest and Index are those of the newest value.
+	// Digest and Index are those of the newest value. Index is 0 with Ignored, because the index of a
+	// plain query is only an upper bound.
 	Digest []byte
 	Index  uint64
 	// Ignored is set if the last poll was answered like a plain query. The next one must wait for
 	// Pause.
 	Ignored bool
+}
+
+// Resume returns the cursor that had this digest and index.
+func Resume(digest []byte, index uint64) Cursor {
+	return Cursor{Digest: digest, Index: index, Ignored: len(digest) > 0 && index == 0}
 }
 
 // Prepare makes a query the next poll.
@@ -75,11 +81,11 @@ func (c *Cursor) Prepare(call *messages.Call, wait time.Duration) {
 
 // Advance takes a reply for which IsValue holds, and reports whether it has a new value.
 func (c *Cursor) Advance(r *messages.Reply) (changed bool) {
-	digest := r.GetDigest()
+	digest, index := r.GetDigest(), r.GetIndex()
 	if c.Ignored = len(digest) == 0; c.Ignored {
-		digest = Digest(r)
+		digest, index = Digest(r), 0
 	}
 	changed = !r.GetUnchanged() && !bytes.Equal(Content(digest), Content(c.Digest))
-	c.Digest, c.Index = digest, r.GetIndex()
+	c.Digest, c.Index = digest, index
 	return changed
 }

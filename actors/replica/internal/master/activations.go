@@ -45,8 +45,10 @@ type activation struct {
 	stored  *stateRead
 	version uint64
 	// state and timers are as the newest recorded turn left them.
-	state   []byte
-	timers  []*messages.TimerChange
+	state  []byte
+	timers []*messages.TimerChange
+	// changed is the newest batch that may have a turn of the actor, or nil.
+	changed *batch
 	queue   []*turn
 	running *turnRun
 	backoff turns.Backoff

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -14,15 +15,28 @@ import (
 // Request handles a call or a question.
 func (m *Master) Request(req *call.Request) {
 	switch {
-	case m.reader.Reject(req):
-	case !m.mode.Allows(mode.Serve):
-		m.noteBlocked()
-		m.reader.WithoutMaster(req)
+	case !m.serves(req):
 	case req.Call.GetQuestion() != nil:
 		m.admitQuestion(req)
+	case live.IsPoll(req.Call):
+		m.polls.Add(req)
 	default:
 		m.admitCall(req)
 	}
+}
+
+// serves reports whether the master takes a request now. If not, the request is answered or left to
+// the reader.
+func (m *Master) serves(req *call.Request) bool {
+	if m.reader.Reject(req) {
+		return false
+	}
+	if !m.mode.Allows(mode.Serve) {
+		m.noteBlocked()
+		m.reader.WithoutMaster(req)
+		return false
+	}
+	return true
 }
 
 // noteBlocked records why the master rejects a request.
@@ -97,7 +111,9 @@ func (m *Master) admitCall(req *call.Request) {
 		m.runner.queryCommitted(req, method)
 		return
 	}
-	if isQuery {
+	if isQuery && live.IsPoll(c) {
+		t.read = m.reads.arriveEvaluation(c)
+	} else if isQuery {
 		t.read = m.reads.arrive()
 	}
 	m.runner.enqueue(t, id, b)

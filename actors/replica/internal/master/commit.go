@@ -129,6 +129,7 @@ func (m *Master) Committed(index, term uint64) {
 	for p := m.pipeline; len(p.inFlight) > 0 && p.inFlight[0].index <= index; {
 		b := p.inFlight[0]
 		p.inFlight = p.inFlight[1:]
+		m.polls.Committed(b.entry, b.index)
 		m.sendReplies(b)
 		if b.otherEffects {
 			m.startEffects(b)

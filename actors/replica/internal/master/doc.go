@@ -34,5 +34,6 @@
 //  5. [Master.Committed] sends the replies, and starts the entry's sends, timers and tasks.
 //  6. [Master.RowsWritten] forgets the states that the store has now.
 //
-// A query ends with step 3. The type reads holds its reply until it is safe to send.
+// A query ends with step 3. The type reads holds its reply until it is safe to send. Package live
+// keeps the polls of live queries, and has the master run them again after a commit.
 package master

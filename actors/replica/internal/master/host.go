@@ -3,6 +3,7 @@ package master
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
@@ -23,6 +24,7 @@ type Host struct {
 	// activeBytes is about the memory that the active actors take.
 	activeBytes int
 	spareRuns   spareRuns
+	live        live.Usage
 }
 
 // NewHost returns the host of a node's masters.

@@ -4,6 +4,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -54,6 +55,7 @@ type Master struct {
 	kinds    kinds
 	backups  backups
 	failures turns.Failures
+	polls    *live.Polls
 	// The others are replaced by each reset.
 	speculation
 
@@ -74,6 +76,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reade
 	m.backups = backups{
 		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
 	}
+	m.polls = live.New(env, state, m, &host.live)
 	m.speculate()
 	if env.Planted("early-exec") {
 		m.load()
@@ -100,6 +103,7 @@ type Result interface{ Deliver() }
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
 	m.advanceTasks()
+	m.polls.Work()
 	m.runner.readStates()
 	m.Propose()
 }
@@ -109,6 +113,7 @@ func (m *Master) Tick() {
 	m.runner.checkSlowActors()
 	m.reads.ticked()
 	m.tasks.Tick()
+	m.tickPolls()
 	m.resume()
 	m.kinds.transferForKind()
 	m.openIfRestored()

@@ -53,6 +53,8 @@ type read struct {
 	// was committed when raft was asked.
 	ask   func()
 	index uint64
+	// exact is set for the value of a live query: what was applied when it ran.
+	exact uint64
 }
 
 // arrive registers a read for the next check.
@@ -157,6 +159,11 @@ func (rs *reads) tryAnswer(rd *read) {
 	rd.answered = true
 	// A slave with a faster disk may have applied more, and shown that index to the caller.
 	rd.gated.reply.Index = max(rs.state.Applied, rd.index)
+	if rd.exact > 0 {
+		if rd.gated.reply.Index = rd.exact; rd.saw != nil {
+			rd.gated.reply.Index = max(rd.exact, rd.saw.index)
+		}
+	}
 	if rd.failed != nil {
 		rs.ledger.abandon(rd.failed, rd.gated.reply)
 		return

@@ -69,7 +69,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		a.timers = rc.sets.Change(a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
-	reply.Version = a.version
+	reply.Version, a.changed = a.version, rc.pipeline.open
 	if a.ID.Kind == actors.SubscriptionKind {
 		subscriptionChanged(rc.env, e)
 	}

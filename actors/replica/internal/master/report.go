@@ -103,7 +103,7 @@ const idleWindow = int64(time.Second)
 // Idle reports whether the master has nothing to do soon.
 func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
-	case m.kinds.newer.counting(), !m.failing.Idle():
+	case m.kinds.newer.counting(), !m.failing.Idle(), !m.polls.Idle():
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue)+m.tasks.Len() > 0:
 		return false

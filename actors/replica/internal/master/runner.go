@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/attempt"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -123,7 +124,7 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		a.queue = nil
 		return
 	}
-	a.state, a.version = row.GetState(), row.GetVersion()
+	a.state, a.version, a.changed = row.GetState(), row.GetVersion(), rn.pipeline.newest[a.pt.Offset]
 	run.Start = &turns.Start{
 		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
 		Buckets:    &a.buckets,
@@ -282,8 +283,12 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		reply = actors.ToReply(done.Err)
 	}
 	if t.read != nil {
-		reply.DependsOnCaller = done.Effects.DependsOnCaller
-		rn.reads.holdReply(t.read, gatedReply{t.req, reply})
+		reply.DependsOnCaller, reply.DependsOnTime = done.Effects.DependsOnCaller, done.Effects.DependsOnTime
+		if live.IsPoll(t.req.Call) {
+			rn.reads.holdValue(t.read, gatedReply{t.req, reply}, a.changed)
+		} else {
+			rn.reads.holdReply(t.read, gatedReply{t.req, reply})
+		}
 		return
 	}
 	switch {

@@ -65,6 +65,7 @@ func (m *Master) speculate() {
 // the log shows the outcome of the others.
 func (m *Master) reset() {
 	m.ignoreResults()
+	m.polls.Redirect(m.ledger.masterElsewhere())
 	m.backups.drop()
 	m.active.dropAll()
 	for _, b := range m.pipeline.all() {

@@ -164,6 +164,7 @@ func (rs *staleReaders) finished(run *Batch) {
 		failed = failed || t.Panic != nil
 		reply := rs.reply(a, t)
 		reply.DependsOnCaller = t.Effects.DependsOnCaller || t.Panic != nil
+		reply.DependsOnTime = t.Effects.DependsOnTime
 		rs.stale.answer(rd, reply, run.index, run.fresh)
 	}
 	if failed || a.buckets.Closed() {

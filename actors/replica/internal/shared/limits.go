@@ -82,6 +82,11 @@ type Limits struct {
 	EventsKept int
 	// Watches limits the open watches of a partition. Default 1024.
 	Watches int
+	// LivePolls limits the polls of live queries that wait at the masters of a node. A node
+	// sends one poll for all its followers of a query. Default 100,000.
+	LivePolls int
+	// LiveBytes limits the memory of these polls and their requests. Default 128 MiB.
+	LiveBytes int
 	// ScanRows and ScanBytes limit what one question reads, because it runs on the loop: a
 	// few milliseconds at most. Defaults 10,000 and 8 MiB.
 	ScanRows, ScanBytes int
@@ -200,6 +205,8 @@ func WithDefaults(l Limits) Limits {
 	set(&l.EventTTL, int64(24*3600e9))
 	set(&l.EventsKept, 100_000)
 	set(&l.Watches, 1024)
+	set(&l.LivePolls, 100_000)
+	set(&l.LiveBytes, 128<<20)
 	set(&l.ScanRows, 10_000)
 	set(&l.ScanBytes, 8<<20)
 	set(&l.UnusedIndexTicks, 12_000)

@@ -1,0 +1,115 @@
+package live
+
+import (
+	"bytes"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// queryKey has everything that a handler sees of a call.
+type queryKey struct {
+	actor                           actors.ActorID
+	method, payload, caller, claims string
+	// hasClaims tells empty claims from those that an older node has dropped.
+	hasClaims bool
+}
+
+func keyOf(c *messages.Call) queryKey {
+	claims, err := proto.MarshalOptions{Deterministic: true}.Marshal(c.GetClaims())
+	shared.Invariant(err == nil, "marshal the claims of a caller: %v", err)
+	return queryKey{
+		actor: actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}, method: c.GetMethod(), payload: string(c.GetPayload()),
+		caller: c.GetCaller(), claims: string(claims), hasClaims: c.GetClaims() != nil,
+	}
+}
+
+// query is what the polls with one key share.
+type query struct {
+	key   queryKey
+	actor *actor
+	polls []poll
+
+	// digest identifies the newest value, which holds at index. It is nil until there is one.
+	digest           []byte
+	index            uint64
+	byTime, byCaller bool
+	// value is that value, for a short time after the tick at which it was evaluated.
+	value     *messages.Reply
+	evaluated uint64
+
+	// rounds counts the rounds that have started.
+	rounds uint64
+	// used is the tick of the newest answer.
+	used uint64
+	// due is set while it is in actor.due. failed is set if its polls wait for a failure to pass.
+	due, running, failed, forgotten bool
+}
+
+// poll is one call that waits.
+type poll struct {
+	req *call.Request
+	// until is the end of its wait by the steady clock, and ended is set from then on.
+	until int64
+	ended bool
+	// after is the lowest index of a value that it accepts without a majority.
+	after uint64
+	// needsRound is the first round that may answer it, if a majority confirms that round. It is 0 if
+	// the poll needs no majority.
+	needsRound uint64
+}
+
+// These estimate the memory of a query and of a poll in bytes, besides their keys and payloads.
+const queryOverhead, pollOverhead = 512, 512
+
+func (k *queryKey) weight() int {
+	return queryOverhead + len(k.actor.Key) + len(k.payload) + len(k.caller) + len(k.claims)
+}
+
+func (p *poll) weight() int {
+	c := p.req.Call
+	return pollOverhead + len(c.GetKey()) + len(c.GetPayload()) + len(p.digest())
+}
+
+func weightOf(value *messages.Reply) int {
+	return len(value.GetPayload()) + len(value.GetRejection().GetMessage())
+}
+
+// digest identifies the value that the poll's caller has.
+func (p *poll) digest() []byte { return p.req.Call.GetFollow().GetDigest() }
+
+// has reports whether the poll's caller has the newest value of a query.
+func (p *poll) has(q *query) bool { return q.digest != nil && bytes.Equal(p.digest(), q.digest) }
+
+// current reports whether the newest value holds on the applied state.
+func (q *query) current() bool { return q.digest != nil && q.index >= q.actor.changed }
+
+// keep drops the polls for which stay is false.
+func (q *query) keep(stay func(*poll) bool) {
+	kept := 0
+	for i := range q.polls {
+		if stay(&q.polls[i]) {
+			q.polls[kept] = q.polls[i]
+			kept++
+		}
+	}
+	clear(q.polls[kept:])
+	q.polls = q.polls[:kept]
+}
+
+// reply returns the newest value for one poll; without the value, it says "unchanged". Replies share
+// their payload.
+func (q *query) reply(value *messages.Reply) *messages.Reply {
+	r := &messages.Reply{
+		Code: messages.Code_CODE_OK, Unchanged: value == nil, Digest: q.digest, Index: q.index,
+		DependsOnTime: q.byTime, DependsOnCaller: q.byCaller,
+	}
+	if value != nil {
+		r.Code, r.Payload, r.Rejection = value.GetCode(), value.GetPayload(), value.GetRejection()
+	}
+	return r
+}

@@ -1,0 +1,53 @@
+package master
+
+import (
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Evaluate implements live.Master.
+func (m *Master) Evaluate(req *call.Request) {
+	if m.serves(req) {
+		m.admitCall(req)
+	}
+}
+
+// Check implements live.Master.
+func (m *Master) Check(req *call.Request) {
+	if m.serves(req) {
+		m.ledger.started(req)
+		m.reads.arriveQuestion(req, func() { m.ledger.answer(req, &messages.Reply{Code: messages.Code_CODE_OK}) })
+	}
+}
+
+// tickPolls ends the waits of live queries. A master without a majority learns of no more changes,
+// so it sends their followers elsewhere.
+func (m *Master) tickPolls() {
+	if !m.polls.Idle() && m.mode.Is(mode.Isolated) {
+		m.polls.Redirect(m.ledger.masterElsewhere())
+	}
+	m.polls.Tick()
+}
+
+// arriveEvaluation registers the evaluation of a live query. With a min_index, its followers accept
+// any committed value that is new enough, so it needs no majority.
+func (rs *reads) arriveEvaluation(c *messages.Call) *read {
+	if c.GetMinIndex() == 0 {
+		return rs.arrive()
+	}
+	rd := &read{confirmed: true}
+	rs.confirmed = append(rs.confirmed, rd)
+	return rd
+}
+
+// holdValue is holdReply for the value of a live query. Its index is exact, so that followers can
+// order values. changed is the newest batch that may have a turn of the actor, or nil.
+func (rs *reads) holdValue(rd *read, g gatedReply, changed *batch) {
+	if changed == rs.pipeline.open && !rs.env.Planted("live-inexact-index") {
+		// Later turns of the actor must not join that entry, or no index would have this value.
+		rs.pipeline.closeOpen()
+	}
+	rd.executed, rd.gated, rd.saw, rd.exact = true, g, changed, rs.state.Applied
+	rs.tryAnswer(rd)
+}

@@ -1,0 +1,134 @@
+package replica
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// pollOf returns the next poll of the counter x.
+func pollOf(at *follow.Cursor, wait time.Duration) *messages.Call {
+	c := &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true}
+	at.Prepare(c, wait)
+	return c
+}
+
+// park reads the counter x, and leaves a poll that waits for its next value.
+func (g *testGroup) park(wait time.Duration) (*follow.Cursor, func() *messages.Reply) {
+	g.t.Helper()
+	at := &follow.Cursor{}
+	at.Advance(g.do(pollOf(at, 0)))
+	reply := g.try(pollOf(at, wait))
+	if g.ticks(2); reply() != nil {
+		g.t.Fatalf("the poll did not wait: %v", reply())
+	}
+	return at, reply
+}
+
+func (g *testGroup) answerOf(reply func() *messages.Reply) *messages.Reply {
+	g.t.Helper()
+	g.until("the poll is answered", func() bool { return reply() != nil })
+	return reply()
+}
+
+func TestPollIsAnsweredByACommit(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{})
+	g.add("x")
+	at, reply := g.park(follow.WaitMax)
+	if g.add("y"); reply() != nil || g.master().master().Pending() > 0 {
+		t.Fatalf("got %v and %d pending requests after a change of another actor", reply(), g.master().master().Pending())
+	}
+	g.add("x")
+	count := &counterpb.Count{}
+	if err := proto.Unmarshal(reply().GetPayload(), count); err != nil || count.GetValue() != 2 || !at.Advance(reply()) {
+		t.Fatalf("got %v without a tick, want the value 2", reply())
+	}
+	if at.Index != g.master().state.Applied {
+		t.Errorf("the value has the index %d, want %d", at.Index, g.master().state.Applied)
+	}
+}
+
+// Neither a parked poll nor the end of its wait activates the actor, and the master forgets the query.
+func TestPollsLetTheirActorLeaveMemory(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{IdleAfter: time.Second})
+	g.add("x")
+	at, reply := g.park(4 * time.Second)
+	active := func() uint64 { return g.master().report(false).GetLiveActors() }
+	g.until("the actor is passivated", func() bool { return active() == 0 })
+	if reply() != nil {
+		t.Fatalf("the poll ended early: %v", reply())
+	}
+	for range 2 {
+		if got := g.answerOf(reply); !got.GetUnchanged() || at.Advance(got) || active() > 0 {
+			t.Fatalf("got %v with %d active actors, want unchanged and none", got, active())
+		}
+		reply = g.try(pollOf(at, time.Second))
+	}
+	g.add("x")
+	if got := g.answerOf(reply); !at.Advance(got) {
+		t.Errorf("got %v, want the new value", got)
+	}
+	g.until("the master is idle", g.master().master().Idle)
+}
+
+func TestPollsLeaveAFormerMaster(t *testing.T) {
+	isolate := func(g *testGroup, told bool) {
+		master := g.masterNode()
+		for _, other := range g.order {
+			g.cut(master, other, told)
+			g.cut(other, master, told)
+		}
+	}
+	for name, depose := range map[string]func(*testGroup){
+		"broken links": func(g *testGroup) { isolate(g, true) },
+		"silent links": func(g *testGroup) { isolate(g, false) },
+		"transfer": func(g *testGroup) {
+			g.master().env.Post(&messages.TransferMastership{})
+		},
+		"split": func(g *testGroup) {
+			g.change(func(*messages.Assignment) { g.table.Assignments[2].Shared = false })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGroupOf(t, 2, 3, 3, Limits{})
+			g.add("x")
+			_, reply := g.park(follow.WaitMax)
+			depose(g)
+			if g.ticks(60); reply().GetCode() != messages.Code_CODE_NOT_MASTER {
+				t.Errorf("got %v, want a redirect", reply())
+			}
+		})
+	}
+	// Until it notices, it neither confirms its value nor hands it to a caller that is ahead.
+	g := newGroup(t, 3, 3, Limits{})
+	g.add("x")
+	at, _ := g.park(follow.WaitMax)
+	isolate(g, false)
+	ahead := &follow.Cursor{Digest: []byte("newer"), Index: at.Index + 5}
+	for _, reply := range []func() *messages.Reply{g.try(pollOf(at, time.Millisecond)), g.try(pollOf(ahead, follow.WaitMax))} {
+		if got := g.answerOf(reply); got.GetCode() != messages.Code_CODE_NOT_MASTER {
+			t.Errorf("got %v, want a redirect", got)
+		}
+	}
+}
+
+func TestPollsOverTheLimitAreRefused(t *testing.T) {
+	for _, limits := range []Limits{{LivePolls: 1}, {LiveBytes: 1000}} {
+		g := newGroup(t, 3, 3, limits)
+		g.add("x")
+		at, first := g.park(follow.WaitMax)
+		if got := g.answerOf(g.try(pollOf(at, follow.WaitMax))); got.GetCode() != messages.Code_CODE_OVERLOADED {
+			t.Errorf("got %v, want a refusal", got)
+		}
+		g.add("x")
+		at.Advance(g.answerOf(first))
+		if got := g.answerOf(g.try(pollOf(at, 0))); !got.GetUnchanged() {
+			t.Errorf("got %v after the first poll has left, want unchanged", got)
+		}
+	}
+}
