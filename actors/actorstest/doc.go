@@ -11,6 +11,13 @@
 // A World is an [actors.Directory]: tests call commands and queries as on a cluster, and can
 // also use functions such as [actors.Inspect].
 //
+// # Waiting
+//
+// While [actors.Query.WaitUntil] or [actors.Query.Live] waits, the World works as a cluster would,
+// one step at a time: it delivers a send, or else runs a task, or else lets time pass until the next
+// timer or retry. It stops as soon as the reply changes. If nothing is left to do, the wait ends with
+// an error.
+//
 // # What is the same as on a cluster
 //
 //  1. Handlers run on the same [actors.Activation] as on a node, with the same limits and error
@@ -37,7 +44,7 @@
 // There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
 // World discards it after eight failures and writes that to the test's log.
 //
-// Time starts at [Start], and only [World.Advance], [World.Downtime] and the retries and timeouts of
-// tasks change it. Random numbers come from a fixed seed, so a test has the same result every
-// time.
+// Time starts at [Start], and only [World.Advance], [World.Downtime], waiting, and the retries and
+// timeouts of tasks change it. Random numbers come from a fixed seed, so a test has the same result
+// every time.
 package actorstest

@@ -27,8 +27,11 @@ type answer struct {
 }
 
 // Invoke runs one command or query at once; tokens call it. The test decides when the command's
-// sends, timers and tasks take effect.
+// sends, timers and tasks take effect, unless it waits for a live query.
 func (w *World) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	if inv.Query && inv.Live != nil {
+		return w.awaitChange(ctx, inv)
+	}
 	reply := w.invoke(ctx, inv)
 	if err := actors.FromReply(reply); err != nil {
 		return nil, err
@@ -100,7 +103,7 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 		return actors.ToReply(err)
 	}
 	w.apply(s, effects)
-	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version}
+	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version, DependsOnTime: effects.DependsOnTime}
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
 	}
