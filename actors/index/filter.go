@@ -12,7 +12,11 @@ import (
 // FilterBytesMax limits the text of a filter.
 const FilterBytesMax = 16 << 10
 
-const startsWith = "starts with"
+// The operators that are not spelled out elsewhere.
+const (
+	startsWith = "starts with"
+	unequal    = "!="
+)
 
 // condition compares a field with a value.
 type condition struct{ field, operator, value string }
@@ -23,15 +27,18 @@ func CheckFilter(filter string) error {
 	return err
 }
 
-// parseFilter parses conditions that are joined by "and".
-func parseFilter(filter string) ([]condition, error) {
+// parseFilter parses a filter that selects a range of an index.
+func parseFilter(filter string) ([]condition, error) { return parseConditions(filter, false) }
+
+// parseConditions parses conditions that are joined by "and".
+func parseConditions(filter string, allowUnequal bool) ([]condition, error) {
 	switch {
 	case len(filter) > FilterBytesMax:
 		return nil, fmt.Errorf("the filter has %d bytes, and the limit is %d", len(filter), FilterBytesMax)
 	case !utf8.ValidString(filter):
 		return nil, errors.New("the filter is not valid UTF-8")
 	}
-	s := &scanner{strings.TrimSpace(strings.TrimPrefix(filter, "\uFEFF"))}
+	s := &scanner{strings.TrimSpace(strings.TrimPrefix(filter, "\uFEFF")), allowUnequal}
 	var conditions []condition
 	for {
 		c, err := s.condition()
@@ -49,7 +56,10 @@ func parseFilter(filter string) ([]condition, error) {
 }
 
 // scanner reads a filter. Its rest never starts with a space.
-type scanner struct{ rest string }
+type scanner struct {
+	rest         string
+	allowUnequal bool
+}
 
 func (s *scanner) take(n int) string {
 	token := s.rest[:n]
@@ -81,7 +91,11 @@ func (s *scanner) condition() (c condition, err error) {
 	if c.field = s.take(s.wordLength(`=<>!~^:("'`)); c.field == "" {
 		return c, s.expected(`a condition such as email = "a@b.c"`)
 	}
-	if c.operator = s.operator(); c.operator == "" {
+	switch c.operator = s.operator(); {
+	case c.operator != "":
+	case s.allowUnequal:
+		return c, s.expected(`=, !=, <, <=, >, >= or "starts with"`)
+	default:
 		return c, s.expected(`=, <, <=, >, >= or "starts with"`)
 	}
 	c.value, err = s.value()
@@ -89,6 +103,9 @@ func (s *scanner) condition() (c condition, err error) {
 }
 
 func (s *scanner) operator() string {
+	if s.allowUnequal && strings.HasPrefix(s.rest, unequal) && !strings.HasPrefix(s.rest, "!==") {
+		return s.take(len(unequal))
+	}
 	switch n := len(s.rest) - len(strings.TrimLeft(s.rest, "=<>~")); s.rest[:n] {
 	case "=", "==":
 		return s.take(n)[:1]

@@ -75,7 +75,7 @@ func resolve(message protoreflect.MessageDescriptor, path string) (name string, 
 			return "", nil, nil, fmt.Errorf("%s has no field %.80q", message.FullName(), part)
 		}
 		if fd.Cardinality() == protoreflect.Repeated {
-			return "", nil, nil, fmt.Errorf("%s is a list or a map, which cannot be indexed", fd.Name())
+			return "", nil, nil, fmt.Errorf("%s is a list or a map, which cannot be indexed or compared", fd.Name())
 		}
 		names, numbers, message = append(names, string(fd.Name())), append(numbers, int32(fd.Number())), fd.Message()
 	}

@@ -89,17 +89,11 @@ func (x *Index) matching(byField map[string][]condition) (*Range, error) {
 		r.narrow("=", slices.Concat(fixed, []byte{present}))
 		var equal []byte
 		for _, c := range byField[name] {
-			if c.operator == startsWith && !isText(x.descriptors[i]) {
-				return nil, fmt.Errorf("%s is not a string, so %q does not apply; use >= and <", name, startsWith)
-			}
-			value, err := parseValue(x.descriptors[i], c.value)
+			value, err := c.encode(name, x.descriptors[i])
 			if err != nil {
-				return nil, fmt.Errorf("%.40q is not a valid value for %s: %w", c.value, name, err)
+				return nil, err
 			}
-			switch c.operator {
-			case startsWith:
-				value = value[:len(value)-len(textEnd)]
-			case "=":
+			if c.operator == "=" {
 				equal = value
 			}
 			r.narrow(c.operator, slices.Concat(fixed, value))
@@ -107,6 +101,21 @@ func (x *Index) matching(byField map[string][]condition) (*Range, error) {
 		fixed = slices.Concat(fixed, equal)
 	}
 	return r, nil
+}
+
+// encode returns the value of a condition in the form of entries; for "starts with", its start.
+func (c condition) encode(name string, fd protoreflect.FieldDescriptor) ([]byte, error) {
+	if c.operator == startsWith && !isText(fd) {
+		return nil, fmt.Errorf("%s is not a string, so %q does not apply; use >= and <", name, startsWith)
+	}
+	value, err := parseValue(fd, c.value)
+	if err != nil {
+		return nil, fmt.Errorf("%.40q is not a valid value for %s: %w", c.value, name, err)
+	}
+	if c.operator == startsWith {
+		value = value[:len(value)-len(textEnd)]
+	}
+	return value, nil
 }
 
 // narrow keeps the entries whose start compares to a prefix as the operator says.

@@ -1,0 +1,81 @@
+package index
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Filter tests single messages instead of an index, so it can compare any fields, also with !=.
+// It is constant.
+type Filter struct{ comparisons []comparison }
+
+// comparison is a condition whose value has the form of entries.
+type comparison struct {
+	field    *messages.IndexField
+	operator string
+	value    []byte
+}
+
+// NewFilter parses a filter on the fields of a message.
+func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, error) {
+	conditions, err := parseConditions(filter, true)
+	if err != nil {
+		return nil, err
+	}
+	f := &Filter{}
+	for _, c := range conditions {
+		x, err := New(message, c.field)
+		if err != nil {
+			return nil, fmt.Errorf("%w; the fields of %s are %s", err, message.FullName(), fieldNames(message))
+		}
+		value, err := c.encode(x.Name, x.descriptors[0])
+		if err != nil {
+			return nil, err
+		}
+		f.comparisons = append(f.comparisons, comparison{x.Fields[0], c.operator, value})
+	}
+	return f, nil
+}
+
+func fieldNames(message protoreflect.MessageDescriptor) string {
+	names := make([]string, message.Fields().Len())
+	for i := range names {
+		names[i] = string(message.Fields().Get(i).Name())
+	}
+	return "(" + strings.Join(names, ", ") + ")"
+}
+
+// Matches reports whether an encoded message meets all conditions. A field without a value meets
+// none.
+func (f *Filter) Matches(message []byte) bool {
+	for _, c := range f.comparisons {
+		if value := appendField(nil, c.field, message); value[0] == absent || !c.holds(value) {
+			return false
+		}
+	}
+	return true
+}
+
+func (c comparison) holds(value []byte) bool {
+	switch order := bytes.Compare(value, c.value); c.operator {
+	case startsWith:
+		return bytes.HasPrefix(value, c.value)
+	case "<":
+		return order < 0
+	case "<=":
+		return order <= 0
+	case ">":
+		return order > 0
+	case ">=":
+		return order >= 0
+	case unequal:
+		return order != 0
+	default:
+		return order == 0
+	}
+}
