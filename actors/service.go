@@ -25,8 +25,10 @@ type Service struct {
 	Kind string
 	// KeyHeader is the request header with the actor's key.
 	KeyHeader string
-	// Methods are in the order of the proto file.
+	// Methods are those with a handler, in the order of the proto file.
 	Methods []ServiceMethod
+	// Live are the methods that stream the replies of a query. Each has the name of its query.
+	Live []ServiceMethod
 }
 
 // ServiceMethod is a method of a [Service].
@@ -74,8 +76,8 @@ func (b *Behavior) bindService() {
 	if s.Kind != b.kind {
 		programmerError(b.kind, "%s is the service of kind %q; set option (ringmaster.actor.kind) = %q", s.Name, s.Kind, b.kind)
 	}
-	for i, declared := range s.Methods {
-		md, m := b.served.Methods().Get(i), b.byName[declared.Name]
+	for _, declared := range s.Methods {
+		md, m := b.served.Methods().ByName(protoreflect.Name(declared.Name)), b.byName[declared.Name]
 		switch {
 		case m == nil:
 			programmerError(b.kind, "%s has no handler", md.FullName())
@@ -127,20 +129,50 @@ func ParseService(sd protoreflect.ServiceDescriptor) (*Service, error) {
 		return nil, declarationError(sd, "the service has no methods")
 	}
 	for i := range sd.Methods().Len() {
-		m, err := parseServiceMethod(sd.Methods().Get(i))
+		md, parse, list := sd.Methods().Get(i), parseServiceMethod, &s.Methods
+		if proto.HasExtension(md.Options(), actorpb.E_Live) {
+			parse, list = parseLiveMethod, &s.Live
+		}
+		m, err := parse(md)
 		if err != nil {
 			return nil, err
 		}
-		s.Methods = append(s.Methods, m)
+		*list = append(*list, m)
 	}
 	return s, nil
+}
+
+// parseLiveMethod returns the query that a method follows, under the method's path.
+func parseLiveMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error) {
+	name := protoOption[string](md, actorpb.E_Live)
+	sd, _ := md.Parent().(protoreflect.ServiceDescriptor)
+	query := sd.Methods().ByName(protoreflect.Name(name))
+	if query == nil || query.IsStreamingServer() {
+		return ServiceMethod{}, declarationError(md, "option (ringmaster.actor.live) must name a query of %s, and %q is none", sd.Name(), name)
+	}
+	m, err := parseServiceMethod(query)
+	switch {
+	case err != nil:
+	case !m.Query:
+		err = declarationError(md, "%s is a command; only queries can be followed", name)
+	case md.IsStreamingClient() || !md.IsStreamingServer() || md.Input() != query.Input() || md.Output() != query.Output():
+		err = declarationError(md, "it follows %s, so declare it as rpc %s(%s) returns (stream %s)", name, md.Name(), query.Input().Name(), query.Output().Name())
+	case protoOption[bool](md, actorpb.E_Internal):
+		err = declarationError(md, "a live query cannot be internal")
+	}
+	m.Path = servicePath(md)
+	return m, err
+}
+
+func servicePath(md protoreflect.MethodDescriptor) string {
+	return fmt.Sprintf("/%s/%s", md.Parent().FullName(), md.Name())
 }
 
 func parseServiceMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error) {
 	standard, _ := md.Options().(*descriptorpb.MethodOptions)
 	m := ServiceMethod{
 		Name:     string(md.Name()),
-		Path:     fmt.Sprintf("/%s/%s", md.Parent().FullName(), md.Name()),
+		Path:     servicePath(md),
 		Query:    protoOption[bool](md, actorpb.E_Query) || standard.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS,
 		Internal: protoOption[bool](md, actorpb.E_Internal),
 	}
@@ -148,7 +180,7 @@ func parseServiceMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error)
 	case !validMethod(m.Name):
 		return m, declarationError(md, "a method's name starts with a letter and has at most %d characters", KindBytesMax)
 	case md.IsStreamingClient() || md.IsStreamingServer():
-		return m, declarationError(md, "methods of actors cannot stream; emit events, or exclude the service with option (ringmaster.actor.ignore) = true")
+		return m, declarationError(md, "methods of actors cannot stream; follow a query with option (ringmaster.actor.live), emit events, or exclude the service with option (ringmaster.actor.ignore) = true")
 	case m.Query && m.Internal:
 		return m, declarationError(md, "a query cannot be internal")
 	}

@@ -77,6 +77,7 @@ the nodes of a running cluster.`,
 	f.DurationVar(&n.DrainTimeout, "drain-timeout", cluster.DefaultDrainTimeout, "time limit for transferring masterships on shutdown")
 	f.DurationVar(&n.StopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
 	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
+	f.IntVar(&n.APILimits.LiveQueries, "live-queries", 0, "maximum open live queries and waits of clients; 0: 50000")
 	ringFlags(c, &n)
 	f.BoolVar(&n.AllowChaos, "allow-chaos", false, "let clients inject network, disk and clock faults; for test clusters only")
 	f.DurationVar(&n.DebugClockOffset, "debug-clock-offset", 0, "clock offset, for tests")

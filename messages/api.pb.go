@@ -1213,6 +1213,166 @@ func (x *WatchResponse) GetGap() bool {
 	return false
 }
 
+// LiveRequest names the actor and the query.
+type LiveRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Kind   string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key    string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Method string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	// The request message of the query, in protobuf's binary form.
+	Payload []byte `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`
+	// Send keep-alives while nothing changes, for proxies that end idle streams.
+	KeepAlive     bool `protobuf:"varint,5,opt,name=keep_alive,json=keepAlive,proto3" json:"keep_alive,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiveRequest) Reset() {
+	*x = LiveRequest{}
+	mi := &file_api_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiveRequest) ProtoMessage() {}
+
+func (x *LiveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiveRequest.ProtoReflect.Descriptor instead.
+func (*LiveRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *LiveRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetPayload() []byte {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetKeepAlive() bool {
+	if x != nil {
+		return x.KeepAlive
+	}
+	return false
+}
+
+// LiveResponse is a reply, a rejection, or a keep-alive.
+type LiveResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reply message of the query, in protobuf's binary form.
+	Payload []byte `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
+	// Set instead of payload while the handler rejects the query. The stream continues.
+	Rejection *Rejection `protobuf:"bytes,2,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	// The result reflects the partition's log up to this index; see InvokeResponse.
+	Partition uint64 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	Index     uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	// The message is a keep-alive, and has no other field.
+	KeepAlive     bool `protobuf:"varint,5,opt,name=keep_alive,json=keepAlive,proto3" json:"keep_alive,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiveResponse) Reset() {
+	*x = LiveResponse{}
+	mi := &file_api_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiveResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiveResponse) ProtoMessage() {}
+
+func (x *LiveResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiveResponse.ProtoReflect.Descriptor instead.
+func (*LiveResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *LiveResponse) GetPayload() []byte {
+	if x != nil {
+		return x.Payload
+	}
+	return nil
+}
+
+func (x *LiveResponse) GetRejection() *Rejection {
+	if x != nil {
+		return x.Rejection
+	}
+	return nil
+}
+
+func (x *LiveResponse) GetPartition() uint64 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *LiveResponse) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LiveResponse) GetKeepAlive() bool {
+	if x != nil {
+		return x.KeepAlive
+	}
+	return false
+}
+
 var File_api_proto protoreflect.FileDescriptor
 
 const file_api_proto_rawDesc = "" +
@@ -1319,7 +1479,21 @@ const file_api_proto_rawDesc = "" +
 	"\rWatchResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\tR\bposition\x12*\n" +
 	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\x12\x10\n" +
-	"\x03gap\x18\x03 \x01(\bR\x03gap2\xc5\x03\n" +
+	"\x03gap\x18\x03 \x01(\bR\x03gap\"\x84\x01\n" +
+	"\vLiveRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06method\x18\x03 \x01(\tR\x06method\x12\x18\n" +
+	"\apayload\x18\x04 \x01(\fR\apayload\x12\x1d\n" +
+	"\n" +
+	"keep_alive\x18\x05 \x01(\bR\tkeepAlive\"\xb0\x01\n" +
+	"\fLiveResponse\x12\x18\n" +
+	"\apayload\x18\x01 \x01(\fR\apayload\x123\n" +
+	"\trejection\x18\x02 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x1c\n" +
+	"\tpartition\x18\x03 \x01(\x04R\tpartition\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x1d\n" +
+	"\n" +
+	"keep_alive\x18\x05 \x01(\bR\tkeepAlive2\x82\x04\n" +
 	"\fActorService\x12?\n" +
 	"\x06Invoke\x12\x19.ringmaster.InvokeRequest\x1a\x1a.ringmaster.InvokeResponse\x12?\n" +
 	"\x06Delete\x12\x19.ringmaster.DeleteRequest\x1a\x1a.ringmaster.DeleteResponse\x129\n" +
@@ -1327,7 +1501,8 @@ const file_api_proto_rawDesc = "" +
 	"\x04List\x12\x17.ringmaster.ListRequest\x1a\x18.ringmaster.ListResponse\x129\n" +
 	"\x04Find\x12\x17.ringmaster.FindRequest\x1a\x18.ringmaster.FindResponse\x12B\n" +
 	"\aOutcome\x12\x1a.ringmaster.OutcomeRequest\x1a\x1b.ringmaster.OutcomeResponse\x12>\n" +
-	"\x05Watch\x12\x18.ringmaster.WatchRequest\x1a\x19.ringmaster.WatchResponse0\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\x05Watch\x12\x18.ringmaster.WatchRequest\x1a\x19.ringmaster.WatchResponse0\x01\x12;\n" +
+	"\x04Live\x12\x17.ringmaster.LiveRequest\x1a\x18.ringmaster.LiveResponse0\x01B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_api_proto_rawDescOnce sync.Once
@@ -1341,7 +1516,7 @@ func file_api_proto_rawDescGZIP() []byte {
 	return file_api_proto_rawDescData
 }
 
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_api_proto_goTypes = []any{
 	(*InvokeRequest)(nil),   // 0: ringmaster.InvokeRequest
 	(*InvokeResponse)(nil),  // 1: ringmaster.InvokeResponse
@@ -1357,38 +1532,43 @@ var file_api_proto_goTypes = []any{
 	(*OutcomeResponse)(nil), // 11: ringmaster.OutcomeResponse
 	(*WatchRequest)(nil),    // 12: ringmaster.WatchRequest
 	(*WatchResponse)(nil),   // 13: ringmaster.WatchResponse
-	(*ActorState)(nil),      // 14: ringmaster.ActorState
-	(*ListedActor)(nil),     // 15: ringmaster.ListedActor
-	(OutcomeState)(0),       // 16: ringmaster.OutcomeState
-	(*Rejection)(nil),       // 17: ringmaster.Rejection
-	(*EventRow)(nil),        // 18: ringmaster.EventRow
+	(*LiveRequest)(nil),     // 14: ringmaster.LiveRequest
+	(*LiveResponse)(nil),    // 15: ringmaster.LiveResponse
+	(*ActorState)(nil),      // 16: ringmaster.ActorState
+	(*ListedActor)(nil),     // 17: ringmaster.ListedActor
+	(OutcomeState)(0),       // 18: ringmaster.OutcomeState
+	(*Rejection)(nil),       // 19: ringmaster.Rejection
+	(*EventRow)(nil),        // 20: ringmaster.EventRow
 }
 var file_api_proto_depIdxs = []int32{
-	14, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
-	15, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
-	15, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
-	16, // 3: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
-	17, // 4: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
-	18, // 5: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
-	0,  // 6: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
-	2,  // 7: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
-	4,  // 8: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
-	6,  // 9: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
-	8,  // 10: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
-	10, // 11: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
-	12, // 12: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
-	1,  // 13: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
-	3,  // 14: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
-	5,  // 15: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
-	7,  // 16: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
-	9,  // 17: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
-	11, // 18: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
-	13, // 19: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
-	13, // [13:20] is the sub-list for method output_type
-	6,  // [6:13] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	16, // 0: ringmaster.ReadResponse.actor:type_name -> ringmaster.ActorState
+	17, // 1: ringmaster.ListResponse.actors:type_name -> ringmaster.ListedActor
+	17, // 2: ringmaster.FindResponse.actors:type_name -> ringmaster.ListedActor
+	18, // 3: ringmaster.OutcomeResponse.state:type_name -> ringmaster.OutcomeState
+	19, // 4: ringmaster.OutcomeResponse.rejection:type_name -> ringmaster.Rejection
+	20, // 5: ringmaster.WatchResponse.event:type_name -> ringmaster.EventRow
+	19, // 6: ringmaster.LiveResponse.rejection:type_name -> ringmaster.Rejection
+	0,  // 7: ringmaster.ActorService.Invoke:input_type -> ringmaster.InvokeRequest
+	2,  // 8: ringmaster.ActorService.Delete:input_type -> ringmaster.DeleteRequest
+	4,  // 9: ringmaster.ActorService.Read:input_type -> ringmaster.ReadRequest
+	6,  // 10: ringmaster.ActorService.List:input_type -> ringmaster.ListRequest
+	8,  // 11: ringmaster.ActorService.Find:input_type -> ringmaster.FindRequest
+	10, // 12: ringmaster.ActorService.Outcome:input_type -> ringmaster.OutcomeRequest
+	12, // 13: ringmaster.ActorService.Watch:input_type -> ringmaster.WatchRequest
+	14, // 14: ringmaster.ActorService.Live:input_type -> ringmaster.LiveRequest
+	1,  // 15: ringmaster.ActorService.Invoke:output_type -> ringmaster.InvokeResponse
+	3,  // 16: ringmaster.ActorService.Delete:output_type -> ringmaster.DeleteResponse
+	5,  // 17: ringmaster.ActorService.Read:output_type -> ringmaster.ReadResponse
+	7,  // 18: ringmaster.ActorService.List:output_type -> ringmaster.ListResponse
+	9,  // 19: ringmaster.ActorService.Find:output_type -> ringmaster.FindResponse
+	11, // 20: ringmaster.ActorService.Outcome:output_type -> ringmaster.OutcomeResponse
+	13, // 21: ringmaster.ActorService.Watch:output_type -> ringmaster.WatchResponse
+	15, // 22: ringmaster.ActorService.Live:output_type -> ringmaster.LiveResponse
+	15, // [15:23] is the sub-list for method output_type
+	7,  // [7:15] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -1404,7 +1584,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

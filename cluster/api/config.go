@@ -85,7 +85,7 @@ type Limits struct {
 	// senders do not occupy connections. A larger body may take BodyTimeout for each
 	// BodyBytes. Defaults 5 s and 20 s.
 	HeaderTimeout, BodyTimeout time.Duration
-	// WriteTimeout ends a watch whose client does not read its events. Default 20 s.
+	// WriteTimeout ends a watch or live query whose client does not read its events. Default 20 s.
 	WriteTimeout time.Duration
 	// IdleTimeout closes connections without requests. Default 2 min.
 	IdleTimeout time.Duration
@@ -118,12 +118,18 @@ type Limits struct {
 	// WatchBytes limits the events that all watches, also those of Go clients, read ahead while they
 	// catch up. Beyond it, each reads 32 KiB ahead, or one larger event. Default 16 MiB.
 	WatchBytes int
-	// WatchWait limits one long poll of a partition, at most 20 s. Default 15 s: polls then
-	// cost nearly nothing while there are no events.
+	// WatchWait limits one long poll of a watch or live query, at most 20 s. Default 15 s: polls
+	// then cost nearly nothing while there are no changes.
 	WatchWait time.Duration
-	// Heartbeat is the interval of keepalives on a watch without events, for clients and
+	// Heartbeat is the interval of keepalives on a stream without events, for clients and
 	// proxies with an idle timeout. Default 15 s.
 	Heartbeat time.Duration
+
+	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
+	// one over HTTP/1.1 also needs a file descriptor. Default 50000.
+	LiveQueries int
+	// WaitTimeoutMax is the longest timeout of a query with the parameter until. Default 24 h.
+	WaitTimeoutMax time.Duration
 
 	// UserRate limits the requests per second of one end user; more get status 429. A user may
 	// send twice as many at once. Default 50.
@@ -175,6 +181,8 @@ func (l Limits) withDefaults() Limits {
 	set(&l.WatchBytes, 16<<20)
 	set(&l.WatchWait, directory.WatchWait)
 	set(&l.Heartbeat, 15*time.Second)
+	set(&l.LiveQueries, 50000)
+	set(&l.WaitTimeoutMax, 24*time.Hour)
 	set(&l.UserRate, 50)
 	set(&l.UserStreams, 32)
 	set(&l.BackupIdle, time.Minute)

@@ -173,7 +173,7 @@ func (c *crossOrigin) ofMember(r *http.Request, origin string) bool {
 func changes(r *http.Request) bool {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
-		return strings.HasSuffix(r.URL.Path, "/"+routing.WatchName) || r.URL.Path == BackupRowsPath
+		return routing.OpensStream(r) || r.URL.Path == BackupRowsPath
 	}
 	return true
 }

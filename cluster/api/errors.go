@@ -46,6 +46,8 @@ const (
 	ErrorIDInternal          = catalog.ErrorIDInternal
 	ErrorIDUnauthenticated   = catalog.ErrorIDUnauthenticated
 	ErrorIDReplyMissing      = catalog.ErrorIDReplyMissing
+	// ErrorIDConditionNotMet is the ID of a wait that timed out.
+	ErrorIDConditionNotMet = catalog.ErrorIDConditionNotMet
 )
 
 // ErrorCatalog returns all errors, ordered by ID.
@@ -63,4 +65,6 @@ const (
 	CodeInternal         = catalog.CodeInternal
 	CodeForbidden        = catalog.CodeForbidden
 	CodeUnauthenticated  = catalog.CodeUnauthenticated
+	// CodeConditionNotMet is the code of a wait that timed out.
+	CodeConditionNotMet = catalog.CodeConditionNotMet
 )

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
@@ -23,7 +22,7 @@ type eventSourceWriter struct {
 
 // fromEventSource reports whether a request opens a stream, and accepts nothing else.
 func fromEventSource(r *http.Request) bool {
-	return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/"+routing.WatchName) && r.Header.Get("Accept") == "text/event-stream"
+	return r.Method == http.MethodGet && routing.OpensStream(r) && r.Header.Get("Accept") == "text/event-stream"
 }
 
 // Unwrap is for http.ResponseController.

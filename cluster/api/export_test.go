@@ -14,7 +14,7 @@ func Routes(s *Server) []string {
 		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
 		routing.List, routing.Find, routing.Read, routing.Delete, routing.WatchKind, routing.Watch, routing.History, routing.Call,
-		routing.Outcome, routing.Service, routing.DecisionPreview, routing.Fault, routing.FaultPreview,
+		routing.Live, routing.Outcome, routing.Service, routing.DecisionPreview, routing.Fault, routing.FaultPreview,
 	}
 	for path, e := range s.router.endpoints {
 		for _, method := range e.Methods {

@@ -12,9 +12,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
 // Server serves the clients of one node. Its methods are safe for concurrent use.
@@ -32,6 +34,8 @@ type Server struct {
 	// These outlive requests, so the server ends them.
 	links       *links.Server
 	backupViews *admin.BackupViews
+	hub         *hub.Hub
+	pusher      *streams.Pusher
 	endWatches  context.CancelFunc
 }
 
@@ -61,6 +65,7 @@ func New(cfg Config) (*Server, error) {
 	endpoints, rpcErrors := routing.Endpoints{}, connect.NewErrorWriter()
 	s := &Server{
 		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches,
+		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),
 		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
 			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate,
@@ -75,6 +80,7 @@ func New(cfg Config) (*Server, error) {
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
+		BaseContext:       streams.OwnPort,
 		Protocols:         protocols,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
@@ -104,6 +110,7 @@ func (s *Server) Serve(l net.Listener) error {
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.endWatches()
 	linksEnded := s.links.Shutdown()
+	s.hub.Close()
 	err := s.http.Shutdown(ctx)
 	select {
 	case <-linksEnded:
@@ -116,8 +123,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Close closes all connections immediately.
 func (s *Server) Close() error {
 	s.endWatches()
+	s.hub.Close()
 	s.backupViews.Close()
 	err := s.http.Close()
+	s.pusher.Close()
 	s.links.Close()
 	if t, ok := s.cfg.Forward.(*http.Transport); ok {
 		t.CloseIdleConnections()

@@ -375,3 +375,11 @@ type RingNode = views.RingNode
 
 // RingAssigned is one partition's hash range and its replicas.
 type RingAssigned = views.RingAssigned
+
+// The names of a live query's server-sent events, besides [EventProblem]. Replies have none.
+const (
+	// EventRejected has the [Problem] of a rejection. The stream continues.
+	EventRejected = views.EventRejected
+	// EventDone has the reply that meets the stream's condition, and ends it.
+	EventDone = views.EventDone
+)

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
@@ -41,6 +42,7 @@ type parts struct {
 	questions  *dispatch.Questions
 	reader     *directory.Reader
 	watches    *streams.Watches
+	hub        *hub.Hub
 	openLinks  prometheus.Gauge
 	rpcOptions []connect.HandlerOption
 }
@@ -62,7 +64,8 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Name: "ringmaster_watches",
 		Help: "Open event streams over HTTP and gRPC.",
 	})
-	for _, c := range append(p.metrics.Collectors(), p.callers.Limits.Collector(), p.openLinks, openWatches) {
+	live := hub.NewMetrics()
+	for _, c := range append(slices.Concat(p.metrics.Collectors(), live.Collectors()), p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}
@@ -78,6 +81,9 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p.watches = streams.New(life, streams.Config{
 		Reader: p.reader, Callers: p.callers, Names: p.names, Max: cfg.Limits.Watches, Open: openWatches,
 		WriteTimeout: cfg.Limits.WriteTimeout, Wait: cfg.Limits.WatchWait, Heartbeat: cfg.Limits.Heartbeat,
+	})
+	p.hub = hub.New(hub.Config{
+		Submit: p.questions.Submit, Max: cfg.Limits.LiveQueries, Timeout: cfg.Limits.CallTimeout, Wait: cfg.Limits.WatchWait, Metrics: live,
 	})
 	return p, nil
 }
@@ -98,7 +104,7 @@ func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 
 // wire creates all handlers and adds them to the router.
 func (s *Server) wire(life context.Context, p *parts) {
-	services := s.wireCalls(p)
+	services := s.wireCalls(life, p)
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
 	s.add(admin.HealthEndpoints(life, status, services, p.rpcOptions), reflectionEndpoints(services, p.rpcOptions))
@@ -128,18 +134,20 @@ func (s *Server) add(sets ...routing.Endpoints) {
 }
 
 // wireCalls adds the requests for actors. It returns the names of the gRPC services.
-func (s *Server) wireCalls(p *parts) []string {
+func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	cfg := &s.cfg
 	parser := calls.Parser{Timeouts: p.timeouts, IdempotencyKeyBytes: cfg.Limits.IdempotencyKeyBytes}
 	forwarder := &calls.Forwarder{
 		Transport: cfg.Forward, Secure: cfg.TLS != nil, Engine: cfg.Engine, Kinds: p.kinds, Callers: p.callers,
-		Names: p.names, Logger: cfg.Logger,
+		Names: p.names, Logger: cfg.Logger, Life: life,
 	}
+	followers := &calls.Followers{Hub: p.hub, Callers: p.callers}
 	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}
 	s.router.outcomes = outcomes
 	s.router.actors = &calls.Actors{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
 		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
+		Followers: followers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
 		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser},
 	}
 	if cfg.Turns != nil {
@@ -150,11 +158,11 @@ func (s *Server) wireCalls(p *parts) []string {
 	}
 	actorService := &calls.ActorService{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
-		Names: p.names, Parser: parser, Outcomes: outcomes,
+		Names: p.names, Parser: parser, Outcomes: outcomes, Followers: followers, Heartbeat: cfg.Limits.Heartbeat,
 	}
 	services := &calls.Services{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Names: p.names, Parser: parser, Outcomes: outcomes,
-		BodyBytes: cfg.Limits.BodyBytes,
+		BodyBytes: cfg.Limits.BodyBytes, Followers: followers, Watches: p.watches,
 	}
 	methods, names := services.Endpoints(p.rpcOptions)
 	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))
@@ -202,7 +210,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 func (s *Server) wireLinks(p *parts) {
 	limits := &s.cfg.Limits
 	s.links = links.NewServer(links.Config{
-		Engine: s.cfg.Engine, Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics,
+		Engine: s.cfg.Engine, Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
 		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
 		Limits: links.Limits{
 			Links: limits.Links, Calls: limits.LinkCalls, Bytes: limits.LinkBytes, PayloadBytes: limits.BodyBytes,

@@ -137,7 +137,8 @@ func newService(f *protogen.File, declared *protogen.Service) (*service, error) 
 		return nil, err
 	}
 	s := &service{Service: declared, File: f, Kind: parsed.Kind, Base: cmp.Or(strings.TrimSuffix(declared.GoName, "Service"), declared.GoName)}
-	for i, options := range parsed.Methods {
+	for _, options := range parsed.Methods {
+		i := slices.IndexFunc(declared.Methods, func(m *protogen.Method) bool { return string(m.Desc.Name()) == options.Name })
 		m := method{Method: declared.Methods[i], Query: options.Query, Internal: options.Internal, Type: "Command"}
 		if m.Query {
 			m.Type = "Query"

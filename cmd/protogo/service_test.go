@@ -31,6 +31,12 @@ func TestServices(t *testing.T) {
 		{options + `service Payments { option (ringmaster.actor.ignore) = true;` + add, none},
 
 		{options + "service Feed {\n  rpc Follow(M) returns (stream M); }", "shop.proto:4:3: Feed.Follow: methods of actors cannot stream"},
+		{options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Get"; } }`, `must name a query of Feed, and "Get" is none`},
+		{options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Put"; } rpc Put(M) returns (M); }`, "Put is a command"},
+		{
+			options + `service Feed { rpc Follow(M) returns (M) { option (ringmaster.actor.live) = "Get"; } rpc Get(M) returns (M) { option (ringmaster.actor.query) = true; } }`,
+			"declare it as rpc Follow(M) returns (stream M)",
+		},
 		{options + `service Counter {}`, "has no methods"},
 		{`service RingService {` + add, `shop.proto:3:1: RingService: the kind "ring" is reserved`},
 		{options + `service Counter { option (ringmaster.actor.kind) = "Tally";` + add, `"Tally" is not a name`},

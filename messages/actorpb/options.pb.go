@@ -66,6 +66,14 @@ var file_ringmaster_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Filename:      "ringmaster/options.proto",
 	},
 	{
+		ExtendedType:  (*descriptorpb.MethodOptions)(nil),
+		ExtensionType: (*string)(nil),
+		Field:         74202,
+		Name:          "ringmaster.actor.live",
+		Tag:           "bytes,74202,opt,name=live",
+		Filename:      "ringmaster/options.proto",
+	},
+	{
 		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
 		ExtensionType: (*bool)(nil),
 		Field:         74200,
@@ -102,6 +110,11 @@ var (
 	//
 	// optional bool internal = 74201;
 	E_Internal = &file_ringmaster_options_proto_extTypes[4]
+	// The method streams the reply of the query with this name, now and whenever it changes. It
+	// has the messages of that query, and no handler of its own.
+	//
+	// optional string live = 74202;
+	E_Live = &file_ringmaster_options_proto_extTypes[5]
 )
 
 // Extension fields to descriptorpb.FieldOptions.
@@ -109,7 +122,7 @@ var (
 	// This string field of a request has the actor's key.
 	//
 	// optional bool key = 74200;
-	E_Key = &file_ringmaster_options_proto_extTypes[5]
+	E_Key = &file_ringmaster_options_proto_extTypes[6]
 )
 
 var File_ringmaster_options_proto protoreflect.FileDescriptor
@@ -122,7 +135,8 @@ const file_ringmaster_options_proto_rawDesc = "" +
 	"key_header\x12\x1f.google.protobuf.ServiceOptions\x18\xd9\xc3\x04 \x01(\tR\tkeyHeader:9\n" +
 	"\x06ignore\x12\x1f.google.protobuf.ServiceOptions\x18\xda\xc3\x04 \x01(\bR\x06ignore:6\n" +
 	"\x05query\x12\x1e.google.protobuf.MethodOptions\x18\xd8\xc3\x04 \x01(\bR\x05query:<\n" +
-	"\binternal\x12\x1e.google.protobuf.MethodOptions\x18\xd9\xc3\x04 \x01(\bR\binternal:1\n" +
+	"\binternal\x12\x1e.google.protobuf.MethodOptions\x18\xd9\xc3\x04 \x01(\bR\binternal:4\n" +
+	"\x04live\x12\x1e.google.protobuf.MethodOptions\x18\xda\xc3\x04 \x01(\tR\x04live:1\n" +
 	"\x03key\x12\x1d.google.protobuf.FieldOptions\x18\xd8\xc3\x04 \x01(\bR\x03keyBk\n" +
 	"\x10ringmaster.actorB\fOptionsProtoP\x01Z4github.com/ringmaster/ringmaster/messages/actorpb\xaa\x02\x10Ringmaster.Actorb\x06proto3"
 
@@ -137,11 +151,12 @@ var file_ringmaster_options_proto_depIdxs = []int32{
 	0, // 2: ringmaster.actor.ignore:extendee -> google.protobuf.ServiceOptions
 	1, // 3: ringmaster.actor.query:extendee -> google.protobuf.MethodOptions
 	1, // 4: ringmaster.actor.internal:extendee -> google.protobuf.MethodOptions
-	2, // 5: ringmaster.actor.key:extendee -> google.protobuf.FieldOptions
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	0, // [0:6] is the sub-list for extension extendee
+	1, // 5: ringmaster.actor.live:extendee -> google.protobuf.MethodOptions
+	2, // 6: ringmaster.actor.key:extendee -> google.protobuf.FieldOptions
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	0, // [0:7] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
 }
 
@@ -157,7 +172,7 @@ func file_ringmaster_options_proto_init() {
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_options_proto_rawDesc), len(file_ringmaster_options_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   0,
-			NumExtensions: 6,
+			NumExtensions: 7,
 			NumServices:   0,
 		},
 		GoTypes:           file_ringmaster_options_proto_goTypes,

@@ -24,6 +24,9 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 				path, op := operation(b.Service(), m, types)
 				paths[path] = object{"post": op}
 			}
+			if m.Query && !m.Internal {
+				paths["/v1/actors/"+m.Kind+"/{key}/"+m.Name+"/live"] = object{"get": liveOperation(m, types)}
+			}
 		}
 	}
 	paths["/v1/outcome/{kind}/{key}"] = object{"post": outcomeOperation()}
@@ -54,6 +57,9 @@ func operation(s *actors.Service, m *actors.Method, types schemas) (path string,
 	if declared := serviceMethod(s, m.Name); declared == nil {
 		path = "/v1/actors/" + m.Kind + "/{key}/" + m.Name
 		parameters = append(parameters, required("path", "key", "The actor's key."))
+		if m.Query {
+			parameters = append(parameters, optional("query", "until", "Waits up to Request-Timeout for a reply that meets this filter, such as `state = DONE`."))
+		}
 	} else {
 		path, failure = declared.Path, "ServiceError"
 		if declared.KeyField != nil {
@@ -78,6 +84,29 @@ func operation(s *actors.Service, m *actors.Method, types schemas) (path string,
 				"content":     jsonContent(types.message(m.Reply.Descriptor())),
 			},
 			"default": ref("responses", failure),
+		},
+	}
+}
+
+// liveOperation describes the server-sent events of a query.
+func liveOperation(m *actors.Method, types schemas) object {
+	return object{
+		"operationId": m.String() + ".live",
+		"summary":     "Stream the reply of " + m.String() + ", now and whenever it changes",
+		"tags":        []string{m.Kind},
+		"parameters": []object{
+			required("path", "key", "The actor's key."),
+			{"in": "query", "name": "request", "description": "The request; `{}` by default.", "content": jsonContent(types.message(m.Request.Descriptor()))},
+			optional("query", "until", "Ends the stream with the event `done` at a reply that meets this filter."),
+			optional("header", "Last-Event-ID", "The ID of the last event. Its reply is not repeated at the start."),
+		},
+		"responses": object{
+			"200": object{
+				"description": "Server-sent events. Those without a name, and `done`, have a " + string(m.Reply.Descriptor().FullName()) +
+					" as JSON. `rejected` and `problem` have an error; `problem` ends the stream.",
+				"content": object{"text/event-stream": object{"schema": typed("string")}},
+			},
+			"default": ref("responses", "Problem"),
 		},
 	}
 }

@@ -48,14 +48,19 @@ type Endpoint struct {
 
 // Handler returns the handler for POST requests to the endpoint's path.
 func (e *Endpoint) Handler(options ...connect.HandlerOption) http.Handler {
-	h := connect.NewUnaryHandler(e.Path, e.serve,
-		connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(compressMinBytes),
-		connect.WithCodec(codec{"proto"}), connect.WithCodec(codec{"json"}),
-		connect.WithCodec(codec{"json; charset=utf-8"}))
+	h := connect.NewUnaryHandler(e.Path, e.serve, rawOptions(options, compressMinBytes))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		h.ServeHTTP(w, r)
 	})
+}
+
+// rawOptions adds the codecs of raw messages, and compresses replies from a size on.
+func rawOptions(options []connect.HandlerOption, compressFrom int) connect.HandlerOption {
+	return connect.WithHandlerOptions(
+		connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(compressFrom),
+		connect.WithCodec(codec{"proto"}), connect.WithCodec(codec{"json"}),
+		connect.WithCodec(codec{"json; charset=utf-8"}))
 }
 
 // DefaultToJSON marks a body as JSON if it has the content type that curl, Python's urllib or
@@ -68,16 +73,12 @@ func DefaultToJSON(h http.Header) {
 }
 
 func (e *Endpoint) serve(ctx context.Context, in *connect.Request[rawMessage]) (*connect.Response[rawMessage], error) {
-	message, payload, err := e.decode(in.Msg)
-	if err != nil {
-		return nil, e.Error(err)
-	}
-	key, err := e.key(message, in.Header())
-	if err != nil {
-		return nil, e.Error(err)
-	}
 	out := connect.NewResponse(&rawMessage{})
-	out.Msg.data, err = e.Call(ctx, &Request{Key: key, Payload: payload, Header: in.Header(), ResponseHeader: out.Header()})
+	r, err := e.request(in, out.Header())
+	if err != nil {
+		return nil, e.Error(err)
+	}
+	out.Msg.data, err = e.Call(ctx, r)
 	if err == nil && isJSON(in.Header()) {
 		// Not in the codec, whose errors would look like those of a failed handler.
 		out.Msg.data, err = e.replyJSON(out.Msg.data)
@@ -88,6 +89,16 @@ func (e *Endpoint) serve(ctx context.Context, in *connect.Request[rawMessage]) (
 		return nil, failure
 	}
 	return out, nil
+}
+
+// request decodes a call and finds its key.
+func (e *Endpoint) request(in *connect.Request[rawMessage], responseHeader http.Header) (*Request, error) {
+	message, payload, err := e.decode(in.Msg)
+	if err != nil {
+		return nil, err
+	}
+	key, err := e.key(message, in.Header())
+	return &Request{Key: key, Payload: payload, Header: in.Header(), ResponseHeader: responseHeader}, err
 }
 
 // isJSON reports whether a request uses one of the JSON codecs.

@@ -445,13 +445,15 @@ const file_shop_shop_proto_rawDesc = "" +
 	"\x04sold\x18\x01 \x01(\x03R\x04sold\"/\n" +
 	"\x11RecordSaleRequest\x12\x1a\n" +
 	"\bquantity\x18\x01 \x01(\x05R\bquantity\"\x11\n" +
-	"\x0fGetSalesRequest2\x9d\x01\n" +
+	"\x0fGetSalesRequest2\xda\x01\n" +
 	"\vCartService\x12+\n" +
 	"\aAddItem\x12\x14.shop.AddItemRequest\x1a\n" +
 	".shop.Cart\x12.\n" +
 	"\bCheckout\x12\x15.shop.CheckoutRequest\x1a\v.shop.Order\x121\n" +
 	"\aGetCart\x12\x14.shop.GetCartRequest\x1a\n" +
-	".shop.Cart\"\x04\xc0\x9d$\x012\x90\x01\n" +
+	".shop.Cart\"\x04\xc0\x9d$\x01\x12;\n" +
+	"\bLiveCart\x12\x14.shop.GetCartRequest\x1a\n" +
+	".shop.Cart\"\vҝ$\aGetCart0\x012\x90\x01\n" +
 	"\x0eProductService\x128\n" +
 	"\n" +
 	"RecordSale\x12\x17.shop.RecordSaleRequest\x1a\v.shop.Sales\"\x04ȝ$\x01\x124\n" +
@@ -489,15 +491,17 @@ var file_shop_shop_proto_depIdxs = []int32{
 	1, // 2: shop.CartService.AddItem:input_type -> shop.AddItemRequest
 	2, // 3: shop.CartService.Checkout:input_type -> shop.CheckoutRequest
 	3, // 4: shop.CartService.GetCart:input_type -> shop.GetCartRequest
-	6, // 5: shop.ProductService.RecordSale:input_type -> shop.RecordSaleRequest
-	7, // 6: shop.ProductService.GetSales:input_type -> shop.GetSalesRequest
-	0, // 7: shop.CartService.AddItem:output_type -> shop.Cart
-	4, // 8: shop.CartService.Checkout:output_type -> shop.Order
-	0, // 9: shop.CartService.GetCart:output_type -> shop.Cart
-	5, // 10: shop.ProductService.RecordSale:output_type -> shop.Sales
-	5, // 11: shop.ProductService.GetSales:output_type -> shop.Sales
-	7, // [7:12] is the sub-list for method output_type
-	2, // [2:7] is the sub-list for method input_type
+	3, // 5: shop.CartService.LiveCart:input_type -> shop.GetCartRequest
+	6, // 6: shop.ProductService.RecordSale:input_type -> shop.RecordSaleRequest
+	7, // 7: shop.ProductService.GetSales:input_type -> shop.GetSalesRequest
+	0, // 8: shop.CartService.AddItem:output_type -> shop.Cart
+	4, // 9: shop.CartService.Checkout:output_type -> shop.Order
+	0, // 10: shop.CartService.GetCart:output_type -> shop.Cart
+	0, // 11: shop.CartService.LiveCart:output_type -> shop.Cart
+	5, // 12: shop.ProductService.RecordSale:output_type -> shop.Sales
+	5, // 13: shop.ProductService.GetSales:output_type -> shop.Sales
+	8, // [8:14] is the sub-list for method output_type
+	2, // [2:8] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
 	2, // [2:2] is the sub-list for extension extendee
 	0, // [0:2] is the sub-list for field type_name

@@ -3,6 +3,7 @@ package calls
 import (
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -30,10 +31,14 @@ type Actors struct {
 	Parser     Parser
 	Lists      *Lists
 	Forwarder  *Forwarder
+	Followers  *Followers
+	Pusher     *streams.Pusher
 	// History is nil if the node cannot read its logs.
 	History *History
 	// BodyBytes limits the body of a call.
 	BodyBytes int
+	// WaitTimeoutMax is the longest timeout of a wait.
+	WaitTimeoutMax time.Duration
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/actors/.
@@ -85,6 +90,8 @@ type serveActor func(*Actors, http.ResponseWriter, *http.Request, *actorPath)
 func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve serveActor) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
+	case path.kind != nil && path.parts == 4 && path.raw[3] == routing.LiveName:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.Live, (*Actors).serveLive)
 	case path.kind == nil || path.parts > 3:
 		return routing.Call, (*Actors).serveCall
 	case path.parts == 1 || path.parts == 2 && path.raw[1] == "":

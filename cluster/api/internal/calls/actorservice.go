@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"connectrpc.com/connect"
@@ -34,12 +35,18 @@ type ActorService struct {
 	Names      *respond.Names
 	Parser     Parser
 	Outcomes   *Outcomes
+	Followers  *Followers
+	// Heartbeat is the interval of a live query's keepalives.
+	Heartbeat time.Duration
 }
 
 // Endpoints returns the methods of the service.
 func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoints {
 	const path = "/" + ActorServiceName + "/"
+	// Each follower would compress the same reply again.
+	live := connect.NewServerStreamHandler(path+"Live", s.live, connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
 	return routing.Endpoints{
+		path + "Live":    routing.RPC(s.Watches.Streaming(live)),
 		path + "Invoke":  routing.RPC(connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)),
 		path + "Delete":  routing.RPC(connect.NewUnaryHandler(path+"Delete", s.delete, options...)),
 		path + "Read":    routing.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),

@@ -26,6 +26,10 @@ func (a *Actors) serveCall(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
+	if waits(r) {
+		a.serveWait(w, r, m, call)
+		return
+	}
 	call.Trace = a.Dispatcher.TraceOf(r.Header)
 	reply := a.Dispatcher.Call(r.Context(), m, call)
 	a.Dispatcher.ReportTrace(call, w.Header())
@@ -89,7 +93,7 @@ func (a *Actors) readPayload(w http.ResponseWriter, r *http.Request, m *dispatch
 func emptyBody(r *http.Request, m *dispatch.Method) *respond.Problem {
 	switch {
 	case m.Request.Descriptor().Fields().Len() == 0:
-	case r.URL.RawQuery != "":
+	case r.URL.RawQuery != "" && !waits(r):
 		return respond.Invalid("the body is empty; send the fields of the request there as JSON, not in the URL. %s", actors.Describe(m.Method))
 	case !m.Query && r.Header.Get("Content-Type") != "":
 		// A file that is empty by mistake would set all fields to zero.

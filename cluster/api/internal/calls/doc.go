@@ -1,6 +1,6 @@
-// Package calls serves requests for actors: calls, reads, lists, watches, histories and outcomes.
-// [Actors] speaks HTTP with JSON, [ActorService] is ringmaster.ActorService over Connect and gRPC,
-// and [Services] are the protobuf services of behaviors.
+// Package calls serves requests for actors: calls, live queries, reads, lists, watches, histories
+// and outcomes. [Actors] speaks HTTP with JSON, [ActorService] is ringmaster.ActorService over
+// Connect and gRPC, and [Services] are the protobuf services of behaviors.
 //
 // A call takes these steps:
 //

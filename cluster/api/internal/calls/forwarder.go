@@ -17,6 +17,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,6 +32,8 @@ type Forwarder struct {
 	Callers   auth.Callers
 	Names     *respond.Names
 	Logger    *slog.Logger
+	// Life ends when the server shuts down, and with it the forwarded streams and waits.
+	Life context.Context
 }
 
 // mayForward reports whether a request may go to another node. None is forwarded twice.
@@ -81,6 +85,9 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
 	defer f.Callers.FollowRights(ctx, cancel)()
+	if routing.OpensStream(r) || waits(r) {
+		defer context.AfterFunc(f.Life, func() { cancel(streams.ErrShutdown) })()
+	}
 	proxy.ServeHTTP(w, r.WithContext(ctx))
 }
 
@@ -92,7 +99,7 @@ func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) 
 		Message: fmt.Sprintf("this node's program has no kind %q, and %s, which has it, is unreachable: %v; retry", kind, node, err),
 	}
 	var dial *net.OpError
-	if reads := r.Method == http.MethodGet || r.Method == http.MethodHead; !reads && !(errors.As(err, &dial) && dial.Op == "dial") {
+	if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || waits(r); !reads && !(errors.As(err, &dial) && dial.Op == "dial") {
 		e.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 		e.Message = fmt.Sprintf("%s, which serves the kind %q, did not answer: %v; the request may have taken effect", node, kind, err)
 	}

@@ -13,8 +13,8 @@ import (
 
 // actorPath is what follows /v1/actors/ in a path: kind, key and method.
 type actorPath struct {
-	// raw are the parts as received, names the decoded ones; at most three each.
-	raw, names [3]string
+	// raw are the parts as received, names the decoded ones; at most four each.
+	raw, names [4]string
 	// parts counts all parts of the path.
 	parts int
 	kind  *dispatch.Kind
@@ -50,7 +50,7 @@ func (p *actorPath) target(route string) routing.Target {
 	switch route {
 	case routing.WatchKind:
 		on.Key = ""
-	case routing.Call:
+	case routing.Call, routing.Live:
 		on.Method = p.names[2]
 	case routing.Delete:
 		on.Method = dispatch.DeletionName

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,6 +33,8 @@ type Services struct {
 	Names      *respond.Names
 	Parser     Parser
 	Outcomes   *Outcomes
+	Followers  *Followers
+	Watches    *streams.Watches
 	// BodyBytes limits a request message.
 	BodyBytes int
 }
@@ -39,22 +42,26 @@ type Services struct {
 // Endpoints returns the methods of all services, and the full names of the services.
 func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing.Endpoints, names []string) {
 	endpoints = routing.Endpoints{}
+	options = append(slices.Clip(options), connect.WithReadMaxBytes(s.BodyBytes))
 	for _, name := range s.Kinds.Names() {
 		k := s.Kinds.Get(name)
 		if declared := k.Behavior.Service(); declared != nil {
 			names = append(names, declared.Name)
-			for _, m := range declared.Methods {
-				endpoints[m.Path] = s.endpoint(declared.KeyHeader, m, k.Methods[m.Name], options)
+			for _, rpc := range declared.Methods {
+				m := k.Methods[rpc.Name]
+				endpoints[rpc.Path] = serviceEndpoint(m, withoutUntil(m, s.method(declared.KeyHeader, rpc, m).Handler(options...)))
+			}
+			for _, rpc := range declared.Live {
+				m := k.Methods[rpc.Name]
+				endpoints[rpc.Path] = serviceEndpoint(m, s.liveHandler(s.method(declared.KeyHeader, rpc, m), m, options))
 			}
 		}
 	}
 	return endpoints, names
 }
 
-func (s *Services) endpoint(
-	keyHeader string, declared actors.ServiceMethod, m *dispatch.Method, options []connect.HandlerOption,
-) routing.Endpoint {
-	e := &service.Endpoint{
+func (s *Services) method(keyHeader string, declared actors.ServiceMethod, m *dispatch.Method) *service.Endpoint {
+	return &service.Endpoint{
 		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
 		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.call(ctx, m, r) },
 		Error:     func(err error) *connect.Error { return respond.RPCError(actors.ToReply(err)) },
@@ -67,9 +74,11 @@ func (s *Services) endpoint(
 			return text, invalidCall(p)
 		},
 	}
-	options = append(slices.Clip(options), connect.WithReadMaxBytes(s.BodyBytes))
+}
+
+func serviceEndpoint(m *dispatch.Method, h http.Handler) routing.Endpoint {
 	return routing.Endpoint{
-		Methods: []string{http.MethodPost}, Handler: e.Handler(options...), RPC: true,
+		Methods: []string{http.MethodPost}, Handler: h, RPC: true,
 		Service: &routing.Target{Kind: m.Kind, Method: m.Name},
 	}
 }

@@ -59,6 +59,7 @@ const (
 	ErrorIDInternal          = "RM-0311"
 	ErrorIDUnauthenticated   = "RM-0312"
 	ErrorIDReplyMissing      = "RM-0313"
+	ErrorIDConditionNotMet   = "RM-0390"
 )
 
 // entries has all errors, ordered by ID.
@@ -367,6 +368,14 @@ var entries = []ErrorInfo{
 			"do not repeat the command with a new key, or without one: it would run again",
 			"read the actor for the result",
 			"if the reply has no JSON form, get it in binary form: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY -o json",
+		},
+	},
+	{
+		ErrorIDConditionNotMet, "condition not met in time",
+		"A wait timed out before the reply of its query met the condition. Waiting changes nothing.",
+		[]string{
+			"compare the last reply, which the error includes, with the condition",
+			"wait again, or allow more time: --timeout 10m, or the header Request-Timeout",
 		},
 	},
 }

@@ -26,7 +26,7 @@ func TestErrorCatalogIsComplete(t *testing.T) {
 
 // Every code of a problem has an entry in the error catalog.
 func TestEveryProblemIsExplained(t *testing.T) {
-	codes := []string{CodeMethodNotAllowed, CodeTooLarge, CodeNotReady, CodeInternal, CodeForbidden}
+	codes := []string{CodeMethodNotAllowed, CodeTooLarge, CodeNotReady, CodeInternal, CodeForbidden, CodeConditionNotMet}
 	for number := range messages.Code_name {
 		codes = append(codes, actors.CodeName(messages.Code(number)))
 	}

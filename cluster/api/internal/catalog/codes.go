@@ -15,6 +15,8 @@ const (
 	CodeInternal         = "internal"
 	CodeForbidden        = "forbidden"
 	CodeUnauthenticated  = "unauthenticated"
+	// CodeConditionNotMet is the code of a wait that timed out.
+	CodeConditionNotMet = "condition_not_met"
 )
 
 // ErrorID returns the error ID for the code of a Problem. missing means that nodes are
@@ -25,6 +27,8 @@ func ErrorID(code string, missing bool) string {
 		return ErrorIDHTTPMethod
 	case CodeTooLarge:
 		return ErrorIDTooLarge
+	case CodeConditionNotMet:
+		return ErrorIDConditionNotMet
 	case CodeNotReady:
 		return ErrorIDNotReady
 	}

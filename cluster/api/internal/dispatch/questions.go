@@ -58,6 +58,15 @@ func (qs *Questions) ask(ctx context.Context, c *messages.Call) *messages.Reply 
 	}
 }
 
+// Submit runs a query without waiting. It calls done once, even if the engine is stuck.
+func (qs *Questions) Submit(c *messages.Call, done func(*messages.Reply)) {
+	if qs.engine.Route().GetPartitionCount() == 0 {
+		done(NoCluster())
+		return
+	}
+	qs.submit(context.Background(), c, done)
+}
+
 // submit is like ask, but does not wait. done must not block.
 func (qs *Questions) submit(ctx context.Context, c *messages.Call, done func(*messages.Reply)) {
 	var answered atomic.Bool

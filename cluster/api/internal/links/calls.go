@@ -79,7 +79,7 @@ func (l *link) submit(c *messages.Call) {
 	id, size := c.GetId(), len(c.GetPayload())
 	caller := l.caller.Load()
 	m, problem := l.check(c, caller)
-	if problem == nil {
+	if problem == nil && !isLive(c) {
 		problem = l.reserve(size)
 	}
 	if problem != nil {
@@ -88,6 +88,10 @@ func (l *link) submit(c *messages.Call) {
 		return
 	}
 	auth.SetCaller(c, caller)
+	if isLive(c) {
+		l.submitLive(c, caller)
+		return
+	}
 	l.cfg.Metrics.CountStale(c)
 	if m == nil {
 		l.submitQuestion(c, caller) // l.check found no method

@@ -38,8 +38,9 @@ type link struct {
 	// are answered, or immediately if immediate is set.
 	ending, immediate bool
 	closed            bool
-	// polls are the long polls in flight.
+	// polls are the long polls for events in flight, and live those of live queries.
 	polls map[*longPoll]struct{}
+	live  map[*livePoll]struct{}
 
 	// wake signals the writer, drained the reader.
 	wake, drained chan struct{}
@@ -99,6 +100,7 @@ func (l *link) end(immediate bool, last *messages.Reply) {
 	}
 	l.ending, l.immediate = true, immediate
 	l.endPolls()
+	l.endLive()
 	if last != nil {
 		l.ready = append(l.ready, last)
 	}
@@ -114,6 +116,7 @@ func (l *link) abort() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ending, l.immediate, l.closed = true, true, true
+	l.endLive()
 	if l.conn != nil {
 		l.conn.Close()
 	}

@@ -32,6 +32,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
@@ -51,6 +52,8 @@ type Config struct {
 	Dispatcher *dispatch.Dispatcher
 	Questions  *dispatch.Questions
 	Metrics    *dispatch.Metrics
+	// Hub answers the long polls of live queries.
+	Hub *hub.Hub
 	// Budget limits the events that all watches of the node read ahead.
 	Budget   *gate.Budget
 	Callers  auth.Callers
@@ -108,7 +111,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				wire.LinkPath, wire.LinkProtocol, routing.ActorsPath)).Write(w)
 		return
 	}
-	l := &link{cfg: &s.cfg, polls: make(map[*longPoll]struct{}), wake: make(chan struct{}, 1), drained: make(chan struct{}, 1)}
+	l := &link{
+		cfg: &s.cfg, polls: make(map[*longPoll]struct{}), live: make(map[*livePoll]struct{}),
+		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1),
+	}
 	c := s.cfg.Callers.Of(r.Context())
 	l.caller.Store(c.Identity)
 	release, p := s.cfg.Callers.CountStream(c.Identity)

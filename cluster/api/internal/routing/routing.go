@@ -5,6 +5,7 @@ package routing
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
@@ -25,6 +26,18 @@ const (
 // read as %77atch.
 const WatchName = "watch"
 
+// LiveName after a query's name follows the query.
+const LiveName = "live"
+
+// OpensStream reports whether a request has the path of server-sent events.
+func OpensStream(r *http.Request) bool {
+	path := r.URL.EscapedPath()
+	if rest, ok := strings.CutPrefix(path, ActorsPath); ok && strings.Count(rest, "/") == 3 {
+		return strings.HasSuffix(rest, "/"+LiveName)
+	}
+	return strings.HasSuffix(r.URL.Path, "/"+WatchName)
+}
+
 // The routes with variable parts, as [access.RuleOf] knows them.
 const (
 	List            = "GET /v1/actors/{kind}"
@@ -35,6 +48,7 @@ const (
 	Watch           = "GET /v1/actors/{kind}/{key}/watch"
 	History         = "GET /v1/actors/{kind}/{key}/history"
 	Call            = "POST /v1/actors/{kind}/{key}/{method}"
+	Live            = "GET /v1/actors/{kind}/{key}/{method}/live"
 	Outcome         = "POST /v1/outcome/{kind}/{key}"
 	Service         = "POST /{service}/{method}"
 	DecisionPreview = "GET /v1/members/{name}/{decision}"

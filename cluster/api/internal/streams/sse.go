@@ -68,13 +68,17 @@ func (s *SSE) emit(i *directory.WatchItem) error {
 // Begin sends the headers of the response.
 func (s *SSE) Begin() {
 	s.begun = true
-	h := s.out.Header()
+	writeEventHeaders(s.out)
+	s.buf.WriteString("retry: 500\n")
+}
+
+func writeEventHeaders(w http.ResponseWriter) {
+	h := w.Header()
 	h.Set("Content-Type", ContentType)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // for proxies that buffer responses
 	h.Set("X-Content-Type-Options", "nosniff")
-	s.out.WriteHeader(http.StatusOK)
-	s.buf.WriteString("retry: 500\n")
+	w.WriteHeader(http.StatusOK)
 }
 
 // keepalive writes a comment with the current position, so a client without events resumes

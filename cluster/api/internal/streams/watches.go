@@ -1,4 +1,5 @@
-// Package streams runs the open watches of a node, over server-sent events and gRPC.
+// Package streams runs the open watches of a node, over server-sent events and gRPC. [Pusher]
+// sends the server-sent events of live queries.
 //
 // It guarantees:
 //

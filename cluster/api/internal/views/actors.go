@@ -165,3 +165,11 @@ type GapView struct {
 type IndexesView struct {
 	Indexes []directory.Index `json:"indexes"`
 }
+
+// The names of a live query's server-sent events, besides [EventProblem]. Replies have none.
+const (
+	// EventRejected has the Problem of a rejection. The stream continues.
+	EventRejected = "rejected"
+	// EventDone has the reply that meets the stream's condition, and ends it.
+	EventDone = "done"
+)

@@ -1,15 +1,17 @@
 package views
 
+import "encoding/json"
+
 // Problem is the body of every error response. Code is a messages.Code in lower case and without
 // its prefix, such as "rejected" or "outcome_unknown", or one of "method_not_allowed", "too_large",
-// "not_ready" and "internal".
+// "not_ready", "condition_not_met" and "internal".
 type Problem struct {
 	Code string `json:"code"`
 	// Message describes the failure, its subject and the next step.
 	Message string `json:"message"`
 	// Explain is an error ID: 'ringmaster explain ID' has the details.
 	Explain string `json:"explain"`
-	// Rejection is set with the code "rejected".
+	// Rejection is set with the code "rejected", and with "condition_not_met" instead of LastReply.
 	Rejection *RejectionProblem `json:"rejection,omitempty"`
 	// Committed means, with the code "outcome_unknown", that the command took effect and only
 	// its reply is missing.
@@ -25,6 +27,8 @@ type Problem struct {
 	Missing []string `json:"missing,omitempty"`
 	// RetryAfterMillis is how long to wait before another attempt.
 	RetryAfterMillis int64 `json:"retry_after_ms,omitempty"`
+	// LastReply is the newest reply of the query, with the code "condition_not_met".
+	LastReply json.RawMessage `json:"last_reply,omitempty"`
 }
 
 // RejectionProblem is the rejection of a command by its behavior.

@@ -1,0 +1,82 @@
+package calls
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Followers opens the live queries and waits of requests, whichever protocol carried them.
+type Followers struct {
+	Hub     *hub.Hub
+	Callers auth.Callers
+}
+
+// follower is a live query that ends with its client's credentials.
+type follower struct {
+	*hub.Follower
+	release func()
+}
+
+// open follows a query as the client of a request, whose permissions are checked. The follower
+// outlives the request, so its owner must close it.
+func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*follower, *actors.Error) {
+	if !m.Query {
+		return nil, &actors.Error{Code: actors.CodeInvalid, Message: notAQuery(m)}
+	}
+	stream, release, p := fs.Callers.Stream(context.WithoutCancel(ctx))
+	if p != nil {
+		return nil, respond.ErrorOf(respond.OverloadedReply(p))
+	}
+	auth.SetCaller(call, fs.Callers.Of(ctx).Identity)
+	fl, err := fs.Hub.Follow(call)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	if stream.Done() != nil {
+		context.AfterFunc(stream, func() {
+			if ended := auth.Ended(stream); ended != nil {
+				fl.End(ended)
+			}
+		})
+	}
+	return &follower{fl, release}, nil
+}
+
+func notAQuery(m *dispatch.Method) string {
+	return m.String() + " is a command; only queries can be followed or awaited"
+}
+
+// Close ends the live query.
+func (f *follower) Close() {
+	f.Follower.Close()
+	f.release()
+}
+
+// first waits for the first value.
+func (f *follower) first(ctx context.Context, timeout time.Duration) (*hub.Value, *actors.Error) {
+	v, err := f.within(ctx, timeout)
+	if v == nil && err == nil {
+		err = f.Timeout()
+	}
+	return v, err
+}
+
+// within waits for the next value. It returns nothing if the time or the context ends first.
+func (f *follower) within(ctx context.Context, d time.Duration) (*hub.Value, *actors.Error) {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	return f.Next(ctx)
+}
+
+// valueJSON returns the JSON form of a value that is not a rejection, with a line break.
+func valueJSON(m *dispatch.Method, v *hub.Value) ([]byte, error) {
+	return v.Encoded(hub.JSON, func() ([]byte, error) { return replyJSON(m, v.Reply.GetPayload()) })
+}

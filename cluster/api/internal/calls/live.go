@@ -1,0 +1,145 @@
+package calls
+
+import (
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// serveLive answers GET /v1/actors/{kind}/{key}/{method}/live with server-sent events.
+func (a *Actors) serveLive(w http.ResponseWriter, r *http.Request, path *actorPath) {
+	events, call, p := a.parseLive(r, path)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	timeout, p := a.Parser.Timeouts.OfHeader(r.Header)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	var err *actors.Error
+	if events.follower, err = a.Followers.open(r.Context(), events.method, call); err != nil {
+		respond.Error(w, err, a.Names)
+		return
+	}
+	// The status waits for the first value, so that a query that fails gets an ordinary error.
+	if events.first, err = events.follower.first(r.Context(), timeout); err != nil {
+		events.Close()
+		respond.Error(w, err, a.Names)
+		return
+	}
+	events.firstIsKnown = r.Header.Get(headers.LastEventID) == eventID(events.first)
+	a.Pusher.Serve(w, r, events)
+}
+
+// parseLive returns the events of a request, still without a follower, and their query.
+func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *messages.Call, *respond.Problem) {
+	m, u := a.Kinds.Find(path.names[0], path.names[2])
+	if u != nil {
+		return nil, nil, respond.NotFound(u)
+	}
+	if !m.Query {
+		return nil, nil, respond.Invalid("%s", notAQuery(m))
+	}
+	id, err := path.id()
+	if err != nil {
+		return nil, nil, respond.ProblemOf(err, a.Names)
+	}
+	values, p := parse.Query(r, "request", untilName)
+	if p != nil {
+		return nil, nil, p
+	}
+	payload, err := m.DecodeJSON([]byte(values.Get("request")))
+	if err != nil {
+		return nil, nil, respond.ProblemOf(err, a.Names)
+	}
+	until, p := parseUntil(m, values)
+	if p != nil {
+		return nil, nil, p
+	}
+	return &liveEvents{method: m, until: until, names: a.Names}, &messages.Call{Kind: id.Kind, Key: id.Key, Method: m.Name, Payload: payload}, nil
+}
+
+// untilName is the parameter with the condition of a wait.
+const untilName = "until"
+
+// parseUntil returns the condition among the parameters of a URL, or nil.
+func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *respond.Problem) {
+	if !values.Has(untilName) {
+		return nil, nil
+	}
+	until, err := index.NewFilter(m.Reply.Descriptor(), values.Get(untilName))
+	if err != nil {
+		return nil, respond.Invalid("%s: %v", untilName, err)
+	}
+	return until, nil
+}
+
+// liveEvents turns the values of a live query into server-sent events.
+type liveEvents struct {
+	follower *follower
+	method   *dispatch.Method
+	names    *respond.Names
+	// until, if set, ends the stream at a reply that matches.
+	until *index.Filter
+	// first is the value that is not sent yet. firstIsKnown means that the client has it from an
+	// earlier connection.
+	first        *hub.Value
+	firstIsKnown bool
+}
+
+// Take implements [streams.Source].
+func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
+	v := e.first
+	if e.first = nil; v == nil || e.firstIsKnown && !meets(v, e.until) {
+		var err *actors.Error
+		if v, err = e.follower.Take(wake); err != nil {
+			return e.problem(views.EventProblem, err), true
+		}
+	}
+	if v == nil {
+		return nil, false
+	}
+	event, err := v.Encoded(hub.Event, func() ([]byte, error) { return e.encode(v) })
+	switch {
+	case err != nil:
+		return e.problem(views.EventProblem, err), true
+	case meets(v, e.until):
+		return slices.Concat([]byte("event: "+views.EventDone+"\n"), event), true
+	}
+	return event, false
+}
+
+// Close implements [streams.Source].
+func (e *liveEvents) Close() { e.follower.Close() }
+
+// encode returns the event of a value. Replies have no name, so that EventSource passes them to
+// onmessage.
+func (e *liveEvents) encode(v *hub.Value) ([]byte, error) {
+	if err := actors.FromReply(v.Reply); err != nil {
+		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), e.problem(views.EventRejected, err)), nil
+	}
+	line, err := valueJSON(e.method, v)
+	return fmt.Appendf(nil, "id: %s\ndata: %s\n", eventID(v), line), err
+}
+
+func (e *liveEvents) problem(name string, err error) []byte {
+	text, _ := views.JSONText(respond.ProblemOf(err, e.names)) // a problem has only texts and numbers
+	return fmt.Appendf(nil, "event: %s\ndata: %s\n\n", name, text)
+}
+
+// eventID needs no position: the first value of a connection is never older than earlier ones.
+func eventID(v *hub.Value) string { return hex.EncodeToString(v.Digest) }

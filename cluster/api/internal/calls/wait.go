@@ -1,0 +1,110 @@
+package calls
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// waits reports whether a call has the parameter until. A URL that does not parse counts too:
+// ignoring the condition would return a reply that does not meet it.
+func waits(r *http.Request) bool {
+	if r.URL.RawQuery == "" { // parsing would cost every call an allocation
+		return false
+	}
+	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") {
+		if name, _, _ := strings.Cut(parameter, "="); name == untilName {
+			return true
+		}
+	}
+	return r.URL.Query().Has(untilName)
+}
+
+// serveWait answers a query with the parameter until, once its reply meets that condition.
+func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.Method, call *messages.Call) {
+	values, p := parse.Query(r, untilName)
+	switch {
+	case !m.Query:
+		p = respond.Invalid("%s. It did not run; call it without %s, then wait for a query", notAQuery(m), untilName)
+	case call.GetMaxLagMs() > 0:
+		p = respond.Invalid("%s cannot be combined with a stale read; remove the header %s", untilName, headers.Read)
+	}
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	until, p := parseUntil(m, values)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	timeout, _ := parse.Timeouts{Default: a.Parser.Timeouts.Default, Max: a.WaitTimeoutMax}.OfHeader(r.Header) // parseCall has checked it
+	v, met, err := a.await(r.Context(), m, call, until, timeout)
+	if err != nil {
+		respond.Error(w, err, a.Names)
+		return
+	}
+	receiptHeaders(w.Header(), a.Names, v.Reply, v.Reply.GetPartition(), false)
+	var body []byte
+	if v.Reply.GetCode() == messages.Code_CODE_OK {
+		var invalid error
+		if body, invalid = valueJSON(m, v); invalid != nil {
+			respond.PartitionProblem(invalid, v.Reply.GetPartition(), a.Names).Write(w)
+			return
+		}
+	}
+	if met {
+		respond.Body(w, http.StatusOK, "application/json", body)
+		return
+	}
+	p = respond.NewProblem(http.StatusGatewayTimeout, catalog.CodeConditionNotMet, fmt.Sprintf(
+		"no reply of %s met %.200q within %v; wait again, or raise %s", m, values.Get(untilName), timeout, headers.RequestTimeout))
+	if p.LastReply = body; body == nil {
+		p.Rejection = respond.ProblemOf(actors.FromReply(v.Reply), a.Names).Rejection
+	}
+	p.Write(w)
+}
+
+// await returns the first reply that meets a condition, or the last value before the timeout.
+func (a *Actors) await(
+	ctx context.Context, m *dispatch.Method, call *messages.Call, until *index.Filter, timeout time.Duration,
+) (last *hub.Value, met bool, err *actors.Error) {
+	f, err := a.Followers.open(ctx, m, call)
+	if err != nil {
+		return nil, false, err
+	}
+	defer f.Close()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for {
+		v, err := f.Next(ctx)
+		switch {
+		case err != nil:
+			return nil, false, err
+		case v == nil && last == nil:
+			return nil, false, f.Timeout()
+		case v == nil:
+			return last, false, nil
+		case meets(v, until):
+			return v, true, nil
+		}
+		last = v
+	}
+}
+
+// meets reports whether a value is a reply that meets a condition. until may be nil.
+func meets(v *hub.Value, until *index.Filter) bool {
+	return until != nil && v.Reply.GetCode() == messages.Code_CODE_OK && until.Matches(v.Reply.GetPayload())
+}

@@ -1,0 +1,318 @@
+package hub
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// bench is a hub whose calls the test answers by hand, in virtual time.
+type bench struct {
+	*Hub
+	t     *testing.T
+	mu    sync.Mutex
+	calls []submitted
+}
+
+type submitted struct {
+	*messages.Call
+	done func(*messages.Reply)
+}
+
+func run(t *testing.T, test func(*testing.T, *bench)) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &bench{t: t}
+		b.Hub = New(Config{Max: 4, Timeout: time.Second, Wait: 15 * time.Second, Metrics: NewMetrics(), Submit: func(c *messages.Call, done func(*messages.Reply)) {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.calls = append(b.calls, submitted{c, done})
+		}})
+		defer b.Close()
+		test(t, b)
+	})
+}
+
+// callOf returns the query of a caller, written as "name" or "name/tenant".
+func callOf(who string) *messages.Call {
+	name, tenant, has := strings.Cut(who, "/")
+	c := &messages.Call{Kind: "cart", Key: "a", Method: "Get", Caller: name}
+	if has {
+		c.Claims = &messages.CallerClaims{Claims: []*messages.CallerClaim{{Name: "tenant", Values: []string{tenant}}}}
+	}
+	return c
+}
+
+func (b *bench) follow(who string) *Follower {
+	b.t.Helper()
+	fl, err := b.Follow(callOf(who))
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return fl
+}
+
+// expect checks that exactly these calls are new, such as "read ann", and returns them in that order.
+func (b *bench) expect(want ...string) (calls []submitted) {
+	b.t.Helper()
+	synctest.Wait()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	byName := map[string]submitted{}
+	for _, c := range b.calls {
+		name := "read " + c.GetCaller()
+		if follow.Wait(c.Call) > 0 {
+			name = "poll " + c.GetCaller()
+		}
+		for _, claim := range c.GetClaims().GetClaims() {
+			name += "/" + claim.GetValues()[0]
+		}
+		byName[name] = c
+	}
+	for _, name := range want {
+		if byName[name].Call != nil {
+			calls = append(calls, byName[name])
+		}
+	}
+	if len(b.calls) != len(want) || len(calls) != len(want) {
+		b.t.Fatalf("got the calls %v, want %q", b.calls, want)
+	}
+	b.calls = nil
+	return calls
+}
+
+func (b *bench) one(want string) submitted {
+	b.t.Helper()
+	return b.expect(want)[0]
+}
+
+func (s submitted) answer(r *messages.Reply) {
+	s.done(r)
+	synctest.Wait()
+}
+
+func value(text string, index uint64) *messages.Reply {
+	r := &messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(text), Index: index}
+	r.DependsOnCaller = strings.HasPrefix(text, "for ")
+	r.Digest = follow.Digest(r)
+	return r
+}
+
+// has checks what followers take next: a value, the name of an error's code, or "" for nothing.
+func (b *bench) has(want string, followers ...*Follower) {
+	b.t.Helper()
+	for i, fl := range followers {
+		got := ""
+		if v, err := fl.Take(func() {}); err != nil {
+			got = actors.CodeName(err.Code)
+		} else if v != nil {
+			got = string(v.Reply.GetPayload())
+		}
+		if got != want {
+			b.t.Fatalf("follower %d takes %q, want %q", i, got, want)
+		}
+	}
+}
+
+// started returns a follower that has the value "1" at index 1, and its poll.
+func (b *bench) started(who string) (*Follower, submitted) {
+	b.t.Helper()
+	fl := b.follow(who)
+	b.one("read " + who).answer(value("1", 1))
+	b.has("1", fl)
+	b.expect() // nobody waits for a change yet
+	b.has("", fl)
+	return fl, b.one("poll " + who)
+}
+
+func pass(d time.Duration) { <-time.NewTimer(d).C }
+
+func TestJoinersShareAReadThatBeganAfterThem(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann := b.follow("ann")
+		first := b.one("read ann")
+		bob, eve := b.follow("bob"), b.follow("eve")
+		first.answer(value("1", 1))
+		b.has("1", ann)
+		b.has("", bob, eve)
+		b.one("read ann").answer(value("2", 2))
+		b.has("2", ann, bob, eve)
+		b.has("", ann, bob)
+		b.one("poll ann").answer(value("3", 3))
+		b.has("3", ann)
+		b.has("", ann)
+		b.one("poll ann").answer(value("4", 4))
+		b.has("4", ann, bob, eve) // the slow ones skip a value
+	})
+}
+
+func TestLatePollNeverGoesBack(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, poll := b.started("ann")
+		bob := b.follow("bob")
+		b.one("read ann").answer(value("1", 3)) // it was "2" in between
+		b.has("1", bob)
+		b.expect() // the poll stays
+		poll.answer(value("2", 2))
+		b.has("", ann, bob)
+
+		poll = b.one("poll ann")
+		eve := b.follow("eve")
+		read := b.one("read ann")
+		poll.answer(value("5", 5))
+		read.answer(value("4", 4))
+		b.has("4", ann, bob, eve)
+	})
+}
+
+func TestPollDoesNotReplaceAFailedRead(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		_, poll := b.started("ann")
+		bob := b.follow("bob")
+		b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
+		poll.answer(value("from a former master", 2))
+		b.has("", bob)
+		pass(retryMax)
+		b.one("read ann").answer(value("3", 3))
+		b.has("3", bob)
+	})
+}
+
+func TestValueOfOneCallerReachesNoOther(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, poll := b.started("ann/x")
+		tab, namesake, bob := b.follow("ann/x"), b.follow("ann/y"), b.follow("bob")
+		b.one("read ann/x").answer(value("1", 1))
+		b.one("read ann/x").answer(value("1", 1))
+		b.has("1", tab, namesake, bob)
+
+		poll.answer(value("for ann/x", 2))
+		b.has("", namesake, bob)
+		reads := b.expect("read ann/y", "read bob")
+		b.has("for ann/x", ann, tab)
+		reads[0].answer(value("for ann/y", 2))
+		reads[1].answer(value("for bob", 2))
+		b.has("for ann/y", namesake)
+		b.has("for bob", bob)
+
+		// They share again once the handler ignores them.
+		b.has("", ann, namesake, bob)
+		polls := b.expect("poll ann/x", "poll ann/y", "poll bob")
+		polls[2].answer(value("3", 3))
+		polls[0].answer(value("4", 4))
+		b.has("", ann, tab) // bob's feed is behind them
+		b.one("read bob").answer(value("4", 4))
+		polls[1].answer(value("4", 4))
+		b.one("read bob").answer(value("4", 4))
+		b.has("4", ann, tab, namesake, bob)
+		b.has("", ann, tab, namesake, bob)
+		b.one("poll bob")
+	})
+}
+
+func TestHandlerErrorReachesOnlyItsCaller(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, poll := b.started("ann")
+		bob := b.follow("bob")
+		b.one("read ann").answer(value("1", 1))
+		poll.answer(&messages.Reply{Code: messages.Code_CODE_FAILED, Message: "a panic about ann"})
+		b.has("failed", ann)
+		b.one("read bob").answer(value("for bob", 2))
+		b.has("for bob", bob)
+	})
+}
+
+func TestFeedRetriesThenGivesUp(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, call := b.started("ann")
+		for range failuresMax {
+			b.has("", ann)
+			call.answer(&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN})
+			b.expect()
+			pass(retryMax)
+			if ann.feed != nil {
+				call = b.one("read ann")
+			}
+		}
+		b.has("unavailable", ann)
+	})
+}
+
+func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, poll := b.started("ann")
+		poll.answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte("1")})
+		for _, step := range [][2]string{{"1", ""}, {"2", "2"}, {"2", ""}} {
+			b.has("", ann)
+			b.expect()
+			pass(follow.Pause)
+			b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(step[0])})
+			b.has(step[1], ann)
+		}
+	})
+}
+
+func TestPollsOfClients(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		replies := make(chan *messages.Reply, 1)
+		poll := func(has *messages.Reply) {
+			c := callOf("bob")
+			(&follow.Cursor{Digest: has.GetDigest(), Index: has.GetIndex()}).Prepare(c, 5*time.Second)
+			b.Poll(c, func(r *messages.Reply) { replies <- r })
+		}
+		got := func(want string) {
+			t.Helper()
+			if r := <-replies; fmt.Sprintf("%s %q %d %t", actors.CodeName(r.Code), r.Payload, r.Index, r.Unchanged) != want {
+				t.Fatalf("got %v, want %s", r, want)
+			}
+		}
+		_, shared := b.started("ann")
+		poll(value("1", 1))
+		b.expect()
+		shared.answer(value("2", 2))
+		got(`ok "2" 2 false`)
+		poll(value("1", 1)) // a client that is behind
+		got(`ok "2" 2 false`)
+
+		poll(value("3", 3)) // a client that comes from a node that is ahead
+		b.one("read ann").answer(value("3", 3))
+		shared = b.one("poll ann")
+		pass(5 * time.Second)
+		b.one("read ann").answer(value("3", 4))
+		got(`ok "" 4 true`)
+
+		poll(value("3", 4))
+		shared.answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER})
+		got(`unavailable "" 0 false`)
+	})
+}
+
+func TestLimitAndCleanup(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		first, poll := b.started("ann")
+		all := []*Follower{first, b.follow("ann"), b.follow("ann"), b.follow("ann")}
+		if _, err := b.Follow(callOf("ann")); err == nil || err.Code != actors.CodeOverloaded {
+			t.Fatalf("above the limit: %v", err)
+		}
+		for _, fl := range all {
+			fl.Close()
+			fl.Close()
+		}
+		b.one("read ann").answer(value("1", 1))
+		poll.answer(value("2", 2))
+		pass(linger)
+		b.expect()
+		if ts := b.topics; len(ts.byQuery) != 0 || ts.followers != 0 || ts.bytes != 0 {
+			t.Fatalf("left: %+v", ts)
+		}
+		last := b.follow("ann")
+		b.Close()
+		b.has("unavailable", last)
+	})
+}

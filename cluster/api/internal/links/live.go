@@ -1,0 +1,75 @@
+package links
+
+import (
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// isLive reports whether a checked call is the long poll of a live query. The engine refuses one
+// that is also a stale read.
+func isLive(c *messages.Call) bool {
+	return c.GetFollow() != nil && c.GetQuery() && c.GetQuestion() == nil && c.GetMaxLagMs() == 0
+}
+
+// livePoll is the long poll of a live query. It counts toward the limit of the hub, not toward
+// the calls of the link.
+type livePoll struct {
+	id uint64
+	// cancel ends the poll in the hub, and release its count among the client's streams.
+	cancel, release func()
+}
+
+// submitLive passes a checked poll to the hub. Only the reader calls it.
+func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
+	release, problem := l.cfg.Callers.CountStream(caller)
+	if problem != nil {
+		l.reply(withID(respond.OverloadedReply(problem), c.GetId()), 0, nil)
+		return
+	}
+	p := &livePoll{id: c.GetId(), release: release}
+	l.mu.Lock()
+	l.live[p] = struct{}{}
+	l.mu.Unlock()
+	cancel := l.cfg.Hub.Poll(c, func(r *messages.Reply) { l.answerLive(p, caller, r) })
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if p.cancel = cancel; l.ending || l.closed {
+		l.endLive()
+	}
+}
+
+// answerLive queues the reply to a poll, unless the link has answered it.
+func (l *link) answerLive(p *livePoll, caller *access.Identity, r *messages.Reply) {
+	l.mu.Lock()
+	_, open := l.live[p]
+	delete(l.live, p)
+	full := l.readyBytes > l.cfg.Limits.Unread/8
+	l.mu.Unlock()
+	if !open {
+		return
+	}
+	p.release()
+	switch {
+	case l.caller.Load() != caller:
+		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "the client's rights have changed; retry"}
+	case full && len(r.GetPayload()) > 0:
+		// One change can answer thousands of polls, and must not close the link.
+		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link has too many unread replies; retry"}
+	}
+	l.reply(r, 0, nil)
+}
+
+// endLive answers the polls in the hub, since the link ends. The caller holds the lock.
+func (l *link) endLive() {
+	for p := range l.live {
+		if p.cancel == nil {
+			continue // submitLive is not done with it
+		}
+		delete(l.live, p)
+		p.cancel()
+		p.release()
+		l.ready = append(l.ready, &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link ends; continue at another node"})
+	}
+	notify(l.wake)
+}
