@@ -28,6 +28,7 @@ func Call(env *cli.Env) *cobra.Command {
 	var idempotencyKey string
 	var maxLag time.Duration
 	var receipt bool
+	live := &liveCall{env: env, out: &out}
 	c := &cobra.Command{
 		Use:   "call KIND/KEY METHOD [JSON|@FILE|-]",
 		Short: "Call one method of an actor",
@@ -39,9 +40,16 @@ several nodes are tried. Set the key yourself to retry a call safely later. If
 a call times out, 'ringmaster outcome' tells whether it ran.
 
 With --max-lag, any replica may answer a query from state up to that age, even
-while the master is unreachable.`,
+while the master is unreachable.
+
+With --live, a query's reply is printed again whenever it changes, until
+interrupted; -o jsonl omits the times. --until waits for a reply that meets a
+filter, without a time limit unless --timeout is set. If the node goes down,
+both continue at the next address of --addr.`,
 		Example: `  ringmaster call counter/alice Add '{"delta":1}'
   ringmaster call counter/alice Get --max-lag 500ms -r
+  ringmaster call counter/alice Get --live
+  ringmaster call counter/alice Get --until 'value >= 3' --timeout 1m
   ringmaster call register/motd Write @motd.json
   ringmaster call counter/alice Add '{"delta":1}' --idempotency-key order-42`,
 		Args: cli.Between(2, 3, "KIND/KEY METHOD [JSON|@FILE|-]"),
@@ -59,6 +67,10 @@ while the master is unreachable.`,
 					return err
 				}
 			}
+			path := nodeapi.ActorPath(kind, key) + "/" + url.PathEscape(args[1])
+			if live.wanted(c) {
+				return withKindHint(live.run(c, r, path, body), kind)
+			}
 			if idempotencyKey == "" {
 				idempotencyKey = rand.Text()
 			}
@@ -74,7 +86,7 @@ while the master is unreachable.`,
 			if maxLag > 0 {
 				headers[api.HeaderRead] = cli.StaleRead(maxLag)
 			}
-			header, reply, err := nodes.Command(c.Context(), http.MethodPost, nodeapi.ActorPath(kind, key)+"/"+url.PathEscape(args[1]), body, headers)
+			header, reply, err := nodes.Command(c.Context(), http.MethodPost, path, body, headers)
 			if err != nil {
 				return withOutcomeHint(env, withKindHint(err, kind), kind, args, idempotencyKey)
 			}
@@ -90,6 +102,7 @@ while the master is unreachable.`,
 	c.Flags().StringVar(&idempotencyKey, "idempotency-key", "", "idempotency key for safe retries; default: random")
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica; queries only")
 	c.Flags().BoolVarP(&receipt, "receipt", "r", false, "print to stderr which node answered")
+	live.addFlags(c)
 	return c
 }
 

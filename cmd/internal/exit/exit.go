@@ -78,7 +78,7 @@ func OfReply(code string) int {
 		return Unavailable
 	case actors.CodeName(messages.Code_CODE_NOT_FOUND):
 		return NotFound
-	case actors.CodeName(messages.Code_CODE_OUTCOME_UNKNOWN):
+	case actors.CodeName(messages.Code_CODE_OUTCOME_UNKNOWN), api.CodeConditionNotMet:
 		return Deadline
 	case actors.CodeName(messages.Code_CODE_FORBIDDEN), actors.CodeName(messages.Code_CODE_UNAUTHENTICATED):
 		return Forbidden

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/sleep"
 )
 
@@ -34,6 +35,8 @@ type Stream struct {
 	Query url.Values
 	// From is the position after which events are read. It advances with each event.
 	From string
+	// Live means that the stream is a live query, whose From is the ID of the last event.
+	Live bool
 	// Handle gets each event. It returns [ErrStop] to end the stream.
 	Handle func(name, position, data string) error
 	// Say reports an interruption.
@@ -112,7 +115,7 @@ func (s *Stream) follow(ctx context.Context, addr string) error {
 			if e.id != "" {
 				s.From = e.id
 			}
-			if e.name != "" {
+			if e.name != "" || e.data != "" {
 				if err := s.dispatch(e.name, e.data); err != nil {
 					return err
 				}
@@ -128,10 +131,18 @@ func (s *Stream) follow(ctx context.Context, addr string) error {
 
 func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 	query := url.Values{"from": {s.From}}
+	if s.Live {
+		clear(query)
+	}
 	maps.Copy(query, s.Query)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Client.Scheme+"://"+addr+s.Path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
+	}
+	if s.Live {
+		req.Header.Set("Last-Event-ID", s.From)
+		// The node's own timeout error has the details, so it must come first.
+		req.Header.Set(api.HeaderRequestTimeout, (s.Client.Remote.Timeout * 9 / 10).String())
 	}
 	resp, err := s.Client.http.Do(req)
 	if err != nil {
@@ -145,7 +156,13 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, problemOf(addr, resp, text)
+	p := problemOf(addr, resp, text)
+	if s.Live && p.Status == http.StatusNotFound && strings.HasPrefix(p.Message, "the path of a call is ") {
+		// Another node may be upgraded already.
+		p = &ProblemError{Status: http.StatusNotImplemented}
+		p.Message = addr + " runs an earlier release without live queries; upgrade it, or choose another node with --addr"
+	}
+	return nil, p
 }
 
 // dispatch passes an event on, unless it is the error with which a node closes the stream.
@@ -156,6 +173,9 @@ func (s *Stream) dispatch(name, data string) error {
 	p := &ProblemError{Status: http.StatusBadRequest}
 	if err := json.Unmarshal([]byte(data), &p.Problem); err != nil {
 		return fmt.Errorf("the node closed the watch: %s", data)
+	}
+	if s.Live && p.CommandExitCode() == exit.Unavailable {
+		p.Status = http.StatusServiceUnavailable
 	}
 	return p
 }
