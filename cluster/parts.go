@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/internal/history"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/internal/mount"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
@@ -59,6 +60,7 @@ type parts struct {
 	keyring *keyring.Node
 
 	workers      *workers.Pool
+	attempts     *metrics.Attempts
 	stats        status.Stats
 	engine       *node.Node
 	delivery     *delivery.Service

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/workers"
@@ -24,6 +25,7 @@ import (
 func (p *parts) startEngine(o *opening) error {
 	l, awake := loop.New(), make(chan struct{}, 1)
 	p.workers = workers.New(p.cfg.loopOnly)
+	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
 	engine, err := node.Start(p.engineConfig(o, l, awake))
 	if err != nil {
 		return err
@@ -90,7 +92,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		Faults: p.cfg.Faults, Logger: p.logger, Fatal: p.failure.fail,
 		Observer: node.Observer{
 			Replica: p.cfg.observe, Supervisor: p.stats.Supervised, RingOwner: p.stats.OwnerActed, Panicked: p.stats.Panicked,
-			Subscription: func(key string) { p.delivery.Wake(key) },
+			Subscription: func(key string) { p.delivery.Wake(key) }, TaskAttempt: p.attempts.Ended,
 		},
 	}
 	if p.tracer != nil {

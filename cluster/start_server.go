@@ -32,7 +32,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		AllowOrigins: p.cfg.AllowOrigins, Hosts: []string{p.cfg.Listen, p.cfg.Advertise, p.self.GetApiAddress()},
 
 		Dashboard: p.feed, Masterships: p.history.Masterships.List, Timeline: o.timeline.Events,
-		Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
+		Tasks: p.status.Tasks, Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
 	}
 	if p.cfg.AllowChaos {
 		cfg.NodeFaults = &faults.Cluster{
@@ -79,7 +79,7 @@ func (p *parts) operations() *backend.Operations {
 
 func (p *parts) measured() *metrics.Config {
 	return &metrics.Config{
-		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Workers: p.workers,
+		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Workers: p.workers, Attempts: p.attempts,
 		Stats: &p.stats, Status: p.status, Masterships: &p.history.Masterships, TLS: p.trust, Certificates: p.certificates,
 	}
 }

@@ -104,7 +104,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	add(groupRun, a.devCommand(), a.nodeCommand())
 	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env),
 		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
-		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Failing(env),
+		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), benchCommand(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env),

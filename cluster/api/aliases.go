@@ -59,6 +59,9 @@ const DashboardNodePath = admin.DashboardNodePath
 // "1d 12h". A number without a unit and a negative duration are errors.
 func ParseDuration(text string) (time.Duration, error) { return parse.Duration(text) }
 
+// TasksPath lists the tasks that have not ended.
+const TasksPath = admin.TasksPath
+
 // FailingPath lists failing timers, sends and tasks.
 const FailingPath = admin.FailingPath
 

@@ -67,6 +67,9 @@ type Config struct {
 	// Timeline returns the events that nodes record by themselves, and the members that did not
 	// answer. Nil: the path does not exist.
 	Timeline func(ctx context.Context, q TimelineQuery) (events []TimelineEvent, missing []string)
+	// Tasks returns the tasks of this node. It needs Forward, to ask the other nodes. Nil: the
+	// paths of tasks do not exist.
+	Tasks func(ctx context.Context, q TaskQuery) (*TasksView, error)
 	// Finalize ends an upgrade. Nil: the paths of upgrades do not exist.
 	Finalize func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error)
 }

@@ -26,7 +26,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Operations = struct{ api.Operations }{}
 		c.Routes = (&keyring.Cluster{}).Routes()
 		c.Dashboard, c.Masterships = struct{ api.Dashboard }{}, func() []api.MastershipChange { return nil }
-		c.Timeline = (&timeline.Reader{}).Events
+		c.Timeline, c.Tasks = (&timeline.Reader{}).Events, oneTask
 		maps.Copy(c.Routes, timeline.Routes(nil))
 		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())

@@ -137,6 +137,33 @@ const (
 	RoleNone    = views.RoleNone
 )
 
+// TasksView is the response of GET /v1/tasks.
+type TasksView = views.TasksView
+
+// TaskView is a task that has not ended.
+type TaskView = views.TaskView
+
+// TaskStates counts tasks by state.
+type TaskStates = views.TaskStates
+
+// TaskCount counts the tasks of one kind and name.
+type TaskCount = views.TaskCount
+
+// TaskQuery selects tasks.
+type TaskQuery = views.TaskQuery
+
+// Values of TaskView.State.
+const (
+	// TaskRunning: an attempt runs on the master of the task's actor.
+	TaskRunning = views.TaskRunning
+	// TaskWaiting: the task waits for a concurrency limit, or for a node that can run it.
+	TaskWaiting = views.TaskWaiting
+	// TaskRetrying: an attempt failed, and the task waits for the time of the next one.
+	TaskRetrying = views.TaskRetrying
+	// TaskFinishing: an attempt runs on a node that is no longer the actor's master.
+	TaskFinishing = views.TaskFinishing
+)
+
 // FailingView is the response of these routes.
 type FailingView = views.FailingView
 

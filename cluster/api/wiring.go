@@ -191,6 +191,10 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
+		&admin.Tasks{
+			Own: cfg.Tasks, Get: Peers{Transport: cfg.Forward, Secure: cfg.TLS != nil}.Get, Table: cfg.Engine.Table,
+			Callers: p.callers, Names: p.names, Timeout: statusTimeout,
+		},
 		&admin.DashboardFeed{Dashboard: cfg.Dashboard, Watches: p.watches, Callers: p.callers, Timeout: statusTimeout},
 		&admin.Timeline{
 			Recorded: cfg.Timeline, Masterships: cfg.Masterships, Events: s.events, Callers: p.callers,

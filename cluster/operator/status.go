@@ -33,6 +33,8 @@ type ClusterStatus struct {
 	// of the nodes' workers.
 	Handlers []api.HandlerStatus `json:"handlers,omitempty"`
 	Workers  api.WorkersStatus   `json:"workers"`
+	// Tasks is the sum of the nodes' tasks.
+	Tasks api.TaskStates `json:"tasks"`
 	// Troubled are the actors whose handlers panicked or timed out recently.
 	Troubled   []api.FailingActor `json:"troubled,omitempty"`
 	Members    []api.MemberStatus `json:"members"`
@@ -169,6 +171,7 @@ func (c *ClusterStatus) mergeMembers(first, newest *api.Status, views map[string
 // addMasters adds what a node reports about the partitions that it masters.
 func (c *ClusterStatus) addMasters(v *api.Status) {
 	c.addHandlers(v)
+	c.Tasks.Add(v.Tasks)
 	for _, s := range v.Certificates {
 		if s.Warning != "" && !slices.Contains(c.CertificateWarnings, s.Warning) { // nodes share a CA
 			c.CertificateWarnings = append(c.CertificateWarnings, s.Warning)

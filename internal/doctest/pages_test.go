@@ -115,7 +115,7 @@ func (c command) server() bool { return server.MatchString(c.text) }
 
 // looking matches commands that only read, and whose answer may lag.
 var looking = regexp.MustCompile(strings.Join([]string{
-	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|failing$)\b`,
+	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|tasks|failing$)\b`,
 	`^ringmaster (rebalance (status|plan)|subscription (list|show))\b`,
 	`^ringmaster call \S+ (Balance|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
 	`^ringmaster call .* --max-lag `,

@@ -119,6 +119,8 @@ var table = []Route{
 	{LinkWatch, ReadState, "", "Reads events over a link."},
 	{LinkOutcome, Call, "", "Resolves the outcome of a command over a link."},
 
+	{"GET /v1/tasks", View, "", "Lists the tasks that have not ended; their labels and errors need read_state."},
+	{"GET /v1/tasks/node", View, "", "Lists this node's tasks; other nodes request it."},
 	{"GET /v1/failing", ReadState, "", "Lists failing timers, sends and tasks."},
 	{"POST /v1/failing/retry", Operate, "retry failing work", "Retries failing timers, sends and tasks now."},
 	{"POST /v1/failing/discard", Operate, "discard failing work", "Discards failing timers, sends and tasks."},

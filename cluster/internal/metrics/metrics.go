@@ -30,6 +30,7 @@ type Config struct {
 	Gossip       *gossip.Gossip
 	Engine       *node.Node
 	Workers      *workers.Pool
+	Attempts     *Attempts
 	Stats        *status.Stats
 	Status       *status.Reader
 	Masterships  *history.Masterships
@@ -40,7 +41,7 @@ type Config struct {
 // Collectors returns the collectors of a node's parts.
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
-		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store),
+		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store), newTasksCollector(cfg),
 	}
 }
 

@@ -97,7 +97,14 @@ func (r *Reader) now(ctx context.Context) (*api.Status, error) {
 	if err != nil {
 		return nil, err
 	}
+	tasks, err := r.Tasks(ctx, api.TaskQuery{})
+	if err != nil {
+		return nil, err
+	}
 	status := r.combine(s)
+	for _, c := range tasks.Counts {
+		status.Tasks.Add(c.TaskStates)
+	}
 	status.Reasons = status.Unready()
 	status.Cluster = operator.Judge(status)
 	return status, nil

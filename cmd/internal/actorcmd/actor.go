@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -38,7 +39,7 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 	var maxLag time.Duration
 	c := &cobra.Command{
 		Use:     "inspect KIND/KEY",
-		Short:   "Show an actor's committed state, timers, buckets and pending sends",
+		Short:   "Show an actor's committed state, timers, buckets, sends and tasks",
 		Long:    "Shows the committed state of an actor without activating it.",
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
 		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
@@ -52,7 +53,12 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return nil, err
 				}
-				return &cli.Result{Value: actor, Text: func(p *term.Page) { actorText(p, &actor) }, Names: func() []string { return []string{args[0]} }}, nil
+				shown := &inspected{ActorView: actor}
+				// Earlier releases cannot list tasks, and the state is useful without them.
+				if tasks, err := nodeapi.Ask[api.TasksView](ctx, c, http.MethodGet, api.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
+					shown.Tasks = &tasks
+				}
+				return &cli.Result{Value: shown, Text: shown.text, Names: func() []string { return []string{args[0]} }}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteActor,
@@ -60,6 +66,19 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 	v.AddFlags(c)
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
 	return c
+}
+
+// inspected is an actor with its tasks.
+type inspected struct {
+	api.ActorView
+	Tasks *api.TasksView `json:"tasks,omitempty"`
+}
+
+func (a *inspected) text(p *term.Page) {
+	actorText(p, &a.ActorView)
+	if a.Tasks != nil {
+		tasksText(p, a.Tasks, false)
+	}
 }
 
 func actorText(p *term.Page, actor *api.ActorView) {

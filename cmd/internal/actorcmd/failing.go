@@ -30,7 +30,7 @@ for another program. The cluster keeps them and retries with growing pauses.`,
 		Example: "  ringmaster failing\n  ringmaster failing order/1001 -o json\n  ringmaster failing retry --all",
 		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
 		RunE: func(c *cobra.Command, args []string) error {
-			query := failingQuery(args)
+			query := actorQuery(args)
 			query.Set("limit", strconv.Itoa(limit))
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				list, err := nodeapi.Ask[api.FailingView](ctx, c, http.MethodGet, api.FailingPath+"?"+query.Encode(), v.Headers(0))
@@ -50,8 +50,8 @@ a failing one if they fail too.`))
 	return c
 }
 
-// failingQuery selects the work of a kind or an actor, if the arguments name one.
-func failingQuery(args []string) url.Values {
+// actorQuery selects a kind or an actor, if the arguments name one.
+func actorQuery(args []string) url.Values {
 	query := url.Values{}
 	if len(args) == 0 {
 		return query
@@ -77,7 +77,7 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 			case action == "discard" && !yes:
 				return exit.Errorf(exit.Usage, "discarded work never runs; confirm with --yes")
 			case all:
-				query = failingQuery(args)
+				query = actorQuery(args)
 				query.Set("all", "true")
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {

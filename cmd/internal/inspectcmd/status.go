@@ -122,9 +122,23 @@ func (o *overview) text(p *term.Page) {
 		p.Wrapped("  ", "  ", o.Upgrade)
 	}
 	o.handlersText(p)
+	o.tasksText(p)
 	for _, t := range o.Troubled {
 		p.Linef("  %s", term.FailingActor(&t))
 	}
+}
+
+// tasksText counts the tasks, if there are any.
+func (o *overview) tasksText(p *term.Page) {
+	t := &o.Tasks
+	if t.Total() == 0 {
+		return
+	}
+	finishing := ""
+	if t.Finishing > 0 {
+		finishing = fmt.Sprintf(", %d finishing on a former master", t.Finishing)
+	}
+	p.Linef("  tasks: %d running, %d waiting, %d retrying%s; see 'ringmaster tasks'", t.Running, t.Waiting, t.Retrying, finishing)
 }
 
 // handlersText names slow handlers. They run on workers, see docs/concepts/life.md.

@@ -1,6 +1,6 @@
 // Package admin serves operators: status and probes, member states, rebalancing, upgrades, ring
-// events, backups, failing work, fault injection and the dashboard's data. Each subject has one
-// type, which lists its paths in Endpoints, or in Match if they have variable parts.
+// events, backups, tasks, failing work, fault injection and the dashboard's data. Each subject has
+// one type, which lists its paths in Endpoints, or in Match if they have variable parts.
 //
 // It guarantees:
 //

@@ -144,7 +144,7 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 	view := views.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
 	switch d.name {
 	case "drain":
-		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. Its replicas stay, and it gets no masterships until you end the drain.",
+		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain.",
 			english.Count(masters, "mastership"), m.GetName())
 	case "decommission":
 		view.Stake = fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. Then the node is removed from the cluster for good. You can cancel until then.",

@@ -67,6 +67,8 @@ type Status struct {
 	// Handlers are the methods that have run on this node, the slowest first.
 	Handlers []HandlerStatus `json:"handlers,omitempty"`
 	Workers  WorkersStatus   `json:"workers"`
+	// Tasks counts the tasks of this node.
+	Tasks TaskStates `json:"tasks"`
 	// Former are the nodes that were removed from the cluster.
 	Former []FormerStatus `json:"former"`
 	// Approved is the plan that an operator applied, until its moves are done.

@@ -1,0 +1,167 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// TasksPath is the path of a TasksView. The parameters kind, key, name, state and node narrow
+// the selection, and limit the list.
+const TasksPath = "/v1/tasks"
+
+// NodeTasksPath is the path of the TasksView of the node that answers.
+const NodeTasksPath = TasksPath + "/node"
+
+// Tasks lists the tasks that have not ended. It asks nodes instead of masters, because a task
+// may still run on a node that has given its masterships away.
+type Tasks struct {
+	// Own returns the tasks of this node. Nil: the paths do not exist.
+	Own func(ctx context.Context, q views.TaskQuery) (*views.TasksView, error)
+	// Get requests JSON from another member.
+	Get     func(ctx context.Context, address, path string, into any) error
+	Table   func() *messages.Table
+	Callers auth.Callers
+	Names   *respond.Names
+	// Timeout limits the wait for each node.
+	Timeout time.Duration
+}
+
+// Endpoints returns the paths of tasks.
+func (t *Tasks) Endpoints() routing.Endpoints {
+	if t.Own == nil {
+		return nil
+	}
+	return routing.Endpoints{TasksPath: routing.GetOnly(t.serveCluster), NodeTasksPath: routing.GetOnly(t.serveNode)}
+}
+
+func (t *Tasks) serveNode(w http.ResponseWriter, r *http.Request) {
+	q, _, p := parseTaskQuery(r)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
+	defer cancel()
+	view, err := t.Own(ctx, q)
+	if err != nil {
+		respond.NotReady(err.Error()).Write(w)
+		return
+	}
+	t.respond(w, r, view)
+}
+
+func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
+	q, values, p := parseTaskQuery(r, "node")
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	table := t.Table()
+	members := table.GetMembers()
+	if len(members) == 0 {
+		respond.Error(w, directory.NoCluster(), t.Names)
+		return
+	}
+	if values.Has("node") {
+		member, p := memberOf(table, values.Get("node"))
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		members = []*messages.Member{member}
+		values.Del("node")
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
+	defer cancel()
+	lists, problems := make([]*views.TasksView, len(members)), make([]error, len(members))
+	var asked sync.WaitGroup
+	for i, m := range members {
+		asked.Go(func() {
+			if m.GetName() == t.Names.Self() {
+				lists[i], problems[i] = t.Own(ctx, q)
+				return
+			}
+			lists[i] = &views.TasksView{}
+			problems[i] = t.Get(ctx, m.GetApiAddress(), NodeTasksPath+"?"+values.Encode(), lists[i])
+		})
+	}
+	asked.Wait()
+	view := &views.TasksView{Tasks: []views.TaskView{}, Counts: []views.TaskCount{}}
+	for i, m := range members {
+		if problems[i] == nil {
+			addTasks(view, lists[i])
+			continue
+		}
+		view.Unanswered = append(view.Unanswered, m.GetName())
+		view.Problem = cmp.Or(view.Problem, fmt.Sprintf("%s: %v", m.GetName(), problems[i]))
+	}
+	slices.Sort(view.Unanswered)
+	slices.SortFunc(view.Tasks, func(a, b views.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
+	view.Tasks = view.Tasks[:min(len(view.Tasks), q.Limit)]
+	t.respond(w, r, view)
+}
+
+// addTasks adds the tasks of one node to those of the cluster.
+func addTasks(all, node *views.TasksView) {
+	all.Tasks, all.Total = append(all.Tasks, node.Tasks...), all.Total+node.Total
+	for _, c := range node.Counts {
+		at, found := slices.BinarySearchFunc(all.Counts, c, func(a, b views.TaskCount) int {
+			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+		})
+		if found {
+			all.Counts[at].Add(c.TaskStates)
+		} else {
+			all.Counts = slices.Insert(all.Counts, at, c)
+		}
+	}
+}
+
+// respond sends a list without the texts that the client may not read.
+func (t *Tasks) respond(w http.ResponseWriter, r *http.Request, view *views.TasksView) {
+	caller := t.Callers.Of(r.Context())
+	for i := range view.Tasks {
+		task := &view.Tasks[i]
+		kind, _, _ := strings.Cut(task.Actor, "/")
+		task.Label, task.LastError = handlerText(caller, kind, task.Label), handlerText(caller, kind, task.LastError)
+	}
+	respond.JSON(w, http.StatusOK, view)
+}
+
+// parseTaskQuery reads the parameters of a request, which may have further ones.
+func parseTaskQuery(r *http.Request, further ...string) (views.TaskQuery, url.Values, *respond.Problem) {
+	values, p := parse.Query(r, append([]string{"kind", "key", "name", "state", "limit"}, further...)...)
+	if p != nil {
+		return views.TaskQuery{}, nil, p
+	}
+	q := views.TaskQuery{Kind: values.Get("kind"), Key: values.Get("key"), Name: values.Get("name"), State: values.Get("state")}
+	for name := range values {
+		if values.Get(name) == "" {
+			return q, nil, respond.Invalid("the parameter %s is empty; give it a value or leave it out", name)
+		}
+	}
+	states := []string{views.TaskRunning, views.TaskWaiting, views.TaskRetrying, views.TaskFinishing}
+	if q.State != "" && !slices.Contains(states, q.State) {
+		return q, nil, respond.Invalid("%s", respond.Unknown("state", q.State, "tasks can be", states).Message)
+	}
+	var err error
+	if q.Limit, err = strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault))); err != nil || q.Limit < 0 || q.Limit > directory.ListLimitMax {
+		return q, nil, respond.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
+	}
+	return q, values, nil
+}

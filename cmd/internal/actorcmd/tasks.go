@@ -1,0 +1,133 @@
+package actorcmd
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// Tasks returns the command 'tasks'.
+func Tasks(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var limit int
+	c := &cobra.Command{
+		Use:   "tasks [KIND[/KEY]]",
+		Short: "List running, waiting and retrying tasks",
+		Long: `Lists the tasks that have not ended, oldest first, with their last errors.
+A task is 'finishing' while it runs on a node that has given its actor's
+mastership away. Exits with 4 if a node does not answer.`,
+		Example: "  ringmaster tasks\n  ringmaster tasks order --state retrying\n  ringmaster tasks --node n2 -w\n  ringmaster tasks order/1001 -o json",
+		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
+		RunE: func(c *cobra.Command, args []string) error {
+			query := actorQuery(args)
+			query.Set("limit", strconv.Itoa(limit))
+			for flag, parameter := range map[string]string{"task": "name", "state": "state", "node": "node"} {
+				if value := c.Flags().Lookup(flag).Value.String(); value != "" {
+					query.Set(parameter, value)
+				}
+			}
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				list, err := nodeapi.Ask[api.TasksView](ctx, c, http.MethodGet, api.TasksPath+"?"+query.Encode(), nil)
+				return showTasks(&list, len(query) > 1), err
+			})
+		},
+		ValidArgsFunction: env.CompleteKinds,
+	}
+	v.AddFlags(c)
+	f := c.Flags()
+	f.String("task", "", "show only tasks with this name, such as Charge")
+	f.String("state", "", "show only tasks in this state: running, waiting, retrying or finishing")
+	f.String("node", "", "show only the tasks of this node")
+	f.IntVar(&limit, "limit", 100, "maximum number of rows, oldest first; 0: only count")
+	states := []string{api.TaskRunning, api.TaskWaiting, api.TaskRetrying, api.TaskFinishing}
+	_ = c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(states, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("node", cli.CompleteMember(&v.Remote))
+	return c
+}
+
+func showTasks(list *api.TasksView, filtered bool) *cli.Result {
+	result := &cli.Result{Value: list}
+	if len(list.Unanswered) > 0 {
+		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s", strings.Join(list.Unanswered, ", "), list.Problem)
+	}
+	result.Names = func() (ids []string) {
+		for i := range list.Tasks {
+			ids = append(ids, list.Tasks[i].ID)
+		}
+		return ids
+	}
+	result.Text = func(p *term.Page) {
+		switch {
+		case list.Total > 0:
+			taskCountsText(p, list.Counts)
+			tasksText(p, list, true)
+		case result.Err != nil:
+		case filtered:
+			p.Linef("no tasks match")
+		default:
+			p.Linef("no tasks")
+		}
+	}
+	return result
+}
+
+func taskCountsText(p *term.Page, counts []api.TaskCount) {
+	var rows [][]string
+	for _, c := range counts {
+		row := []string{c.Kind, c.Name}
+		for _, n := range []uint64{c.Running, c.Waiting, c.Retrying, c.Finishing} {
+			row = append(row, strconv.FormatUint(n, 10))
+		}
+		rows = append(rows, row)
+	}
+	p.Table([]string{"KIND", "TASK", "RUNNING", "WAITING", "RETRYING", "FINISHING"}, rows)
+}
+
+// errorRunesMax limits an error in a table that is not wide.
+const errorRunesMax = 100
+
+// tasksText prints the tasks of a list after an empty line, with or without their actors.
+func tasksText(p *term.Page, list *api.TasksView, actors bool) {
+	if len(list.Tasks) == 0 {
+		return
+	}
+	cells := func(actor, id string, middle ...string) []string {
+		if p.Wide {
+			middle = append([]string{id}, middle...)
+		}
+		if actors {
+			middle = append([]string{actor}, middle...)
+		}
+		return middle
+	}
+	var rows [][]string
+	for i := range list.Tasks {
+		t := &list.Tasks[i]
+		name, retry, failure := t.Name, "", t.LastError
+		if t.Label != "" {
+			name += " (" + valueCell(t.Label) + ")"
+		}
+		if !t.RetryAt.IsZero() {
+			retry = "in " + max(time.Until(t.RetryAt), 0).Round(time.Second).String()
+		}
+		if runes := []rune(failure); len(runes) > errorRunesMax && !p.Wide {
+			failure = string(runes[:errorRunesMax]) + "..."
+		}
+		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, t.State, t.Node, strconv.Itoa(int(t.Attempt)), term.Ago(t.Since), retry, valueCell(failure)))
+	}
+	p.Linef("")
+	p.Table(cells("ACTOR", "ID", "TASK", "STATE", "NODE", "ATTEMPT", "AGE", "RETRY", "LAST ERROR"), rows)
+	if shown := uint64(len(rows)); list.Total > shown {
+		p.Linef("and %d more", list.Total-shown)
+	}
+}
