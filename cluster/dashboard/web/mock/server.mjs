@@ -111,6 +111,7 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
       member.fault = { stop: "stopped", pause: "paused", isolate: "isolated", slow: "slow" }[fourth] ?? "";
       return answer(res, 200, { message: `${third}: ${member.fault || "healed"}` });
     }
+    if (first === "tasks") return tasks(res, url);
     if (first === "failing") return failing(res, url, second);
     if (first === "actors") return actors(res, req, url, { kind: second, key: third, method: fourth, body });
     return problem(res, 404, "not_found", `there is nothing at ${url.pathname}`);
@@ -124,6 +125,19 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
     const counts = { retry: { failed: chosen.length }, discard: { discarded: chosen.length } }[action];
     const left = chosen.filter((w) => work.includes(w));
     return answer(res, 200, { total: left.length, work: left, ...counts });
+  };
+
+  const states = ["running", "retrying", "waiting", "finishing"];
+  const open = keys.map((key, i) => {
+    const state = states[i % states.length];
+    const retry = state === "retrying" && { attempt: 3, retry_at: new Date(Date.now() + 3_600_000).toISOString(), last_error: `the provider refuses ${key}` };
+    return { id: `task-${i}`, actor: `counter/${key}`, name: i % 3 ? "Charge" : "Notify", label: i % 5 ? undefined : key, state, node: `n${(i % 3) + 1}`, attempt: state === "waiting" ? 0 : 1, since: iso(), ...retry };
+  });
+  const tasks = (res, url) => {
+    const fits = (name, value) => (url.searchParams.get(name) ?? value) === value;
+    const list = open.filter((t) => fits("kind", "counter") && fits("key", t.actor.slice("counter/".length)) && fits("name", t.name) && fits("state", t.state));
+    const counts = [...new Set(list.map((t) => t.name))].sort().map((name) => ({ kind: "counter", name, ...Object.fromEntries(states.map((s) => [s, list.filter((t) => t.name === name && t.state === s).length])) }));
+    return answer(res, 200, { tasks: list.slice(0, 100), total: list.length, counts });
   };
 
   const actors = (res, req, url, { kind, key, method, body }) => {

@@ -16,6 +16,7 @@ import { NodePage, Nodes } from "./pages/nodes";
 import { Overview, verdictLevel } from "./pages/overview";
 import { RingPage } from "./pages/ring";
 import { SignIn } from "./pages/signin";
+import { Tasks } from "./pages/tasks";
 import "./style.css";
 
 const pages: [string, string][] = [
@@ -23,6 +24,7 @@ const pages: [string, string][] = [
   ["ring", "Ring"],
   ["nodes", "Nodes"],
   ["actors", "Actors"],
+  ["tasks", "Tasks"],
   ["failing", "Failing work"],
   ["history", "History"],
   ["chaos", "Chaos"],
@@ -39,6 +41,8 @@ function Page() {
       return first ? <NodePage name={first} /> : <Nodes />;
     case "actors":
       return first && second !== undefined ? <ActorPage key={`${first}/${second}`} kind={first} name={second} /> : <Actors />;
+    case "tasks":
+      return <Tasks />;
     case "failing":
       return <FailingWork />;
     case "history":
@@ -74,7 +78,7 @@ function Header() {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(([name]) => (lab.value ? !["actors", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
+          .filter(([name]) => (lab.value ? !["actors", "tasks", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
           .map(([name, title]) => (
             <a key={name} href={name ? path(name) : "/"} aria-current={page === name ? "page" : undefined}>
               {title}

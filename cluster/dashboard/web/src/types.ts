@@ -104,6 +104,32 @@ export interface FailingActor {
   rests_ms: number;
 }
 
+export type TaskState = "running" | "waiting" | "retrying" | "finishing";
+
+/** Task is a task that has not ended. */
+export interface Task {
+  id: string;
+  actor: string;
+  name: string;
+  label?: string;
+  state: TaskState;
+  node: string;
+  attempt: number;
+  since: string;
+  retry_at?: string;
+  last_error?: string;
+}
+
+export type TaskCount = { kind: string; name: string } & Record<TaskState, number>;
+
+export interface TaskList {
+  tasks: Task[];
+  total: number;
+  counts: TaskCount[];
+  unanswered?: string[];
+  problem?: string;
+}
+
 /** Work is a timer, send or task that keeps failing. */
 export interface Work {
   id: string;

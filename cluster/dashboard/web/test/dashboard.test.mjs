@@ -10,7 +10,7 @@ const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
-  "failing work": "/failing",
+  "failing work": "/failing", tasks: "/tasks",
 };
 
 let mock;
@@ -150,6 +150,24 @@ test("1,024 partitions on 50 nodes, ten updates a second", { skip }, async () =>
   assert.deepEqual(errors, []);
   await page.close();
   large.end();
+});
+
+test("tasks are filtered, stay current, and are not reported as absent while a node does not answer", { skip }, async () => {
+  const { page, errors } = await open(browser, `${mock.origins[0]}/tasks`);
+  await page.getByLabel("State").selectOption("retrying");
+  await page.getByLabel("Key").fill("bob");
+  await page.getByRole("heading", { name: "1 task", exact: true }).waitFor();
+  assert.match(await page.locator(".tasks li").innerText(), /attempt 3 · on n2 .* next attempt in .*the provider refuses bob/s);
+  await page.getByRole("link", { name: "counter/bob" }).click();
+  await page.getByRole("heading", { name: "bob", exact: true }).waitFor();
+  await page.getByText("the provider refuses bob").waitFor();
+  await page.goBack();
+  await page.getByRole("heading", { name: "1 task", exact: true }).waitFor();
+  await page.route("**/v1/tasks?*", (route) => route.fulfill({ json: { total: 0, tasks: [], counts: [], unanswered: ["n2"], problem: "n2: no route" } }));
+  await page.getByText("leaves out the tasks of n2").waitFor();
+  assert.equal(await page.getByText("No task matches").count(), 0);
+  assert.deepEqual(errors, []);
+  await page.close();
 });
 
 test("failing work is discarded only after a confirmation", { skip }, async () => {

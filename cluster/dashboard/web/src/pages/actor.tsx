@@ -9,6 +9,7 @@ import { Table } from "../table";
 import type { Actor, Send, Timer, Turn, Turns } from "../types";
 import { Call } from "./call";
 import { FailingActors } from "./methods";
+import { ActorTasks } from "./tasks";
 
 export const Json = ({ of, label }: { of: unknown; label: string }) => {
   const text = JSON.stringify(of, null, 2) ?? "";
@@ -93,6 +94,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
             {a?.note && <p>{a.note}</p>}
             {a && (a.state !== undefined ? <Json of={a.state} label="state" /> : a.payload && <Json of={a.payload} label="payload" />)}
           </Panel>
+          <ActorTasks kind={kind} name={name} />
           {a && a.timers.length > 0 && (
             <Panel title="Timers" aside={number(a.timers.length)}>
               <Timers list={a.timers} />
