@@ -237,7 +237,7 @@ func (l *Local) Kill(names ...string) error {
 }
 
 // Stop shuts nodes down gracefully, one after the other. No name means all nodes; they then
-// transfer no masterships, because no node would be left to take them.
+// transfer no masterships and interrupt their tasks, because no node would be left to take over.
 func (l *Local) Stop(ctx context.Context, names ...string) error {
 	all := len(names) == 0
 	return l.end(names, func(ln *localNode) error {

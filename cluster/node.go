@@ -15,6 +15,9 @@ import (
 // Node is a running node. Its methods may be called from any goroutine.
 type Node struct {
 	*parts
+	// prepared lets the node prepare its stop once, and drainErr is the result.
+	prepared sync.Once
+	drainErr error
 	// stopped lets the node stop once, and stopErr is the result.
 	stopped sync.Once
 	stopErr error

@@ -31,30 +31,50 @@ func (n *Node) Drain(ctx context.Context) error {
 	select {
 	case <-done:
 		return nil
+	case <-n.failure.happened:
+		return fmt.Errorf("node %s stopped before all masterships were transferred: %w", n.Name(), n.failure.get())
 	case <-ctx.Done():
 		return fmt.Errorf("node %s: not all masterships were transferred (--drain-timeout is %v): %w; other nodes will elect masters without it",
 			n.Name(), n.cfg.DrainTimeout, ctx.Err())
 	}
 }
 
-// Stop shuts the node down gracefully: it transfers its masterships, answers pending calls,
-// leaves the other members and closes its disk. When the context ends, Stop no longer
-// waits for other nodes, but still closes the disk. The stored data is complete whatever
-// Stop returns.
+// Stop shuts the node down gracefully: it transfers its masterships, waits up to TaskHandover
+// for its running tasks, answers pending calls, leaves the other members and closes its disk.
+// When the context ends, Stop no longer waits for tasks or other nodes, but still closes the
+// disk. The stored data is complete whatever Stop returns.
 func (n *Node) Stop(ctx context.Context) error { return n.stop(ctx, true) }
 
-// stop is Stop. Without others, all nodes of the cluster stop, so there is no node to take
-// masterships or to report this one as failed.
-func (n *Node) stop(ctx context.Context, others bool) error {
-	n.stopped.Do(func() {
+// PrepareStop takes the first steps of Stop: the node starts no more tasks, transfers its
+// masterships, and waits for its running tasks. It still serves calls and keeps its replicas
+// current, so a program can check StopBlockers again after a long wait. Call Stop afterwards;
+// it also returns the errors of these steps.
+func (n *Node) PrepareStop(ctx context.Context) { n.prepareStop(ctx, true) }
+
+func (n *Node) prepareStop(ctx context.Context, others bool) {
+	n.prepared.Do(func() {
+		if n.failure.get() != nil {
+			return
+		}
 		n.faults.EndPause()
 		n.logger.Info("node stops")
 		n.history.Stopped(n.ID())
-		var drained error
-		if others {
-			drained = n.Drain(ctx)
+		if !others {
+			return
 		}
-		n.stopErr = errors.Join(drained, n.leave(ctx, others), n.close(false))
+		finished := make(chan struct{})
+		n.engine.FinishTasks(func() { close(finished) })
+		n.drainErr = n.Drain(ctx)
+		n.awaitTasks(ctx, finished)
+	})
+}
+
+// stop is Stop. Without others, all nodes of the cluster stop, so there is no node to take
+// masterships or results of tasks, or to report this one as failed.
+func (n *Node) stop(ctx context.Context, others bool) error {
+	n.prepareStop(ctx, others) // outside of stopped, so that Kill can interrupt it
+	n.stopped.Do(func() {
+		n.stopErr = errors.Join(n.drainErr, n.leave(ctx, others), n.close(false))
 		n.logger.Info("node stopped")
 	})
 	return n.stopErr

@@ -50,14 +50,14 @@ func TestDeployedSettingsExist(t *testing.T) {
 	}
 }
 
-// A service manager must not kill a node that still transfers masterships.
+// A service manager must not kill a node that still transfers masterships or waits for tasks.
 func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 	const pendingCalls = 15 * time.Second
 	for file, setting := range map[string]string{
 		"systemd/ringmaster.service":                 `TimeoutStopSec=(\d+)`,
 		"compose/compose.yaml":                       `stop_grace_period: (\d+)s`,
 		"kubernetes/ringmaster.yaml":                 `terminationGracePeriodSeconds: (\d+)`,
-		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: {{ add \$stopWait (\d+) }}`,
+		"helm/ringmaster/templates/statefulset.yaml": `terminationGracePeriodSeconds: {{ add \$stopWait \$handover (\d+) }}`,
 	} {
 		text, err := os.ReadFile(filepath.Join(deployDir, file))
 		if err != nil {
@@ -70,6 +70,9 @@ func TestStopTimeoutsCoverTheDrain(t *testing.T) {
 		}
 		seconds, err := strconv.Atoi(string(match[1]))
 		least := cluster.DefaultDrainTimeout + pendingCalls
+		if !strings.HasPrefix(file, "helm/") { // the chart adds its own setting
+			least += cluster.DefaultTaskHandover
+		}
 		if strings.Contains(string(text), "preStop") {
 			least += 5 * time.Second
 		}

@@ -27,10 +27,10 @@ func (a *app) nodeCommand() *cobra.Command {
 restart a node with the same flags. --join takes the gossip addresses of any
 nodes, including this one and nodes that are not running yet.
 
-SIGTERM and Ctrl-C transfer the node's masterships to other nodes, then exit
-with code 0. A second signal exits immediately. SIGHUP reloads configuration
-that can change at run time, and logs what changed. The commands below manage
-the nodes of a running cluster.`,
+SIGTERM and Ctrl-C transfer the node's masterships to other nodes, wait for
+its running tasks, then exit with code 0. A second signal exits immediately.
+SIGHUP reloads configuration that can change at run time, and logs what
+changed. The commands below manage the nodes of a running cluster.`,
 		Example: `  ringmaster node --name n1 --data-dir d1 --expect 3 --listen 127.0.0.1:7420 \
     --join 127.0.0.1:7422,127.0.0.1:7432,127.0.0.1:7442
   ringmaster node --data-dir /var/lib/ringmaster --join 10.0.0.5:7422
@@ -75,6 +75,7 @@ the nodes of a running cluster.`,
 	f.StringVar(&n.Key, "gossip-key", "", "gossip key: 16, 24 or 32 bytes in base64 or hex")
 	f.BoolVar(&n.Insecure, "insecure", false, "allow non-loopback listeners without TLS and gossip encryption")
 	f.DurationVar(&n.DrainTimeout, "drain-timeout", cluster.DefaultDrainTimeout, "time limit for transferring masterships on shutdown")
+	f.DurationVar(&n.TaskHandover, "task-handover", cluster.DefaultTaskHandover, "how long running tasks may finish on this node during a shutdown, or after their actor moved; 0: interrupt them")
 	f.DurationVar(&n.StopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
 	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	f.IntVar(&n.APILimits.LiveQueries, "live-queries", 0, "maximum open live queries and waits of clients; 0: 50000")

@@ -73,6 +73,7 @@ func TestSystemdNotifications(t *testing.T) {
 	service.await("READY=1")
 	stop()
 	service.await("STOPPING=1")
+	service.await("EXTEND_TIMEOUT_USEC=333000000") // --task-handover, and the limits of the other steps
 	if code := <-exited; code != cmd.ExitOK {
 		t.Errorf("exit code %d, want 0", code)
 	}

@@ -126,7 +126,19 @@ func TestChartValues(t *testing.T) {
 func TestGracePeriodCoversStopWait(t *testing.T) {
 	for wait, values := range map[int]map[string]any{600: nil, 0: {"stopWaitSeconds": 0}, 3600: {"stopWaitSeconds": 3600}} {
 		text := render(t, values)
-		for _, want := range []string{fmt.Sprintf(`RINGMASTER_STOP_WAIT, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+60)} {
+		for _, want := range []string{fmt.Sprintf(`RINGMASTER_STOP_WAIT, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+360)} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%v: the manifests lack %q", values, want)
+			}
+		}
+	}
+}
+
+// Kubernetes must not kill a node that waits for its tasks.
+func TestGracePeriodCoversTaskHandover(t *testing.T) {
+	for wait, values := range map[int]map[string]any{300: nil, 0: {"taskHandoverSeconds": 0}, 3600: {"taskHandoverSeconds": 3600}} {
+		text := render(t, values)
+		for _, want := range []string{fmt.Sprintf(`RINGMASTER_TASK_HANDOVER, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+660)} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: the manifests lack %q", values, want)
 			}

@@ -10,18 +10,20 @@ import (
 )
 
 // A template's conversion to a number turns other text into 0, which would end the wait.
-func TestStopWaitMustBeSeconds(t *testing.T) {
+func TestWaitsMustBeSeconds(t *testing.T) {
 	chart, err := loader.Load(chartDir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, wait := range []any{"10m", "600s", "0600", -1, 0.5} {
-		values, err := chartutil.ToRenderValues(chart, map[string]any{"stopWaitSeconds": wait}, chartutil.ReleaseOptions{Name: "ringmaster"}, nil)
-		if err == nil {
-			_, err = engine.Render(chart, values)
-		}
-		if err == nil || !strings.Contains(err.Error(), "a number of seconds") {
-			t.Errorf("%v: got %v", wait, err)
+		for _, name := range []string{"stopWaitSeconds", "taskHandoverSeconds"} {
+			values, err := chartutil.ToRenderValues(chart, map[string]any{name: wait}, chartutil.ReleaseOptions{Name: "ringmaster"}, nil)
+			if err == nil {
+				_, err = engine.Render(chart, values)
+			}
+			if err == nil || !strings.Contains(err.Error(), "a number of seconds") {
+				t.Errorf("%s %v: got %v", name, wait, err)
+			}
 		}
 	}
 }

@@ -11,8 +11,8 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  # Longer than --drain-timeout (30s) and 15 s for pending calls.
-  stop_grace_period: 60s
+  # Longer than --task-handover (5m) and 30 s for pending calls.
+  stop_grace_period: 360s
   environment: &environment
     RINGMASTER_EXPECT: "3"
     RINGMASTER_JOIN: n1:7422,n2:7422,n3:7422

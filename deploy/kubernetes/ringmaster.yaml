@@ -78,8 +78,8 @@ spec:
         app.kubernetes.io/name: ringmaster
         app.kubernetes.io/instance: ringmaster
     spec:
-      # Longer than the preStop pause, --stop-wait, --drain-timeout (30s) and 15 s for pending calls.
-      terminationGracePeriodSeconds: 660
+      # Longer than the preStop pause, --stop-wait, --task-handover, --drain-timeout (30s) and 15 s for pending calls.
+      terminationGracePeriodSeconds: 960
       automountServiceAccountToken: false
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
@@ -123,6 +123,7 @@ spec:
             - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
             # A deleted pod keeps running while its partitions would have no majority without it.
             - { name: RINGMASTER_STOP_WAIT, value: "600s" }
+            - { name: RINGMASTER_TASK_HANDOVER, value: "300s" }
             - { name: RINGMASTER_CERTS_DIR, value: /certs }
           ports:
             - { name: api, containerPort: 7420 }

@@ -117,6 +117,22 @@ groups:
         annotations:
           summary: 'Failing work of the type {{ $labels.type }}: {{ $value }}'
           description: Run 'ringmaster failing'. Fix the handler, or discard the work.
+      - alert: RingmasterTasksFailing
+        expr: >-
+          sum by (job, kind, task) (rate(ringmaster_task_attempts_total{outcome=~"failed|timed_out"}[10m]))
+          > sum by (job, kind, task) (rate(ringmaster_task_attempts_total{outcome="succeeded"}[10m]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Most attempts of the task {{ $labels.kind }}.{{ $labels.task }} fail'
+          description: Run 'ringmaster tasks --state retrying' for their errors.
+      - alert: RingmasterTasksWaiting
+        expr: sum by (job, kind, task) (ringmaster_tasks{state="waiting"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tasks {{ $labels.kind }}.{{ $labels.task }} that wait to start: {{ $value }}'
+          description: Run 'ringmaster tasks'. They arrive faster than they end; raise their concurrency limit or add nodes.
       - alert: RingmasterTimersOverdue
         expr: max by (job) (ringmaster_timers_overdue) > 0
         for: 5m

@@ -60,7 +60,7 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 	var asked sync.WaitGroup
 	for id, addr := range addrs {
 		asked.Go(func() {
-			if view := c.statusOf(ctx, addr); view != nil {
+			if view := c.StatusOf(ctx, addr); view != nil {
 				mu.Lock()
 				views[id] = view
 				mu.Unlock()
@@ -71,8 +71,8 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 	return views
 }
 
-// statusOf returns the status of one node, or nil if it does not answer.
-func (c *Client) statusOf(ctx context.Context, addr string) *api.Status {
+// StatusOf returns the status of one node, or nil if it does not answer.
+func (c *Client) StatusOf(ctx context.Context, addr string) *api.Status {
 	ctx, cancel := context.WithTimeout(ctx, min(PeerTimeout, c.Remote.Timeout))
 	defer cancel()
 	_, text, err := c.Request(ctx, http.MethodGet, addr, "/v1/status", "", nil)

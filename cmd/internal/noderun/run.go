@@ -70,41 +70,62 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 			_ = cfg.reload(ctx, n, cfg.Logger) // it has logged the errors
 			done()
 		case <-ctx.Done():
-			service.Stopping()
-			awaitOthers(ctx, t, n, cfg.StopWait)
-			return stopNode(ctx, t, n, cfg.DrainTimeout)
+			service.Stopping(cfg.StopWait + cfg.prepareLimit() + stopGrace + abandonAfter)
+			stopNode(ctx, t, n, cfg)
+			return nil
 		}
 	}
 }
 
-// stopGrace limits the shutdown after the masterships have been transferred.
+// stopGrace limits the shutdown after the masterships and tasks have been handed over.
 const stopGrace = 15 * time.Second
 
-// stopNode transfers the node's masterships and stops it.
-func stopNode(ctx context.Context, t *term.Terminal, n *cluster.Node, drain time.Duration) error {
+// recheckAfter is the wait for tasks after which a stop checks the other nodes again: one of
+// them may have failed in the meantime.
+const recheckAfter = 5 * time.Second
+
+// prepareLimit limits Node.PrepareStop, whose two time limits run at the same time.
+func (s *Settings) prepareLimit() time.Duration {
+	return max(s.DrainTimeout, s.TaskHandover) + stopGrace
+}
+
+// stopNode hands over the node's masterships and tasks, and stops it. Errors are only reported:
+// the node's data is complete, and the other nodes elect new masters.
+func stopNode(ctx context.Context, t *term.Terminal, n *cluster.Node, cfg *Settings) {
+	ctx = context.WithoutCancel(ctx)
+	within := func(limit time.Duration, step func(context.Context) error) error {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return runOrAbandon(ctx, func() error { return step(ctx) })
+	}
+	waited := awaitOthers(ctx, t, n, cfg.StopWait)
 	t.Say("%s is transferring its masterships and stopping; a second signal exits immediately", n.Name())
 	begin := time.Now()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drain+stopGrace)
-	defer cancel()
-	if err := runOrAbandon(ctx, func() error { return n.Stop(ctx) }); err != nil {
-		// Its data is complete, and the other nodes elect new masters.
+	err := within(cfg.prepareLimit(), func(ctx context.Context) error { n.PrepareStop(ctx); return nil })
+	if err == nil {
+		if time.Since(begin) > recheckAfter {
+			awaitOthers(ctx, t, n, cfg.StopWait-waited)
+		}
+		err = within(stopGrace, n.Stop)
+	}
+	if err != nil {
 		t.Say("%s stopped after %.1f s with errors: %v", n.Name(), time.Since(begin).Seconds(), err)
-		return nil
+		return
 	}
 	t.Say("%s stopped after %.1f s", n.Name(), time.Since(begin).Seconds())
-	return nil
 }
 
 // stopWaitInterval is how often a node that waits to stop checks the other nodes.
 const stopWaitInterval = 500 * time.Millisecond
 
 // awaitOthers delays the stop of a node while a partition would lose its majority. The node
-// serves meanwhile.
-func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit time.Duration) {
-	if limit == 0 {
-		return
+// serves meanwhile. It returns the time that it has waited.
+func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit time.Duration) time.Duration {
+	if limit <= 0 {
+		return 0
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
+	begin := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	next := time.NewTicker(stopWaitInterval)
 	defer next.Stop()
@@ -112,17 +133,17 @@ func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit t
 	for {
 		missing, err := n.StopBlockers(ctx)
 		if err == nil && len(missing) == 0 {
-			return
+			return time.Since(begin)
 		}
 		if err == nil && !slices.Equal(missing, reported) {
-			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately", n.Name(), limit, strings.Join(missing, ", "))
+			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately", n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
 			reported = missing
 		}
 		select {
 		case <-next.C:
 		case <-ctx.Done():
 			t.Say("%s stops although other nodes are missing: --stop-wait has expired", n.Name())
-			return
+			return limit
 		}
 	}
 }

@@ -80,6 +80,9 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 	if s.Logger, err = s.Log.Logger(log); err != nil {
 		return err
 	}
+	if s.TaskHandover == 0 {
+		s.TaskHandover = -1 // in a Config, 0 means the default
+	}
 	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
 	s.ReplicaLimits.SnapshotRate = s.MoveRate
 	if s.CertsDir != "" {

@@ -29,6 +29,8 @@ type memberCommand struct {
 	decision  string
 	wait      bool
 	timeLimit time.Duration
+	// address is that of the member, once --wait has seen it.
+	address string
 }
 
 const (
@@ -44,13 +46,15 @@ func Members(env *cli.Env) []*cobra.Command {
 	drain := newMemberCommand(env, "drain", "Move all masterships off a node and assign no new ones",
 		`The node keeps its replicas and continues as a slave; no call fails. SIGTERM
 does the same for a shutdown, but a drain persists across restarts until
-'node undrain'.`,
+'node undrain'. Running tasks finish on the node, within its --task-handover;
+--wait waits for them too.`,
 		"  ringmaster node drain n2 --wait\n  ringmaster node drain n2 --reason 'new disk'")
 	decommission := newMemberCommand(env, "decommission", "Move all replicas off a node and remove it",
 		`The node's replicas move to other nodes, a few at a time, while the cluster
 keeps serving. Then the node is removed from the cluster: stop it and delete
 its data. If there are too few other nodes for the replicas, it stays a member
-until you add one; 'ringmaster status' reports that.`,
+until you add one; 'ringmaster status' reports that. --wait also waits for
+the tasks that still run on the node.`,
 		"  ringmaster node decommission n4 --wait\n  ringmaster node decommission n4 -o json")
 	return []*cobra.Command{
 		drain,
@@ -145,6 +149,9 @@ func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api
 	reported, seen := "", time.Now()
 	for {
 		text, done, err := mc.progress(ctx, c, view)
+		if done {
+			text, done = mc.tasksProgress(ctx, c, view)
+		}
 		switch {
 		case err == nil:
 			seen = time.Now()
@@ -194,7 +201,7 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 		return text, !counted, nil
 	}
 	m := &status.Members[at]
-	if m.Standing == "" {
+	if mc.address = m.APIAddress; m.Standing == "" {
 		return "", false, fmt.Errorf("%s of %s: %w", mc.decision, member, errReverted)
 	}
 	if mc.decision == "drain" {
@@ -216,4 +223,18 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 		}
 	}
 	return text, false, nil
+}
+
+// tasksProgress asks the member itself for the tasks that still run on it. One that does not
+// answer runs none that could finish.
+func (mc *memberCommand) tasksProgress(ctx context.Context, c *nodeapi.Client, view *api.StandView) (text string, done bool) {
+	if mc.address == "" {
+		return "", true
+	}
+	status := c.StatusOf(ctx, mc.address)
+	if status == nil || status.Name != view.Member {
+		return "", ctx.Err() == nil
+	}
+	running := status.Tasks.Running + status.Tasks.Finishing
+	return fmt.Sprintf("%s still runs %s", view.Member, term.Quantity(int(running), "task")), running == 0
 }

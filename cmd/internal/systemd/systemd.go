@@ -5,6 +5,7 @@ package systemd
 import (
 	"context"
 	"log/slog"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -123,11 +124,13 @@ func (s *Service) Reloading() (done func()) {
 	return func() { s.notify(daemon.SdNotifyReady) }
 }
 
-// Stopping reports the start of a shutdown.
-func (s *Service) Stopping() {
+// Stopping reports the start of a shutdown, and asks systemd to allow it this much time, even
+// if TimeoutStopSec is shorter.
+func (s *Service) Stopping(limit time.Duration) {
 	if s == nil {
 		return
 	}
 	s.end()
-	s.notify(daemon.SdNotifyStopping, "STATUS=transferring masterships to other nodes")
+	s.notify(daemon.SdNotifyStopping, "STATUS=transferring masterships and finishing tasks",
+		"EXTEND_TIMEOUT_USEC="+strconv.FormatInt(limit.Microseconds(), 10))
 }

@@ -6,6 +6,9 @@ expect: 3
 # How long a deleted pod waits for other nodes that are down, if partitions would lose their
 # majority without it. Then it stops anyway.
 stopWaitSeconds: 600
+# How long a deleted pod waits for its running tasks. Make it longer than your longest task:
+# one that is interrupted runs again on another node.
+taskHandoverSeconds: 300
 
 image:
   # The image of your own program with its behaviors.

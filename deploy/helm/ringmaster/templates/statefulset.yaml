@@ -1,7 +1,10 @@
 {{- /* --reuse-values omits values that the previous chart lacked. */ -}}
 {{- $stopWait := toString (ternary .Values.stopWaitSeconds 600 (hasKey .Values "stopWaitSeconds")) -}}
-{{- if not (regexMatch "^(0|[1-9][0-9]*)$" $stopWait) -}}
-{{- fail (printf "stopWaitSeconds is %q; write a number of seconds, such as 600" $stopWait) -}}
+{{- $handover := toString (ternary .Values.taskHandoverSeconds 300 (hasKey .Values "taskHandoverSeconds")) -}}
+{{- range $name, $value := dict "stopWaitSeconds" $stopWait "taskHandoverSeconds" $handover -}}
+{{- if not (regexMatch "^(0|[1-9][0-9]*)$" $value) -}}
+{{- fail (printf "%s is %q; write a number of seconds, such as 600" $name $value) -}}
+{{- end -}}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -24,8 +27,8 @@ spec:
     metadata:
       labels: {{- include "ringmaster.labels" . | nindent 8 }}
     spec:
-      # Longer than the preStop pause, --stop-wait, --drain-timeout (30s) and 15 s for pending calls.
-      terminationGracePeriodSeconds: {{ add $stopWait 60 }}
+      # Longer than the preStop pause, --stop-wait, --task-handover, --drain-timeout (30s) and 15 s for pending calls.
+      terminationGracePeriodSeconds: {{ add $stopWait $handover 60 }}
       automountServiceAccountToken: false
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
@@ -68,6 +71,7 @@ spec:
             - { name: RINGMASTER_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
             # A deleted pod keeps running while its partitions would have no majority without it.
             - { name: RINGMASTER_STOP_WAIT, value: "{{ $stopWait }}s" }
+            - { name: RINGMASTER_TASK_HANDOVER, value: "{{ $handover }}s" }
             {{- if .Values.tls.enabled }}
             - { name: RINGMASTER_CERTS_DIR, value: /certs }
             {{- else }}

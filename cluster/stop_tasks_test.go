@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+var (
+	exportStart = actors.NewCommand[*emptypb.Empty, *emptypb.Empty]("export", "Start")
+	exportDone  = actors.NewInternalCommand[*emptypb.Empty, *emptypb.Empty]("export", "Done")
+	exportWrite = actors.NewTask[*emptypb.Empty, *emptypb.Empty]("export", "Write")
+)
+
+// exportBehavior has a task that waits for release, or for the end of its context.
+func exportBehavior(release <-chan struct{}) *actors.Behavior {
+	return actors.Define("export",
+		actors.On(exportStart, func(tx *actors.Tx[*emptypb.Empty], m *emptypb.Empty) (*emptypb.Empty, error) {
+			exportWrite.Go(tx, m, exportDone)
+			return m, nil
+		}),
+		actors.On(exportDone, func(_ *actors.Tx[*emptypb.Empty], m *emptypb.Empty) (*emptypb.Empty, error) { return m, nil }),
+		actors.Do(exportWrite, func(ctx context.Context, m *emptypb.Empty) (*emptypb.Empty, error) {
+			select {
+			case <-release:
+			case <-ctx.Done():
+			}
+			return m, ctx.Err()
+		}),
+	)
+}
+
+// startExport starts a node and waits until it runs a task.
+func startExport(t *testing.T, release <-chan struct{}) *Node {
+	t.Helper()
+	cfg := testConfig(t)
+	cfg.Behaviors, cfg.TaskHandover = []*actors.Behavior{exportBehavior(release)}, time.Hour
+	n := startNode(t, cfg)
+	await(t, "the node to be ready", n.Ready())
+	if _, err := exportStart.Call(t.Context(), n.Client(), "a", &emptypb.Empty{}); err != nil {
+		t.Fatal(err)
+	}
+	awaitSample(t, n, `ringmaster_tasks{kind="export",state="running",task="Write"} 1`)
+	return n
+}
+
+func awaitSample(t *testing.T, n *Node, sample string) {
+	t.Helper()
+	waitFor(t, sample, func() bool {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addr()+"/metrics", http.NoBody)
+		request.Close = true
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return false
+		}
+		defer response.Body.Close()
+		text, _ := io.ReadAll(response.Body) // a part may lack the sample
+		return strings.Contains(string(text), sample+"\n")
+	})
+}
+
+func TestMetricsOfTasks(t *testing.T) {
+	t.Parallel()
+	release := make(chan struct{})
+	n := startExport(t, release)
+	close(release)
+	awaitSample(t, n, `ringmaster_task_attempts_total{kind="export",outcome="succeeded",task="Write"} 1`)
+	awaitSample(t, n, `ringmaster_task_attempt_duration_seconds_count{kind="export",task="Write"} 1`)
+	awaitSample(t, n, `ringmaster_tasks{kind="export",state="running",task="Write"} 0`)
+}
+
+func TestContextEndsTheWaitForTasks(t *testing.T) {
+	t.Parallel()
+	if err := startExport(t, nil).Stop(within(t, 200*time.Millisecond)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestKillEndsTheWaitForTasks(t *testing.T) {
+	t.Parallel()
+	n, stopped := startExport(t, nil), make(chan struct{})
+	revision := n.history.Revision()
+	go func() {
+		defer close(stopped)
+		_ = n.Stop(context.WithoutCancel(t.Context())) // it returns the result of Kill
+	}()
+	waitFor(t, "the stop to begin", func() bool { return n.history.Revision() > revision })
+	if err := n.Kill(); err != nil {
+		t.Error(err)
+	}
+	await(t, "Stop to return", stopped)
+}
