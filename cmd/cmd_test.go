@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-rooms":     func() { cmd.Main(counter.Behavior(), register.Behavior(), room.Behavior()) },
 		"ringmaster-faulty":    faulty,
 		"ringmaster-panicking": panicking,
+		"ringmaster-payments":  payments,
 		"myapp":                myapp,
 	})
 }
@@ -48,7 +49,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "chaos", "join", "manual", "operate", "sim", "subcommand_restart"}
+var longScripts = []string{"backup", "chaos", "join", "manual", "operate", "sim", "subcommand_restart", "tasks"}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

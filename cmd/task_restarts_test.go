@@ -1,0 +1,368 @@
+//go:build unix
+
+package cmd_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/chaos"
+	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/slow"
+)
+
+// paymentBatch is the number of tasks that run during a restart.
+const paymentBatch = 200
+
+// provider is a mock of a payment provider. It answers a charge when the test releases it, or
+// after a fixed time.
+type provider struct {
+	// takes is that time; 0: none.
+	takes time.Duration
+
+	mu sync.Mutex
+	// starts counts the charges by task ID, and open those in progress by process ID.
+	starts map[string]int
+	open   map[int]int
+	// gates are closed to release the charges of a process.
+	gates map[int]chan struct{}
+}
+
+func (p *provider) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+	pid, _ := strconv.Atoi(r.FormValue("pid"))
+	p.mu.Lock()
+	p.starts[r.FormValue("id")]++
+	p.open[pid]++
+	p.mu.Unlock()
+	ctx := r.Context()
+	if p.takes > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, p.takes)
+		defer cancel()
+	}
+	select {
+	case <-p.gate(pid):
+	case <-ctx.Done():
+	}
+	p.mu.Lock()
+	p.open[pid]--
+	p.mu.Unlock()
+}
+
+func (p *provider) gate(pid int) chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.gates[pid] == nil {
+		p.gates[pid] = make(chan struct{})
+	}
+	return p.gates[pid]
+}
+
+// release answers the current and future charges of a process, unless charges take a fixed time.
+func (p *provider) release(pid int) {
+	if p.takes == 0 {
+		close(p.gate(pid))
+	}
+}
+
+// count returns the number of task IDs, of charges, and of those in progress for a process.
+func (p *provider) count(pid int) (ids, starts, open int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, n := range p.starts {
+		starts += n
+	}
+	return len(p.starts), starts, p.open[pid]
+}
+
+// shop is a cluster of processes whose payments call a provider.
+type shop struct {
+	*chaos.Processes
+	t        *testing.T
+	ctx      context.Context //nolint:containedctx // of one test
+	dir, url string
+	provider *provider
+	client   *client.Client
+	payments int
+}
+
+func startShop(t *testing.T, nodes int, takes time.Duration, flags ...string) *shop {
+	t.Helper()
+	program, err := exec.LookPath("ringmaster-payments")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	t.Cleanup(cancel)
+	s := &shop{t: t, ctx: ctx, dir: t.TempDir()}
+	s.provider = &provider{takes: takes, starts: map[string]int{}, open: map[int]int{}, gates: map[int]chan struct{}{}}
+	server := httptest.NewServer(s.provider)
+	s.url = server.URL
+	t.Cleanup(server.Close)
+	s.Processes, err = chaos.StartProcesses(ctx, chaos.ProcessConfig{Program: program, Dir: s.dir, Nodes: nodes, Partitions: 12, Flags: flags})
+	t.Cleanup(func() {
+		for _, node := range s.Nodes() {
+			if t.Failed() {
+				t.Logf("the log of %s:\n%s", node, s.log(node))
+			}
+		}
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	s.must(err)
+	for _, node := range s.Nodes() {
+		s.wait(node+" to be ready", func() bool { return s.Ready(ctx, node) })
+	}
+	s.client, err = client.Dial(ctx, s.Addresses())
+	s.must(err)
+	t.Cleanup(func() { s.client.Close() })
+	return s
+}
+
+func (s *shop) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *shop) wait(what string, holds func() bool) {
+	s.t.Helper()
+	for !holds() {
+		if sleep.For(s.ctx, 20*time.Millisecond) != nil {
+			s.t.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+func (s *shop) log(node string) string {
+	text, _ := os.ReadFile(filepath.Join(s.dir, node, "log")) // empty before the node starts
+	return string(text)
+}
+
+// pay starts more payments, and waits until the provider has all of them.
+func (s *shop) pay(count int) {
+	s.t.Helper()
+	for range count {
+		_, err := pay.Call(s.ctx, s.client, strconv.Itoa(s.payments), wrapperspb.String(s.url))
+		s.must(err)
+		s.payments++
+	}
+	s.wait("the tasks to start", func() bool {
+		ids, _, _ := s.provider.count(0)
+		return ids >= s.payments
+	})
+}
+
+// tasks returns the list of the first node that answers.
+func (s *shop) tasks(query url.Values) (view api.TasksView) {
+	for _, address := range s.Addresses() {
+		request, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+address+api.TasksPath+"?"+query.Encode(), http.NoBody)
+		s.must(err)
+		if response, err := http.DefaultClient.Do(request); err == nil {
+			defer response.Body.Close()
+			s.must(json.NewDecoder(response.Body).Decode(&view))
+			break
+		}
+	}
+	return view
+}
+
+// terminate sends SIGTERM, and returns once the node waits for its tasks or has stopped.
+func (s *shop) terminate(node string) (pid int) {
+	s.t.Helper()
+	const line = "waiting for running tasks"
+	pid, before := s.PID(node), strings.Count(s.log(node), line)
+	s.must(syscall.Kill(pid, syscall.SIGTERM))
+	s.wait(node+" to wait for its tasks", func() bool { return s.PID(node) == 0 || strings.Count(s.log(node), line) > before })
+	return pid
+}
+
+// restart starts a node once it has stopped, and waits until it is ready.
+func (s *shop) restart(node string) {
+	s.t.Helper()
+	s.wait(node+" to stop", func() bool { return s.PID(node) == 0 })
+	s.must(s.Start(s.ctx, node))
+	s.wait(node+" to be ready", func() bool { return s.Ready(s.ctx, node) })
+}
+
+// settle waits until all tasks have ended, checks that each payment has one result and one task
+// ID, and returns the number of charges.
+func (s *shop) settle() (starts int) {
+	s.t.Helper()
+	results := func(i int) int64 {
+		n, err := paymentResults.Call(s.ctx, s.client, strconv.Itoa(i), &emptypb.Empty{})
+		s.must(err)
+		return n.GetValue()
+	}
+	for i := range s.payments {
+		s.wait(fmt.Sprintf("the result of payment %d", i), func() bool { return results(i) > 0 })
+	}
+	s.wait("all tasks to end", func() bool {
+		view := s.tasks(nil)
+		return view.Tasks != nil && view.Total == 0 && len(view.Unanswered) == 0
+	})
+	for i := range s.payments {
+		if n := results(i); n != 1 {
+			s.t.Errorf("payment %d has %d results", i, n)
+		}
+	}
+	ids, starts, _ := s.provider.count(0)
+	if ids != s.payments {
+		s.t.Errorf("%d payments have %d task IDs", s.payments, ids)
+	}
+	s.t.Logf("%d tasks, %d starts", ids, starts)
+	return starts
+}
+
+// rollingRestart restarts each node while its tasks run. No task may start twice.
+func (s *shop) rollingRestart() {
+	s.t.Helper()
+	for i, node := range s.Nodes() {
+		if i == 0 || s.provider.takes > 0 { // timed tasks end during the first restart
+			s.pay(paymentBatch)
+		}
+		pid := s.terminate(node)
+		if _, _, open := s.provider.count(pid); s.provider.takes == 0 {
+			if view := s.tasks(url.Values{"node": {node}, "state": {api.TaskFinishing}}); view.Total != uint64(open) {
+				s.t.Errorf("%s runs %d tasks, and lists %d as finishing", node, open, view.Total)
+			}
+		}
+		s.provider.release(pid)
+		s.restart(node)
+	}
+	if starts := s.settle(); starts != s.payments {
+		s.t.Errorf("%d tasks started %d times", s.payments, starts)
+	}
+}
+
+// crashes kills one node while its tasks run, and another while their results arrive.
+func (s *shop) crashes() {
+	s.t.Helper()
+	s.pay(paymentBatch)
+	_, _, interrupted := s.provider.count(s.PID("n1"))
+	s.must(s.Kill("n1"))
+	s.wait("the interrupted tasks to run again", func() bool {
+		_, starts, _ := s.provider.count(0)
+		return starts >= s.payments+interrupted
+	})
+	s.restart("n1")
+	for _, node := range []string{"n1", "n3", "n2"} {
+		s.provider.release(s.PID(node))
+	}
+	s.must(s.Kill("n2"))
+	s.restart("n2")
+	s.provider.release(s.PID("n2"))
+	if starts := s.settle(); starts == s.payments {
+		s.t.Error("the crashes interrupted no task")
+	}
+}
+
+func TestRollingRestartStartsNoTaskTwice(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	startShop(t, 3, 0).rollingRestart()
+}
+
+func TestResultsOfTasksTakeEffectOnceAfterKills(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	startShop(t, 3, 0).crashes()
+}
+
+func TestRestartsWithTasksOf20Seconds(t *testing.T) {
+	if os.Getenv("LONG") == "" {
+		t.Skip("takes more than a minute: use 'make long'")
+	}
+	t.Parallel()
+	for name, run := range map[string]func(*shop){"SIGTERM": (*shop).rollingRestart, "SIGKILL": (*shop).crashes} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(startShop(t, 3, 20*time.Second))
+		})
+	}
+}
+
+// The command must not call a node removable while it runs tasks, and their results must arrive.
+func TestDecommissionWaitsForTasks(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s := startShop(t, 4, 0)
+	s.pay(40)
+	node := s.tasks(nil).Tasks[0].Node
+	progress, err := os.Create(filepath.Join(s.dir, "progress"))
+	s.must(err)
+	defer progress.Close()
+	command := exec.CommandContext(s.ctx, "ringmaster-payments", "node", "decommission", node, "--wait", "--addr", strings.Join(s.Addresses(), ","))
+	command.Stdout, command.Stderr = progress, progress
+	s.must(command.Start())
+	var text []byte
+	s.wait("the command to wait for tasks", func() bool {
+		text, err = os.ReadFile(progress.Name())
+		return err != nil || strings.Contains(string(text), "still runs") || strings.Contains(string(text), "you can stop it")
+	})
+	if !strings.Contains(string(text), node+" still runs") {
+		t.Errorf("the command does not wait: %v\n%s", err, text)
+	}
+	for _, node := range s.Nodes() {
+		s.provider.release(s.PID(node))
+	}
+	s.must(command.Wait())
+	s.must(s.Kill(node))
+	if starts := s.settle(); starts != s.payments {
+		t.Errorf("%d tasks started %d times", s.payments, starts)
+	}
+}
+
+func TestSingleNodeCommitsItsTasksBeforeItStops(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	s := startShop(t, 1, 0)
+	s.pay(3)
+	s.provider.release(s.terminate("n1"))
+	s.restart("n1")
+	s.provider.release(s.PID("n1"))
+	if starts := s.settle(); starts != s.payments {
+		t.Errorf("%d tasks started %d times", s.payments, starts)
+	}
+}
+
+// A second signal and the end of --task-handover interrupt the tasks, which then run again.
+func TestStopWithoutWaitingForTasks(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	for _, limit := range []string{"1h", "200ms", "0"} {
+		t.Run(limit, func(t *testing.T) {
+			t.Parallel()
+			s := startShop(t, 1, 0, "--task-handover", limit)
+			s.pay(3)
+			if pid := s.terminate("n1"); limit == "1h" {
+				s.must(syscall.Kill(pid, syscall.SIGTERM))
+			}
+			s.restart("n1")
+			s.provider.release(s.PID("n1"))
+			if starts := s.settle(); starts != 2*s.payments {
+				t.Errorf("%d tasks started %d times, want twice each", s.payments, starts)
+			}
+		})
+	}
+}
