@@ -222,8 +222,10 @@ func orderCall(key, method string) *messages.Call {
 }
 
 // notes is what an actor has written down.
-func (o *orders) notes(key string) string {
-	r := o.master()
+func (o *orders) notes(key string) string { return o.notesIn(o.master(), key) }
+
+// notesIn reads the notes from the first partition of a replica.
+func (o *orders) notesIn(r *Replica, key string) string {
 	if r == nil {
 		return "no master"
 	}

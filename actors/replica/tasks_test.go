@@ -140,6 +140,24 @@ func TestAttemptOutlivesItsReplica(t *testing.T) {
 	o.expect("a", "half@1 done@1", 1)
 }
 
+func TestAttemptFollowsItsPartitionThroughASplit(t *testing.T) {
+	o := newOrders(t, newGroupOf(t, 2, 3, 3, Limits{}), ring.Level3, actors.TaskPolicy{})
+	const moved = groupPartition + 1
+	o.master().env.Post(&call.Request{Partition: moved, Call: orderCall("a", "Stream"), Done: func(*messages.Reply) {}})
+	a := o.attempt(1)
+	a.report("before")
+	o.change(func(*messages.Assignment) { o.table.Assignments[moved].Shared = false })
+	n := o.nodes[a.node]
+	o.await("the split", func() bool { return n.host.replicas[moved] != nil })
+	o.wait(20 * time.Second)
+	a.report("after")
+	a.finish("done")
+	o.wait(time.Second)
+	if got := o.notesIn(n.replicaOf(moved), "a"); got != "before@1 after@1 done@1" || len(o.attempts) != 1 {
+		t.Errorf("got %q after %d attempts", got, len(o.attempts))
+	}
+}
+
 func TestEventsTakeEffectOnceOverALossyLink(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{})
 	o.do(orderCall("a", "Stream"))

@@ -77,7 +77,7 @@ func (p *Pool) Receive(message any) bool {
 
 // Poll handles the poll of a master on this node or another one.
 func (p *Pool) Poll(m *messages.AttemptPoll) {
-	r, local := p.runs[keyOf(m.GetAttempt())], m.GetNodeId() == p.node.Cfg.NodeID
+	r := p.runs[keyOf(m.GetAttempt())]
 	switch {
 	case m.GetStop():
 		if r != nil {
@@ -91,15 +91,14 @@ func (p *Pool) Poll(m *messages.AttemptPoll) {
 	case m.GetTerm() < r.term:
 		return
 	}
-	if r.master, r.term, r.polledAt = m, m.GetTerm(), p.node.Cfg.Steady(); local {
+	r.master, r.term, r.polledAt = m, m.GetTerm(), p.node.Cfg.Steady()
+	if m.GetNodeId() == p.node.Cfg.NodeID {
 		r.movedAt = 0
 	} else if r.movedAt == 0 {
 		r.movedAt = r.polledAt
 	}
 	r.confirm(m)
-	if e := r.next(); e != nil || !local {
-		p.send(m, &messages.AttemptStatus{Event: e})
-	}
+	p.send(m, &messages.AttemptStatus{Event: r.next()})
 }
 
 // Detach reports that the master that sent a poll from this node has dropped its tasks. The attempt

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// pollInterval is the time between two polls of an attempt on another node.
+	// pollInterval is the time between two polls of an attempt.
 	pollInterval = 500 * time.Millisecond
 	// silenceMax is how long a linked node may leave polls unanswered before its attempts start again.
 	// It is long, because such a node is probably only busy.
@@ -26,12 +26,24 @@ func (tb *Table) launch(t *task) {
 		return
 	}
 	w, slot := t.row, t.slot
-	t.running, t.slot = true, nil
+	t.slot = nil
+	tb.follow(t)
 	span := tb.Env.StartSpan(t.pt.Number, w.GetTrace(), actors.SpanConsumer, "task "+w.GetKind()+"."+w.GetName(), "key", w.GetKey())
 	if number := t.state().GetAttempt(); span != nil && number > 1 {
 		span.Set("attempt", int(number))
 	}
 	tb.Pool.Start(tb.pollOf(t), w, t.uid, slot, span)
+}
+
+// follow counts the attempt in a task's row as alive, for as long as its node answers.
+func (tb *Table) follow(t *task) {
+	t.running, t.heardAt = true, tb.Env.Cfg.Steady()
+	if len(tb.polled) == 0 {
+		tb.polledAt = t.heardAt
+	}
+	if !t.polled {
+		t.polled, tb.polled = true, append(tb.polled, t)
+	}
 }
 
 // pollOf returns a poll for the attempt in a task's row.
@@ -58,11 +70,20 @@ func (tb *Table) stop(t *task) {
 }
 
 func (tb *Table) send(node string, m *messages.AttemptPoll) {
-	if node == tb.Env.Cfg.NodeID {
+	// A message opens the closed link to a removed node again. It must not make the transport look
+	// for the node of a restored task, which belongs to another cluster.
+	removed := func(f *messages.FormerMember) bool { return f.GetNodeId() == node }
+	switch {
+	case node == tb.Env.Cfg.NodeID:
 		tb.Pool.Poll(m)
-	} else {
+	case tb.linked(node) || slices.ContainsFunc(tb.Env.Table().GetFormer(), removed):
 		tb.Env.Cfg.System.Root.Send(actor.NewPID(node, tb.Env.Inbox.GetId()), m)
 	}
+}
+
+func (tb *Table) linked(node string) bool {
+	cfg := &tb.Env.Cfg
+	return node == cfg.NodeID || cfg.Linked == nil || cfg.Linked(node)
 }
 
 // Status takes the news of an attempt. It ignores attempts that were replaced, and events that it has.
@@ -93,24 +114,26 @@ func (tb *Table) interrupted(t *task) {
 	tb.wake(t)
 }
 
-// Tick polls the attempts on other nodes, and gives up those whose nodes are silent.
+// Tick polls the attempts, and gives up those whose nodes are silent.
 func (tb *Table) Tick() {
-	if len(tb.remote) == 0 {
+	if len(tb.polled) == 0 {
 		return
 	}
-	cfg := &tb.Env.Cfg
-	now := cfg.Steady()
+	now := tb.Env.Cfg.Steady()
 	if now-tb.polledAt < int64(pollInterval) {
 		return
 	}
 	// Answers may wait behind this tick if the loop was blocked, so that time is nobody's silence.
 	blocked := max(now-tb.polledAt-int64(2*pollInterval), 0)
 	tb.polledAt = now
-	tb.remote = slices.DeleteFunc(tb.remote, func(t *task) bool { return !t.running || t.state().GetNode() == cfg.NodeID })
-	for _, t := range tb.remote {
+	tb.polled = slices.DeleteFunc(tb.polled, func(t *task) bool {
+		t.polled = t.running
+		return !t.polled
+	})
+	for _, t := range tb.polled {
 		t.heardAt = min(t.heardAt+blocked, now)
 		limit := silenceMax
-		if cfg.Linked != nil && !cfg.Linked(t.state().GetNode()) {
+		if !tb.linked(t.state().GetNode()) {
 			limit = unlinkedMax
 		}
 		if now-t.heardAt >= int64(limit) {

@@ -2,7 +2,6 @@ package tasks
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -41,8 +40,8 @@ type Table struct {
 	labeled map[taskLabel]*task
 	// ready are the tasks that may be able to take a step.
 	ready []*task
-	// remote are the tasks whose attempts ran on other nodes when the table was loaded.
-	remote []*task
+	// polled has the tasks that are running, and those that were at the last round of polls.
+	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
 	polledAt int64
 	closed   bool
@@ -75,6 +74,8 @@ type task struct {
 	// sign of that, by the steady clock.
 	running bool
 	heardAt int64
+	// polled is set while the task is in Table.polled.
+	polled bool
 	// event is the attempt's event that is not committed yet, and rejection is set if it is a report
 	// whose command has failed.
 	event     *messages.AttemptEvent
@@ -108,7 +109,7 @@ func (tb *Table) Load(pt *apply.Partition) error {
 		if err := proto.Unmarshal(value, w); err != nil {
 			return rows.Corrupt("task", key, err)
 		}
-		tb.add(pt, w)
+		tb.wake(tb.add(pt, w))
 		return nil
 	})
 }
@@ -129,25 +130,20 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn) {
 	}
 	for _, w := range turn.GetWorks() {
 		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], w.GetId())
-		tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, w))
+		tb.wake(tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, w)))
 	}
 }
 
-// Start takes over the loaded tasks: it polls those that have an attempt, and queues the others.
+// Start takes over the attempts of the loaded tasks.
 func (tb *Table) Start() {
-	tb.polledAt = tb.Env.Cfg.Steady()
-	for _, t := range tb.sorted() {
+	for _, t := range tb.ready {
 		if t.state().GetFailures() > 0 && tb.Env.Planted("task-attempts-forgotten") {
 			t.row = proto.CloneOf(t.row)
 			t.row.State.Failures, t.row.State.RetryAt = 0, 0
 		}
-		if t.state().GetNode() == "" || tb.Env.Planted("task-handover-ignored") {
-			tb.wake(t)
-			continue
-		}
-		t.running, t.heardAt = true, tb.Env.Cfg.Steady()
-		if tb.poll(t); t.state().GetNode() != tb.Env.Cfg.NodeID {
-			tb.remote = append(tb.remote, t)
+		if !t.ended && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
+			tb.follow(t)
+			tb.poll(t)
 		}
 	}
 }
@@ -158,18 +154,26 @@ func (tb *Table) Close() {
 		return
 	}
 	tb.closed = true
-	for _, t := range tb.sorted() {
+	// Slots that wait leave first, or they would get the held ones.
+	var holders []*task
+	for _, t := range tb.open {
+		if t.slot.Held() {
+			holders = append(holders, t)
+		} else {
+			tb.Pool.Release(t.slot)
+		}
+	}
+	slices.SortFunc(holders, func(a, b *task) int {
+		return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
+	})
+	for _, t := range holders {
 		tb.Pool.Release(t.slot)
+	}
+	for _, t := range tb.polled {
 		if t.running && t.state().GetNode() == tb.Env.Cfg.NodeID {
 			tb.Pool.Detach(tb.pollOf(t))
 		}
 	}
-}
-
-func (tb *Table) sorted() []*task {
-	return slices.SortedFunc(maps.Values(tb.open), func(a, b *task) int {
-		return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
-	})
 }
 
 func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {

@@ -134,8 +134,13 @@ func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
 		v.Cause, v.From = "send", cause.Delivery.GetFromKind()+"/"+cause.Delivery.GetFromKey()
 	case *messages.Cause_Fired:
 		v.Cause, v.Timer = "timer", cause.Fired.GetName()
-	case *messages.Cause_Work:
+	case *messages.Cause_Work, *messages.Cause_Report:
 		v.Cause = "task"
+	case *messages.Cause_Update:
+		u := cause.Update
+		if v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt()); u.GetNode() == "" {
+			v.Message = fmt.Sprintf("attempt %d failed and will be retried: %s", u.GetAttempt(), u.GetLastError().GetMessage())
+		}
 	default:
 		if t.GetState().GetDeleted() && k.Methods[t.GetMethod()] == nil {
 			v.Cause, v.Method = "delete", ""

@@ -43,7 +43,7 @@ type TurnView struct {
 	From   string `json:"from,omitempty"`
 	Timer  string `json:"timer,omitempty"`
 	// Result is "ok", "rejected", or "fenced" for a request that never ran. Message is the
-	// reason.
+	// reason, or describes the start or failure of a task's attempt, which runs no handler.
 	Result  string `json:"result"`
 	Message string `json:"message,omitempty"`
 	// DurationMillis is the time of the handler; nil in entries of older programs.
