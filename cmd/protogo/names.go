@@ -36,6 +36,11 @@ func (n goNames) addService(s *service) error {
 	if err := n.add(s.File, s.Desc, s.Base+"ActorKind", s.Base+"Handlers", "Define"+s.Base, client, "New"+client, fake); err != nil {
 		return err
 	}
+	if live := s.Base + "ActorLiveClient"; len(s.Queries) > 0 {
+		if err := n.add(s.File, s.Desc, live, "New"+live); err != nil {
+			return err
+		}
+	}
 	for _, m := range s.All {
 		if err := n.add(s.File, m.Desc, m.Token, fake+"."+m.GoName, fake+"."+m.GoName+"Func"); err != nil {
 			return err

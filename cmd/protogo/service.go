@@ -56,8 +56,8 @@ type service struct {
 	File *protogen.File
 	// Base is the part that all Go names of the service share.
 	Base, Kind string
-	// All are its methods, Public those that clients can call.
-	All, Public []method
+	// All are its methods, Public those that clients can call, and Queries the queries among those.
+	All, Public, Queries []method
 }
 
 type method struct {
@@ -151,6 +151,9 @@ func newService(f *protogen.File, declared *protogen.Service) (*service, error) 
 		if !options.Internal {
 			s.Public = append(s.Public, m)
 		}
+		if !options.Internal && m.Query {
+			s.Queries = append(s.Queries, m)
+		}
 	}
 	return s, nil
 }
@@ -162,6 +165,7 @@ func (s *service) write(g *protogen.GeneratedFile) error {
 	t, err := template.New("service").Funcs(template.FuncMap{
 		"actors":  from(actorsPackage),
 		"context": from("context"),
+		"iter":    from("iter"),
 		"proto":   from("google.golang.org/protobuf/proto"),
 		"pointer": func(m *protogen.Message) string { return "*" + g.QualifiedGoIdent(m.GoIdent) },
 	}).Parse(serviceTemplate)

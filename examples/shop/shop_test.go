@@ -37,6 +37,25 @@ func TestCheckoutRecordsSales(t *testing.T) {
 	}
 }
 
+// The sale reaches the product after the checkout's reply.
+func TestLiveClients(t *testing.T) {
+	w := actorstest.New(t, shop.Cart(), shop.Product())
+	if _, err := buy(t.Context(), pb.NewCartActorClient(w), "tea", 3); err != nil {
+		t.Fatal(err)
+	}
+	sales, err := pb.NewProductActorLiveClient(w).WaitUntilGetSales(t.Context(), "tea", &pb.GetSalesRequest{},
+		func(s *pb.Sales) bool { return s.GetSold() > 0 })
+	if sales.GetSold() != 3 {
+		t.Errorf("got %v, %v, want 3 sold", sales, err)
+	}
+	for cart, err := range pb.NewCartActorLiveClient(w).LiveGetCart(t.Context(), &pb.GetCartRequest{Customer: "c1"}) {
+		if err != nil || len(cart.GetItems()) > 0 {
+			t.Errorf("got %v, %v, want the empty cart", cart, err)
+		}
+		break
+	}
+}
+
 func TestRejections(t *testing.T) {
 	carts := pb.NewCartActorClient(actorstest.New(t, shop.Cart()))
 	add := func(product string, quantity int32) error {

@@ -7,6 +7,7 @@ import (
 	context "context"
 	actors "github.com/ringmaster/ringmaster/actors"
 	proto "google.golang.org/protobuf/proto"
+	iter "iter"
 )
 
 // WalletActorKind is the kind of the actors that implement wallet.Wallet.
@@ -93,4 +94,22 @@ func (f FakeWalletActorClient) Balance(ctx context.Context, key string, req *Bal
 		return nil, &actors.Error{Code: actors.CodeFailed, Message: "FakeWalletActorClient.BalanceFunc is not set"}
 	}
 	return f.BalanceFunc(ctx, key, req, options...)
+}
+
+// WalletActorLiveClient follows the queries of wallet.Wallet.
+type WalletActorLiveClient struct{ client actors.Client }
+
+// NewWalletActorLiveClient wraps the client of a cluster or a simulation, or an actorstest.World.
+func NewWalletActorLiveClient(client actors.Client) WalletActorLiveClient {
+	return WalletActorLiveClient{client}
+}
+
+// LiveBalance yields the reply of Balance now, and again whenever it changes.
+func (c WalletActorLiveClient) LiveBalance(ctx context.Context, key string, req *BalanceRequest) iter.Seq2[*Funds, error] {
+	return WalletBalanceQuery.Live(ctx, c.client, key, req)
+}
+
+// WaitUntilBalance returns the first reply of Balance for which done is true.
+func (c WalletActorLiveClient) WaitUntilBalance(ctx context.Context, key string, req *BalanceRequest, done func(*Funds) bool) (*Funds, error) {
+	return WalletBalanceQuery.WaitUntil(ctx, c.client, key, req, done)
 }

@@ -7,6 +7,7 @@ import (
 	context "context"
 	actors "github.com/ringmaster/ringmaster/actors"
 	proto "google.golang.org/protobuf/proto"
+	iter "iter"
 )
 
 // CartActorKind is the kind of the actors that implement shop.CartService.
@@ -101,6 +102,24 @@ func (f FakeCartActorClient) GetCart(ctx context.Context, req *GetCartRequest, o
 	return f.GetCartFunc(ctx, req, options...)
 }
 
+// CartActorLiveClient follows the queries of shop.CartService.
+type CartActorLiveClient struct{ client actors.Client }
+
+// NewCartActorLiveClient wraps the client of a cluster or a simulation, or an actorstest.World.
+func NewCartActorLiveClient(client actors.Client) CartActorLiveClient {
+	return CartActorLiveClient{client}
+}
+
+// LiveGetCart yields the reply of GetCart now, and again whenever it changes.
+func (c CartActorLiveClient) LiveGetCart(ctx context.Context, req *GetCartRequest) iter.Seq2[*Cart, error] {
+	return CartGetCartQuery.Live(ctx, c.client, req.GetCustomer(), req)
+}
+
+// WaitUntilGetCart returns the first reply of GetCart for which done is true.
+func (c CartActorLiveClient) WaitUntilGetCart(ctx context.Context, req *GetCartRequest, done func(*Cart) bool) (*Cart, error) {
+	return CartGetCartQuery.WaitUntil(ctx, c.client, req.GetCustomer(), req, done)
+}
+
 // ProductActorKind is the kind of the actors that implement shop.ProductService.
 const ProductActorKind = "product"
 
@@ -157,4 +176,22 @@ func (f FakeProductActorClient) GetSales(ctx context.Context, key string, req *G
 		return nil, &actors.Error{Code: actors.CodeFailed, Message: "FakeProductActorClient.GetSalesFunc is not set"}
 	}
 	return f.GetSalesFunc(ctx, key, req, options...)
+}
+
+// ProductActorLiveClient follows the queries of shop.ProductService.
+type ProductActorLiveClient struct{ client actors.Client }
+
+// NewProductActorLiveClient wraps the client of a cluster or a simulation, or an actorstest.World.
+func NewProductActorLiveClient(client actors.Client) ProductActorLiveClient {
+	return ProductActorLiveClient{client}
+}
+
+// LiveGetSales yields the reply of GetSales now, and again whenever it changes.
+func (c ProductActorLiveClient) LiveGetSales(ctx context.Context, key string, req *GetSalesRequest) iter.Seq2[*Sales, error] {
+	return ProductGetSalesQuery.Live(ctx, c.client, key, req)
+}
+
+// WaitUntilGetSales returns the first reply of GetSales for which done is true.
+func (c ProductActorLiveClient) WaitUntilGetSales(ctx context.Context, key string, req *GetSalesRequest, done func(*Sales) bool) (*Sales, error) {
+	return ProductGetSalesQuery.WaitUntil(ctx, c.client, key, req, done)
 }
