@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // LiveCursor is the reply that the follower of a live query has; see [Invocation.Live]. The zero
@@ -36,6 +38,7 @@ type LiveCursor struct {
 func (q Query[Req, Rep]) Live(ctx context.Context, client Client, key string, msg Req) iter.Seq2[Rep, error] {
 	return func(yield func(Rep, error) bool) {
 		var none Rep
+		msg := proto.CloneOf(msg) // the loop may change the caller's message
 		for cursor := (&LiveCursor{}); ; {
 			before := cursor.Digest
 			inv := Invocation{Actor: ActorID{q.kind, key}, Method: q.name, Query: true, Live: cursor}
