@@ -148,6 +148,9 @@
 // command that was acknowledged before the query started, unless [MaxLag] allows an older
 // state.
 //
+// [Query.Live] yields a query's reply again whenever it changes, and [Query.WaitUntil] waits for a
+// reply that meets a condition, such as the end of work that a command has started.
+//
 // # Errors
 //
 // A failed call returns an [*Error]. Its [Code] says whether the command ran, and whether a

@@ -13,6 +13,8 @@
 //  2. Every call gets exactly one result. An error says whether the call did not run or may have
 //     run; see [Client].
 //  3. Stale queries never go back in time for one client.
+//  4. A live query never goes back in time, and retries until its context ends. Its polls leave room
+//     for other calls.
 //
 // Concurrent calls may take effect in any order. To order two calls, wait for the first one.
 //
