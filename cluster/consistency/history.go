@@ -203,6 +203,8 @@ func CauseText(cause *messages.Cause) string {
 		return fmt.Sprintf("timer %q", cause.GetFired().GetName())
 	case cause.GetWork() != nil:
 		return fmt.Sprintf("task %d", cause.GetWork().GetId())
+	case cause.GetReport() != nil:
+		return fmt.Sprintf("a report of task %d", cause.GetReport().GetId())
 	}
 	return "a client"
 }

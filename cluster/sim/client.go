@@ -67,6 +67,8 @@ type Client struct {
 	// checks: the client runs a check, which has used these actors.
 	checks bool
 	used   []actors.ActorID
+	// ofTask: the client belongs to an attempt of a task, which goes on after the workload.
+	ofTask bool
 }
 
 // style is a way to send commands.
@@ -204,7 +206,7 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 
 // try sends the call until an answer settles it or the time is up.
 func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) *messages.Reply {
-	if c.env.draining && c.p != c.env.director && op.Attempts == 0 {
+	if c.env.draining && c.p != c.env.director && !c.ofTask && op.Attempts == 0 {
 		c.p.Sleep(time.Second) // the client may loop without checking Running
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the simulated clients have finished"}
 	}

@@ -28,6 +28,8 @@ const (
 	NeedsEvents  Need = "events"
 	// NeedsLiveQueries: clients that follow queries; see actors.Query.Live.
 	NeedsLiveQueries Need = "live queries"
+	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
+	NeedsTasks Need = "tasks"
 	// NeedsSubscriptions: a subscription; see World.Subscribe.
 	NeedsSubscriptions Need = "subscriptions"
 	// NeedsIndexes: a behavior with an index. NeedsIndexChanges: nodes that restart with other
@@ -96,6 +98,7 @@ var defects = []Defect{
 	{"promote-early", "a new replica votes after it has caught up", NeedsSteps},
 	{"queue-timed-as-one", "the time limit of a turn does not count its queue", NeedsSlowTurns},
 	{"refused-though-sent", "a request that is refused did not run", NeedsCommands},
+	{"rejection-lost", "the sender learns why its send was rejected", NeedsSends},
 	{"rejoin-unchecked", "a node with an older copy of its disk does not take part", NeedsMoves},
 	{"remove-unasked", "a replica is removed after its partition confirms it", NeedsSteps},
 	{"reply-lost", "the reply to a send reaches its sender", NeedsSends},
@@ -120,6 +123,11 @@ var defects = []Defect{
 	{"split-torn", "a split changes the old and the new replicas atomically", NeedsSplits},
 	{"split-undrained", "a log has no effects on partitions that were split off", NeedsSplits},
 	{"stale-read", "a query sees every command that was acknowledged before it", NeedsCommands},
+	{"task-attempts-forgotten", "a task's failures count across failovers", NeedsTasks},
+	{"task-canceled-delivered", "nothing of a canceled task takes effect", NeedsTasks},
+	{"task-handover-ignored", "a planned transfer starts no task again", NeedsTasks},
+	{"task-report-twice", "a task's reports take effect once and in order", NeedsTasks},
+	{"task-result-twice", "a task's result takes effect once", NeedsTasks},
 	{"timer-early", "a timer fires when it is due", NeedsTimers},
 	{"timer-hint-dropped", "a timer that its own turn sets for the same time fires again", NeedsTimers},
 	{"timer-twice", "a timer fires once", NeedsTimers},

@@ -17,8 +17,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stage(seed)
 	}
 	suite := map[Need]string{
-		NeedsSchedules: "schedules",
-		NeedsSends:     "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
+		NeedsSchedules: "schedules", NeedsTasks: "attempts",
+		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes",
 	}[d.Needs]
 	switch {

@@ -88,7 +88,7 @@ func (c *Client) play() {
 func (c *Client) admit(actor actors.ActorID, method string) error {
 	env := c.env
 	c.uses(actor)
-	if c.generated || c.checks || c.p == env.director || !c.Running() {
+	if c.generated || c.checks || c.ofTask || c.p == env.director || !c.Running() {
 		return nil
 	}
 	c.requests++

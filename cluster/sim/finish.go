@@ -46,7 +46,7 @@ func (f *finalChecks) conclude() {
 	}
 	f.settler.operate(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
-		if c.busySince >= 0 && c.acked == before[i] {
+		if c.busySince >= 0 && c.acked == before[i] && !c.ofTask {
 			f.journal.Violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v",
 				i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
@@ -94,7 +94,7 @@ func (f *finalChecks) finishClients() {
 	for f.scheduler.Now() < until {
 		busy := false
 		for _, c := range f.clients.all {
-			busy = busy || c.busySince >= 0
+			busy = busy || c.busySince >= 0 && !c.ofTask
 		}
 		if !busy {
 			return

@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 )
 
@@ -19,9 +20,9 @@ func (w *World) Lose(node int) {
 // Start starts a node that is down.
 func (w *World) Start(node int) { w.fleet.Hosts[node].Start() }
 
-// Retire shuts a node down gracefully, as SIGTERM does: it transfers its masterships first.
+// Retire shuts a node down gracefully, as SIGTERM does: it transfers its masterships and finishes its tasks first.
 // It stays down until Start.
-func (w *World) Retire(node int) { w.fleet.Hosts[node].Retire(func() {}) }
+func (w *World) Retire(node int) { w.fleet.Hosts[node].Retire(launch.TaskHandover, func() {}) }
 
 // Pause stops a node as SIGSTOP does, until Resume.
 func (w *World) Pause(node int) { w.fleet.Hosts[node].Pause() }

@@ -65,6 +65,7 @@ func trials() []trial {
 		agendasTrial(),
 		queuesTrial(),
 		rollbacksTrial(),
+		attemptsTrial(),
 	}
 }
 

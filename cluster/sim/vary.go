@@ -1,15 +1,8 @@
 package sim
 
 import (
-	"context"
-	"errors"
-	"math/rand/v2"
 	"slices"
 
-	"github.com/cespare/xxhash/v2"
-
-	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 )
 
@@ -31,24 +24,4 @@ func Vary(cfg Config) Config {
 	needed := needs(NeedsMoves) || needs(NeedsSteps) || needs(NeedsSplits)
 	cfg.Moves = cfg.Moves || needed || moves && cfg.Faults.Swarm && cfg.Faults.Every == nil
 	return cfg
-}
-
-// errPretended is the random failure of a simulated task.
-var errPretended = errors.New("random failure of the simulation")
-
-// PretendWorks replaces the tasks of behaviors, so that a simulation has no effects
-// outside: results are random, and one in eight is a failure. Equal requests have equal
-// results. Call it before the behaviors are used.
-func PretendWorks(behaviors ...*actors.Behavior) {
-	for _, b := range behaviors {
-		for _, w := range b.Works() {
-			w.Replace(func(_ context.Context, payload []byte) ([]byte, error) {
-				r := rand.New(rand.NewPCG(xxhash.Sum64(payload), xxhash.Sum64String(w.Name)))
-				if r.IntN(8) == 0 {
-					return nil, errPretended
-				}
-				return explore.RandomMessage(r, w.Result), nil
-			})
-		}
-	}
 }

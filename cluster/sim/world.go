@@ -86,6 +86,7 @@ func newWorld(cfg Config, start launcher) *World {
 		Behaviors: cfg.Behaviors, TurnTimes: w.nodes.TurnTimes,
 	}, w.fleet)
 	w.clients = newClientPool(w.core)
+	w.nodes.TaskClient = w.clients.forTasks
 	w.crashPoints = &crashPoints{fleet: w.fleet, faults: w.faults, steps: map[string]bool{}}
 	w.settler = &settler{core: w.core, clients: w.clients}
 	w.final = &finalChecks{core: w.core, clients: w.clients, settler: w.settler}

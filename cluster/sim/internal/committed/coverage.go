@@ -24,7 +24,7 @@ func (l *Log) cover(r *Turn) {
 	switch {
 	case r.timer != nil && m != nil:
 		c.Effects[coverage.Timer(kind, r.Method)]++
-	case r.task != nil:
+	case r.task != nil && t.GetCause().GetWork() != nil:
 		c.Effects[coverage.Task(kind, r.task.GetName())]++
 		if m == nil {
 			c.Warnings[coverage.Task(kind, r.task.GetName())+" failed, and no command handled that"]++

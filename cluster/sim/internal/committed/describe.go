@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Describe returns one line about a turn, and one for each of its effects. before and after are
@@ -40,6 +41,9 @@ func (l *Log) Describe(r *Turn, before, after []byte) (text string, effects []st
 			effects = append(effects, fmt.Sprintf("cancels timer %q", c.GetName()))
 		}
 	}
+	for _, id := range t.GetCanceledTasks() {
+		effects = append(effects, "cancels task "+l.taskName(r.Partition, id))
+	}
 	for _, w := range t.GetWorks() {
 		effects = append(effects, "starts task "+w.GetName())
 	}
@@ -58,7 +62,7 @@ func (l *Log) headline(r *Turn) string {
 	case r.request != nil:
 		cause = r.Origin.Actor.String()
 	case r.task != nil:
-		cause = "task " + r.task.GetName()
+		cause = "task " + r.task.GetName() + stepText(t.GetCause())
 	}
 	what := "a turn of " + r.Actor.String() + " without a handler"
 	if m := l.method(r.Actor.Kind, r.Method); m != nil && !t.GetFenced() {
@@ -73,4 +77,26 @@ func (l *Log) requestText(kind, method string, payload []byte) string {
 		return method + "{" + consistency.MessageText(m.Request, payload) + "}"
 	}
 	return method
+}
+
+func (l *Log) taskName(partition, id uint64) string {
+	if record := l.tasks[taskID{partition, id}]; record != nil {
+		return fmt.Sprintf("%s %q", record.task.GetName(), record.task.GetLabel())
+	}
+	return fmt.Sprint(id)
+}
+
+// stepText describes a step of a task, unless it is its result.
+func stepText(c *messages.Cause) string {
+	switch u := c.GetUpdate(); {
+	case c.GetReport() != nil:
+		return fmt.Sprintf(" (report %d of attempt %d)", c.GetReport().GetNumber(), c.GetReport().GetAttempt())
+	case u.GetNode() != "":
+		return fmt.Sprintf(" (attempt %d starts)", u.GetAttempt())
+	case u != nil:
+		return fmt.Sprintf(" (attempt %d failed: %q)", u.GetAttempt(), u.GetLastError().GetMessage())
+	case c.GetWork().GetError() != nil:
+		return fmt.Sprintf(" (failed: %q)", c.GetWork().GetError().GetMessage())
+	}
+	return ""
 }

@@ -68,7 +68,7 @@ func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 			in := x.input
 			if bytes.Equal(x.after, after) && bytes.Equal(x.reply, t.GetReply()) && x.rejection == t.GetRejection().GetCode() &&
 				(!r.known || bytes.Equal(in.Payload, r.payload)) && in.From == from && in.CorrelationID == r.request.GetCorrelationId() &&
-				in.Fired.GetName() == fired.GetName() && in.Fired.GetDue() == fired.GetDue() && !yield(x) {
+				in.Fired.GetName() == fired.GetName() && in.Fired.GetDue() == fired.GetDue() && r.aboutTask(in) && !yield(x) {
 				return
 			}
 		}

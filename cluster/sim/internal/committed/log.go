@@ -69,6 +69,9 @@ type Log struct {
 	tasks    map[taskID]*taskRecord
 	versions map[actors.ActorID]uint64
 	asked    map[requestKey]*Turn
+	// tasksByUID has the tasks by their public IDs, and labels those of each actor by label.
+	tasksByUID map[string]*taskRecord
+	labels     map[actors.ActorID]labels
 	// writers are the versions of the behaviors that wrote the actors' states.
 	writers map[actors.ActorID]uint64
 	// turns are the turns of each actor, in log order.
@@ -170,7 +173,10 @@ type Turn struct {
 	// request is the send that the turn handles; nil: it handles none.
 	request *messages.Send
 	timer   *messages.TimerChange
-	task    *messages.Work
+	// task is the row, before the turn, of the task that caused it.
+	task *messages.Work
+	// labels are those of the tasks that the turn can cancel.
+	labels labels
 	// claimed: a client's command was matched with this turn.
 	claimed bool
 	// restored: the record is a row of a backup, not a turn.
@@ -188,6 +194,7 @@ func New(cfg Config) *Log {
 	return &Log{
 		Config: cfg, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
+		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[*actors.Method]int{},
 	}
@@ -271,6 +278,10 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 		l.fired(r, cause.GetFired())
 	case cause.GetWork() != nil:
 		l.taskDone(r, cause.GetWork())
+	case cause.GetReport() != nil:
+		l.taskReported(r, cause.GetReport())
+	case cause.GetUpdate() != nil:
+		l.taskUpdated(r, cause.GetUpdate())
 	case cause != nil:
 		l.World.Violate("turns have a known cause", "%s: %v", r.Place(), cause)
 	}
@@ -281,6 +292,10 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	}
 	for _, change := range t.GetTimers() {
 		l.timerChanged(r, change)
+	}
+	r.labels = l.labels[r.Actor]
+	for _, id := range t.GetCanceledTasks() {
+		l.taskCanceled(r, id)
 	}
 	for _, w := range t.GetWorks() {
 		l.taskStarted(b, r, w)

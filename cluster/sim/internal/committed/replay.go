@@ -84,7 +84,7 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 			break
 		}
 	}
-	if ran == nil && r.task != nil && r.known { // the task gave another result when it ran again
+	if ran == nil && r.Message.GetCause().GetWork() != nil && r.known { // the task gave another result when it ran again
 		r.known = false
 		return l.rerun(b, before, r, payloads)
 	}
@@ -101,9 +101,9 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 		return false
 	}
 	if l.IsSearchable(b.Kind()) {
-		// A search for an order runs handlers with other times and random numbers.
+		// A search for an order runs handlers with other times and random numbers, and without tasks and failures.
 		other := ran.input
-		other.Now, other.Seed = time.Unix(0, r.At), 0
+		other.Now, other.Seed, other.Task, other.Failure = time.Unix(0, r.At), 0, nil, nil
 		if !bytes.Equal(first.effects, r.again(b, before, other).effects) || r.readsDue(b, before, first.effects) {
 			l.markNondeterministic(b.Kind())
 		}
@@ -161,7 +161,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	}
 	t := &messages.Turn{
 		Reply: e.Reply, Rejection: e.Rejection, Buckets: e.Buckets, Sends: e.Sends, Events: e.Events, Works: e.Works, Timers: e.Timers,
-		Cause: r.Message.GetCause(),
+		Cause: r.Message.GetCause(), CanceledTasks: r.labels.canceledIDs(e.Canceled),
 	}
 	// An actor with buckets or timers has a state, even if it is empty.
 	begins := r.Message.GetVersion() == 1 && len(e.Buckets)+len(e.Timers) > 0
@@ -179,7 +179,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 // outward returns the effects of a turn without what the engine adds, and without the times
 // of timers, which depend on the clock.
 func outward(t *messages.Turn, state []byte) []byte {
-	o := &messages.Turn{Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(), Events: t.GetEvents()}
+	o := &messages.Turn{Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(), Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks()}
 	if state != nil {
 		o.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: state}}
 	}
@@ -189,7 +189,7 @@ func outward(t *messages.Turn, state []byte) []byte {
 		}
 	}
 	for _, w := range t.GetWorks() {
-		o.Works = append(o.Works, &messages.Work{Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed()})
+		o.Works = append(o.Works, &messages.Work{Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed(), Label: w.GetLabel(), OnProgress: w.GetOnProgress()})
 	}
 	for _, c := range t.GetTimers() {
 		change := &messages.TimerChange{Name: c.GetName()}
@@ -236,7 +236,8 @@ func (r *Turn) effectsText(b *actors.Behavior, encoded []byte) string {
 	return text
 }
 
-// result determines the result of a task that always returns the same, by running it twice.
+// result determines the result of a task that always returns the same, by running it twice. It leaves
+// out tasks with a policy or with reports, whose functions expect to run only as attempts.
 func (l *Log) result(r *Turn, task *messages.Work) {
 	if f := task.GetIfFailed(); f != nil && r.Method == f.GetMethod() && r.Method != task.GetDone() {
 		r.payload, r.known = f.GetPayload(), true
@@ -247,7 +248,7 @@ func (l *Log) result(r *Turn, task *messages.Work) {
 		return
 	}
 	method, ok := b.Work(task.GetName())
-	if !ok {
+	if !ok || method.Policy != (actors.TaskPolicy{}) || task.GetOnProgress() != "" {
 		return
 	}
 	first, err := method.Run(context.Background(), task.GetPayload())

@@ -111,7 +111,7 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			l.timers[r.Actor][v.GetName()] = &timerSet{change: v, by: r}
 		case *messages.Work:
 			r.Actor = actors.ActorID{Kind: v.GetKind(), Key: v.GetKey()}
-			l.tasks[taskID{e.Partition, v.GetId()}] = &taskRecord{by: r, task: v}
+			l.addTask(r, v)
 			continue
 		case *messages.EventRow:
 			r.Actor = actors.ActorID{Kind: v.GetKind(), Key: v.GetKey()}

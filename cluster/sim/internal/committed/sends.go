@@ -120,6 +120,8 @@ func (l *Log) compensation(r *Turn, s *sendRecord) {
 	if len(sends) != 1 || sends[0].GetKind() != from.Kind || sends[0].GetKey() != from.Key || sends[0].GetMethod() != want.GetMethod() ||
 		string(sends[0].GetPayload()) != string(want.GetPayload()) {
 		l.World.Violate("a rejected send is compensated", "%s rejects a send of %s, which is to get %s, and sends %v", r.Place(), from, want.GetMethod(), sends)
+	} else if why := r.Message.GetRejection(); !proto.Equal(sends[0].GetRejection(), why) {
+		l.World.Violate("the sender learns why its send was rejected", "%s rejects with {%v}, and sends {%v}", r.Place(), why, sends[0].GetRejection())
 	}
 }
 

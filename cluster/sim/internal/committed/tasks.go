@@ -15,9 +15,12 @@ type taskID struct{ partition, id uint64 }
 
 // taskRecord is one task that a committed turn started.
 type taskRecord struct {
-	by   *Turn
+	by *Turn
+	// task is the row after the steps so far.
 	task *messages.Work
-	done *Turn
+	// done is the turn that ended the task, or canceled it.
+	done     *Turn
+	canceled bool
 }
 
 // Event is one committed event.
@@ -34,36 +37,136 @@ func (l *Log) taskStarted(b *partitionLog, r *Turn, task *messages.Work) {
 		return
 	}
 	b.tasks = task.GetId()
-	l.tasks[taskID{r.Partition, task.GetId()}] = &taskRecord{by: r, task: task}
+	l.addTask(r, task)
+}
+
+// addTask records a new or restored task.
+func (l *Log) addTask(r *Turn, task *messages.Work) {
+	record := &taskRecord{by: r, task: task}
+	l.tasks[taskID{r.Partition, task.GetId()}] = record
+	if uid := task.GetUid(); uid != "" {
+		if other := l.tasksByUID[uid]; other != nil {
+			l.World.Violate("task IDs are unique", "%s: a task of %s has the ID %s, too", r.Place(), other.by.Place(), uid)
+		}
+		l.tasksByUID[uid] = record
+	}
+	if task.GetLabel() != "" {
+		l.setLabel(r.Actor, task, task.GetId())
+	}
+}
+
+// labels are the IDs of an actor's open tasks that have labels. Turns share the map, so it never changes.
+type labels map[actors.CanceledTask]uint64
+
+// setLabel records the ID of the task that has a label; 0: none has.
+func (l *Log) setLabel(actor actors.ActorID, task *messages.Work, id uint64) {
+	next, label := labels{}, actors.CanceledTask{Name: task.GetName(), Label: task.GetLabel()}
+	maps.Copy(next, l.labels[actor])
+	if next[label] = id; id == 0 {
+		delete(next, label)
+	}
+	l.labels[actor] = next
+}
+
+// canceledIDs returns the open tasks among those that a handler canceled.
+func (ls labels) canceledIDs(canceled []actors.CanceledTask) (ids []uint64) {
+	for _, c := range canceled {
+		if id := ls[c]; id != 0 {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// ProgressCommand returns the command that takes the reports of the task with this public ID, or nil.
+func (l *Log) ProgressCommand(uid string) *actors.Method {
+	if record := l.tasksByUID[uid]; record != nil {
+		return l.method(record.by.Actor.Kind, record.task.GetOnProgress())
+	}
+	return nil
+}
+
+// openTask returns the task that a turn is about. It must be an open one of the turn's actor.
+func (l *Log) openTask(r *Turn, id uint64) *taskRecord {
+	record := l.tasks[taskID{r.Partition, id}]
+	switch {
+	case record == nil:
+		l.World.Violate("only started tasks have results", "%s is about task %d", r.Place(), id)
+	case record.canceled:
+		l.World.Violate("nothing of a canceled task takes effect", "task %d of partition %d: %s, after %s", id, r.Partition, r.Place(), record.done.Place())
+	case record.done != nil:
+		l.World.Violate("a task's result is handled once", "task %d of partition %d: %s, and before %s", id, r.Partition, r.Place(), record.done.Place())
+	case record.by.Actor != r.Actor:
+		l.World.Violate("a task's result goes to its actor", "%s is about a task of %s", r.Place(), record.by.Actor)
+	default:
+		return record
+	}
+	return nil
+}
+
+// taskStep returns the open task that caused a turn, or nil.
+func (l *Log) taskStep(r *Turn, id uint64) *taskRecord {
+	record := l.openTask(r, id)
+	if record != nil {
+		r.task, r.Origin = record.task, record.by
+	}
+	return record
+}
+
+func (l *Log) endTask(r *Turn, record *taskRecord) {
+	if record.done = r; record.task.GetLabel() != "" {
+		l.setLabel(r.Actor, record.task, 0)
+	}
+}
+
+// taskCanceled records that a turn canceled a task. The replay checks that its handler asked for it.
+func (l *Log) taskCanceled(r *Turn, id uint64) {
+	if record := l.openTask(r, id); record != nil {
+		record.canceled = true
+		l.endTask(r, record)
+	}
 }
 
 // taskDone checks that a task's result is handled once, by the actor that started the task.
 func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
-	record := l.tasks[taskID{r.Partition, d.GetId()}]
-	switch {
-	case record == nil:
-		l.World.Violate("only started tasks have results", "%s handles the result of task %d", r.Place(), d.GetId())
-	case record.done != nil:
-		l.World.Violate("a task's result is handled once", "task %d of partition %d: %s, and before %s", d.GetId(), r.Partition, r.Place(), record.done.Place())
-	case record.by.Actor != r.Actor:
-		l.World.Violate("a task's result goes to its actor", "%s handles the result of a task of %s", r.Place(), record.by.Actor)
-	default:
-		record.done, r.task, r.Origin = r, record.task, record.by
-		if l.World.MasterSince(r.Partition, record.by.At) {
-			l.World.Reached(ProbeWorkLater)
+	record := l.taskStep(r, d.GetId())
+	if record == nil {
+		return
+	}
+	l.endTask(r, record)
+	if task := record.task; task.GetUid() != "" && r.Method != "" {
+		command := task.GetDone()
+		if d.GetError() != nil {
+			command = task.GetIfFailed().GetMethod()
 		}
-		l.result(r, record.task)
-		l.internal(r)
+		if s := task.GetState(); s.GetNode() == "" || d.GetAttempt() != s.GetAttempt() || r.Method != command {
+			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
+		}
+	}
+	if l.World.MasterSince(r.Partition, record.by.At) {
+		l.World.Reached(ProbeWorkLater)
+	}
+	l.result(r, record.task)
+	l.internal(r)
+}
+
+// retries visits the times at which open tasks are to be retried, in no order.
+func (l *Log) retries(visit func(at int64)) {
+	for _, record := range l.tasks {
+		if at := record.task.GetState().GetRetryAt(); at != 0 && record.done == nil {
+			visit(at)
+		}
 	}
 }
 
-// openTasks describes a task without a result; "" if there is none.
+// openTasks describes a task without a result; "" if there is none. Like a timer, a retry counts once it
+// is due.
 func (l *Log) openTasks() string {
 	ids := slices.SortedFunc(maps.Keys(l.tasks), func(a, b taskID) int {
 		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id, b.id))
 	})
 	for _, id := range ids {
-		if record := l.tasks[id]; record.done == nil {
+		if record := l.tasks[id]; record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() {
 			return fmt.Sprintf("task %d of partition %d, %s for %s, did not end", id.id, id.partition, record.task.GetName(), record.by.Actor)
 		}
 	}

@@ -127,9 +127,10 @@ func (l *Log) openTimers(since int64) string {
 	return ""
 }
 
-// NextDue is when the last one-time timer is due; 0: there is none.
+// NextDue is when the last one-time timer or retry of a task is due; 0: there is none.
 func (l *Log) NextDue() int64 {
 	last := int64(0)
+	l.retries(func(at int64) { last = max(last, at) })
 	for _, timers := range l.timers {
 		for _, set := range timers {
 			if !repeats(set.change.GetTimer()) {
@@ -140,12 +141,17 @@ func (l *Log) NextDue() int64 {
 	return last
 }
 
-// Waits returns the times from now until timers are due, sorted. It leaves out those beyond
-// the limit, and those in which a timer that fires for each missed time would miss many.
+// Waits returns the times from now until timers and retries are due, sorted. It leaves out those
+// beyond the limit, and those in which a timer that fires for each missed time would miss many.
 func (l *Log) Waits(now int64, limit time.Duration, periodic bool) []time.Duration {
 	const missedMax = 10
 	most := limit
 	var waits []time.Duration
+	l.retries(func(at int64) {
+		if at > now {
+			waits = append(waits, time.Duration(at-now))
+		}
+	})
 	for _, timers := range l.timers {
 		for _, set := range timers {
 			t, wait := set.change.GetTimer(), time.Duration(set.due()-now)

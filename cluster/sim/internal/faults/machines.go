@@ -170,7 +170,7 @@ func injectRolling(f *Fault) (string, func()) {
 		h := f.fleet.Hosts[n]
 		f.fleet.Scheduler.After(time.Duration(i)*4*time.Second, func() {
 			if !f.over {
-				h.Retire(func() { h.RestartLater(f.Rand) })
+				h.Retire(0, func() { h.RestartLater(f.Rand) })
 			}
 		})
 	}
@@ -183,7 +183,7 @@ func injectDrain(f *Fault) (string, func()) {
 	if h == nil {
 		return "", nil
 	}
-	h.Retire(func() { h.RestartLater(f.Rand) })
+	h.Retire(0, func() { h.RestartLater(f.Rand) })
 	return fmt.Sprintf("node %d", h.Index), nil
 }
 

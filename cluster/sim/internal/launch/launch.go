@@ -54,6 +54,8 @@ type Launcher struct {
 	TurnTimes *TurnTimes
 	// Endpoints are those of the subscriptions, by name.
 	Endpoints map[string]*endpoint.Endpoint
+	// TaskClient returns the client for the tasks of a node.
+	TaskClient func(*Tasks) actors.Directory
 
 	fleet     *machine.Fleet
 	committed *committed.Log
@@ -80,12 +82,14 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level,
 	}
 	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
+	tasks := &Tasks{fleet: s.fleet, h: h, l: l}
 	return node.Start(node.Config{
 		System: h.NewSystem(l), Loop: l.Loop, Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
 		KindsOf: s.kindsOf, VersionOf: s.versionOf,
 		Clock: h.Clock, Steady: h.Steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot)),
 		After: func(d time.Duration, f func()) { h.After(l, d, f) },
-		Work:  func(f func()) { s.runTask(h, l, f) }, Workers: &workers{times: s.TurnTimes, h: h, l: l},
+		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
+		Workers: &workers{times: s.TurnTimes, h: h, l: l},
 		Background: func(f func()) {
 			h.After(l, random.Between(s.fleet.Random.Tasks, 10*time.Microsecond, 2*time.Millisecond), f)
 		},
@@ -124,20 +128,6 @@ func (s *Launcher) versionOf(node, kind string) uint64 {
 		}
 	}
 	return 0
-}
-
-// runTask runs a task of a behavior after a delay, which is usually short, unless the node stops
-// first.
-func (s *Launcher) runTask(h *machine.Host, l *machine.Life, f func()) {
-	r := s.fleet.Random.Tasks
-	wait := random.Between(r, time.Millisecond, 300*time.Millisecond)
-	if r.IntN(10) == 0 {
-		wait = random.Between(r, time.Second, 8*time.Second)
-	}
-	h.After(l, wait, func() {
-		s.fleet.Journal.Probe(ProbeTask)
-		f()
-	})
 }
 
 // observer observes one life of a node.

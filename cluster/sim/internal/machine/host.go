@@ -227,9 +227,12 @@ func (h *Host) Resume() {
 	h.env.Network.NodeChanged(h.Index)
 }
 
-// Retire shuts the node down gracefully, as SIGTERM does: it transfers its masterships,
-// then stops. After a time limit it is killed.
-func (h *Host) Retire(gone func()) {
+// retireTime is how long a node may take to shut down before it is killed.
+const retireTime = 10 * time.Second
+
+// Retire shuts the node down gracefully, as SIGTERM does: it transfers its masterships, lets its tasks
+// finish, then stops. After retireTime it is killed; forTasks extends that once only tasks are left.
+func (h *Host) Retire(forTasks time.Duration, gone func()) {
 	if !h.Running() || h.Draining {
 		return
 	}
@@ -242,13 +245,24 @@ func (h *Host) Retire(gone func()) {
 			gone()
 		}
 	}
-	h.Program.Drain(func() {
-		if h.Boot == boot {
+	drained, finished := false, true
+	stop := func() {
+		if h.Boot == boot && drained && finished {
 			h.Program.Stop(func() { h.env.Scheduler.After(0, func() { end("graceful stop") }) })
 		}
-	})
+	}
+	if n, is := h.Program.(interface{ FinishTasks(done func()) }); is {
+		finished = false
+		n.FinishTasks(func() { finished = true; stop() })
+	}
+	h.Program.Drain(func() { drained = true; stop() })
 	h.WakeUp()
-	h.env.Scheduler.After(10*time.Second, func() { end("killed while draining") })
+	h.env.Scheduler.After(retireTime, func() {
+		if !drained || finished {
+			forTasks = 0
+		}
+		h.env.Scheduler.After(forTasks, func() { end("killed while draining") })
+	})
 }
 
 // Logger adds the node's number to its log lines.

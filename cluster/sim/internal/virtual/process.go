@@ -24,6 +24,16 @@ type ended struct{}
 
 // Spawn adds a process, which starts when virtual time continues.
 func (s *Scheduler) Spawn(body func(p *Process)) *Process {
+	p := s.NewProcess(body)
+	s.Schedule(Event{At: s.now, Kind: KindWake, Node: -1, Run: p.Resume})
+	return p
+}
+
+// Current returns the process that runs, or nil.
+func (s *Scheduler) Current() *Process { return s.current }
+
+// NewProcess adds a process, which starts with the first call of Resume.
+func (s *Scheduler) NewProcess(body func(p *Process)) *Process {
 	p := &Process{scheduler: s}
 	p.next, p.stop = iter.Pull(func(yield func(struct{}) bool) {
 		p.yield = yield
@@ -38,7 +48,6 @@ func (s *Scheduler) Spawn(body func(p *Process)) *Process {
 		body(p)
 	})
 	s.procs = append(s.procs, p)
-	s.Schedule(Event{At: s.now, Kind: KindWake, Node: -1, Run: p.Resume})
 	return p
 }
 
@@ -46,7 +55,9 @@ func (s *Scheduler) Spawn(body func(p *Process)) *Process {
 func (p *Process) Resume() {
 	p.wait++
 	p.parked = false
+	p.scheduler.current = p
 	p.next()
+	p.scheduler.current = nil
 }
 
 // Await waits until Wake is called, or for the given time if it is not negative. It reports

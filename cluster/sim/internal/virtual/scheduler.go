@@ -30,6 +30,8 @@ type Scheduler struct {
 	queue eventQueue
 	nodes []Node
 	procs []*Process
+	// current is the process that runs.
+	current *Process
 	// digest is a hash of the events so far, events their number.
 	digest  *xxhash.Digest
 	events  int
@@ -59,8 +61,10 @@ func (s *Scheduler) Trace() (hash uint64, events int) { return s.digest.Sum64(),
 // Stop ends the processes that still wait.
 func (s *Scheduler) Stop() {
 	for _, p := range s.procs {
+		s.current = p // its deferred functions may wait
 		p.stop()
 	}
+	s.current = nil
 }
 
 // Schedule adds an event.

@@ -1672,6 +1672,269 @@ func (x *Said) GetNumber() uint64 {
 	return 0
 }
 
+// Teller is an actor whose tasks tell stories in numbered parts.
+type Teller struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Started uint64                 `protobuf:"varint,1,opt,name=started,proto3" json:"started,omitempty"`
+	// The stories that have neither ended nor been canceled, by label.
+	Open          map[string]*Story `protobuf:"bytes,2,rep,name=open,proto3" json:"open,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Faults        []string          `protobuf:"bytes,3,rep,name=faults,proto3" json:"faults,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Teller) Reset() {
+	*x = Teller{}
+	mi := &file_trial_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Teller) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Teller) ProtoMessage() {}
+
+func (x *Teller) ProtoReflect() protoreflect.Message {
+	mi := &file_trial_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Teller.ProtoReflect.Descriptor instead.
+func (*Teller) Descriptor() ([]byte, []int) {
+	return file_trial_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Teller) GetStarted() uint64 {
+	if x != nil {
+		return x.Started
+	}
+	return 0
+}
+
+func (x *Teller) GetOpen() map[string]*Story {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+func (x *Teller) GetFaults() []string {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
+// Story is the request of a task, and in a Teller what has arrived of it.
+type Story struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Label  string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Number uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Parts  uint32                 `protobuf:"varint,3,opt,name=parts,proto3" json:"parts,omitempty"`
+	// The time before each part.
+	Millis uint32 `protobuf:"varint,4,opt,name=millis,proto3" json:"millis,omitempty"`
+	// The first attempts fail after one part each.
+	Failing uint32 `protobuf:"varint,5,opt,name=failing,proto3" json:"failing,omitempty"`
+	// How they fail: "error", "permanent", "panic" or "hang".
+	How string `protobuf:"bytes,6,opt,name=how,proto3" json:"how,omitempty"`
+	// The task calls its actor.
+	Calls bool `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`
+	// The newest part, the attempt that reported it, and the task's ID.
+	Told    uint32 `protobuf:"varint,8,opt,name=told,proto3" json:"told,omitempty"`
+	Attempt uint32 `protobuf:"varint,9,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Id      string `protobuf:"bytes,10,opt,name=id,proto3" json:"id,omitempty"`
+	// The task's call has arrived.
+	Called        bool `protobuf:"varint,11,opt,name=called,proto3" json:"called,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Story) Reset() {
+	*x = Story{}
+	mi := &file_trial_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Story) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Story) ProtoMessage() {}
+
+func (x *Story) ProtoReflect() protoreflect.Message {
+	mi := &file_trial_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Story.ProtoReflect.Descriptor instead.
+func (*Story) Descriptor() ([]byte, []int) {
+	return file_trial_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Story) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *Story) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Story) GetParts() uint32 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *Story) GetMillis() uint32 {
+	if x != nil {
+		return x.Millis
+	}
+	return 0
+}
+
+func (x *Story) GetFailing() uint32 {
+	if x != nil {
+		return x.Failing
+	}
+	return 0
+}
+
+func (x *Story) GetHow() string {
+	if x != nil {
+		return x.How
+	}
+	return ""
+}
+
+func (x *Story) GetCalls() bool {
+	if x != nil {
+		return x.Calls
+	}
+	return false
+}
+
+func (x *Story) GetTold() uint32 {
+	if x != nil {
+		return x.Told
+	}
+	return 0
+}
+
+func (x *Story) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *Story) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Story) GetCalled() bool {
+	if x != nil {
+		return x.Called
+	}
+	return false
+}
+
+// Part is a report of a task.
+type Part struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Label  string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Story  uint64                 `protobuf:"varint,2,opt,name=story,proto3" json:"story,omitempty"`
+	Number uint32                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	// How the actor is to refuse it: "reject" or "fail"; empty: it accepts.
+	Refuse        string `protobuf:"bytes,4,opt,name=refuse,proto3" json:"refuse,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Part) Reset() {
+	*x = Part{}
+	mi := &file_trial_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Part) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Part) ProtoMessage() {}
+
+func (x *Part) ProtoReflect() protoreflect.Message {
+	mi := &file_trial_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Part.ProtoReflect.Descriptor instead.
+func (*Part) Descriptor() ([]byte, []int) {
+	return file_trial_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Part) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *Part) GetStory() uint64 {
+	if x != nil {
+		return x.Story
+	}
+	return 0
+}
+
+func (x *Part) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Part) GetRefuse() string {
+	if x != nil {
+		return x.Refuse
+	}
+	return ""
+}
+
 var File_trial_proto protoreflect.FileDescriptor
 
 const file_trial_proto_rawDesc = "" +
@@ -1818,7 +2081,32 @@ const file_trial_proto_rawDesc = "" +
 	"\x04then\x18\x03 \x01(\tR\x04then\"2\n" +
 	"\x04Said\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06numberBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xae\x01\n" +
+	"\x06Teller\x12\x18\n" +
+	"\astarted\x18\x01 \x01(\x04R\astarted\x12+\n" +
+	"\x04open\x18\x02 \x03(\v2\x17.trial.Teller.OpenEntryR\x04open\x12\x16\n" +
+	"\x06faults\x18\x03 \x03(\tR\x06faults\x1aE\n" +
+	"\tOpenEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\"\n" +
+	"\x05value\x18\x02 \x01(\v2\f.trial.StoryR\x05value:\x028\x01\"\xfb\x01\n" +
+	"\x05Story\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05parts\x18\x03 \x01(\rR\x05parts\x12\x16\n" +
+	"\x06millis\x18\x04 \x01(\rR\x06millis\x12\x18\n" +
+	"\afailing\x18\x05 \x01(\rR\afailing\x12\x10\n" +
+	"\x03how\x18\x06 \x01(\tR\x03how\x12\x14\n" +
+	"\x05calls\x18\a \x01(\bR\x05calls\x12\x12\n" +
+	"\x04told\x18\b \x01(\rR\x04told\x12\x18\n" +
+	"\aattempt\x18\t \x01(\rR\aattempt\x12\x0e\n" +
+	"\x02id\x18\n" +
+	" \x01(\tR\x02id\x12\x16\n" +
+	"\x06called\x18\v \x01(\bR\x06called\"b\n" +
+	"\x04Part\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x14\n" +
+	"\x05story\x18\x02 \x01(\x04R\x05story\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\rR\x06number\x12\x16\n" +
+	"\x06refuse\x18\x04 \x01(\tR\x06refuseBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
 
 var (
 	file_trial_proto_rawDescOnce sync.Once
@@ -1832,7 +2120,7 @@ func file_trial_proto_rawDescGZIP() []byte {
 	return file_trial_proto_rawDescData
 }
 
-var file_trial_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_trial_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_trial_proto_goTypes = []any{
 	(*Ledger)(nil),        // 0: trial.Ledger
 	(*PushRequest)(nil),   // 1: trial.PushRequest
@@ -1861,30 +2149,36 @@ var file_trial_proto_goTypes = []any{
 	(*Speaker)(nil),       // 24: trial.Speaker
 	(*SayRequest)(nil),    // 25: trial.SayRequest
 	(*Said)(nil),          // 26: trial.Said
-	nil,                   // 27: trial.Ledger.SentEntry
-	nil,                   // 28: trial.Ledger.TakenEntry
-	nil,                   // 29: trial.Ledger.CountEntry
-	nil,                   // 30: trial.Ledger.ReturnedEntry
-	nil,                   // 31: trial.Ledger.RepliedEntry
-	nil,                   // 32: trial.Alarm.SetEntry
-	nil,                   // 33: trial.Alarm.RangEntry
-	nil,                   // 34: trial.Alarm.LooseEntry
+	(*Teller)(nil),        // 27: trial.Teller
+	(*Story)(nil),         // 28: trial.Story
+	(*Part)(nil),          // 29: trial.Part
+	nil,                   // 30: trial.Ledger.SentEntry
+	nil,                   // 31: trial.Ledger.TakenEntry
+	nil,                   // 32: trial.Ledger.CountEntry
+	nil,                   // 33: trial.Ledger.ReturnedEntry
+	nil,                   // 34: trial.Ledger.RepliedEntry
+	nil,                   // 35: trial.Alarm.SetEntry
+	nil,                   // 36: trial.Alarm.RangEntry
+	nil,                   // 37: trial.Alarm.LooseEntry
+	nil,                   // 38: trial.Teller.OpenEntry
 }
 var file_trial_proto_depIdxs = []int32{
-	27, // 0: trial.Ledger.sent:type_name -> trial.Ledger.SentEntry
-	28, // 1: trial.Ledger.taken:type_name -> trial.Ledger.TakenEntry
-	29, // 2: trial.Ledger.count:type_name -> trial.Ledger.CountEntry
-	30, // 3: trial.Ledger.returned:type_name -> trial.Ledger.ReturnedEntry
-	31, // 4: trial.Ledger.replied:type_name -> trial.Ledger.RepliedEntry
-	32, // 5: trial.Alarm.set:type_name -> trial.Alarm.SetEntry
-	33, // 6: trial.Alarm.rang:type_name -> trial.Alarm.RangEntry
-	34, // 7: trial.Alarm.loose:type_name -> trial.Alarm.LooseEntry
+	30, // 0: trial.Ledger.sent:type_name -> trial.Ledger.SentEntry
+	31, // 1: trial.Ledger.taken:type_name -> trial.Ledger.TakenEntry
+	32, // 2: trial.Ledger.count:type_name -> trial.Ledger.CountEntry
+	33, // 3: trial.Ledger.returned:type_name -> trial.Ledger.ReturnedEntry
+	34, // 4: trial.Ledger.replied:type_name -> trial.Ledger.RepliedEntry
+	35, // 5: trial.Alarm.set:type_name -> trial.Alarm.SetEntry
+	36, // 6: trial.Alarm.rang:type_name -> trial.Alarm.RangEntry
+	37, // 7: trial.Alarm.loose:type_name -> trial.Alarm.LooseEntry
 	18, // 8: trial.Entries.entries:type_name -> trial.Item
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	38, // 9: trial.Teller.open:type_name -> trial.Teller.OpenEntry
+	28, // 10: trial.Teller.OpenEntry.value:type_name -> trial.Story
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_trial_proto_init() }
@@ -1898,7 +2192,7 @@ func file_trial_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trial_proto_rawDesc), len(file_trial_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

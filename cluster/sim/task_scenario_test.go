@@ -1,0 +1,130 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
+)
+
+// stageHandover restarts all nodes one by one, and then adds one, which splits the groups and moves
+// replicas. Nothing crashes, so no task may start twice.
+func stageHandover(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Partitions: 6, Behaviors: []*actors.Behavior{teller()}}, func(w *World) {
+		w.Finally("stories end", storiesEnded(w))
+		w.Sleep(3 * time.Second)
+		busy := true
+		w.Go(func(c *Client) {
+			c.Typical()
+			for n := 0; busy; n++ {
+				story := &trialpb.Story{Label: fmt.Sprint(n), Parts: 5, Millis: 800, Calls: n%2 == 0}
+				_, _ = tellerBegin.Call(c.Context(), c, c.Pick("teller", 12).Key, story) // the history records the outcome
+				c.Sleep(500 * time.Millisecond)
+			}
+		})
+		for i := range w.Nodes() {
+			w.Sleep(5 * time.Second)
+			for w.Retire(i); w.Running(i); {
+				w.Sleep(100 * time.Millisecond)
+			}
+			w.Start(i)
+		}
+		w.Sleep(5 * time.Second)
+		w.AddNode()
+		awaitSplit(w, false)
+		w.AwaitPlaced(time.Minute)
+		busy = false
+		w.Settle()
+		if n := w.journal.Probes[committed.ProbeRestarted]; n > 0 {
+			w.Fail("%d tasks started again, although no node crashed", n)
+		}
+	}
+}
+
+func TestTasksFinishAcrossPlannedTransfers(t *testing.T) {
+	slow.Test(t)
+	probes := map[string]int{}
+	for _, seed := range seeds(t, 3) {
+		cfg, body := stageHandover(seed)
+		addUp(probes, Test(t, cfg, body).Probes)
+	}
+	for _, state := range []string{"a task's result came from another node", "a task's report came from another node"} {
+		if probes[state] == 0 {
+			t.Errorf("no seed reached the state %q", state)
+		}
+	}
+}
+
+// patient is a behavior whose task is retried for hours, and reports.
+func patient(do func(ctx context.Context) error) *actors.Behavior {
+	type nothing = *trialpb.Nothing
+	var (
+		begin = actors.NewCommand[nothing, nothing]("patient", "Begin")
+		stop  = actors.NewCommand[nothing, nothing]("patient", "Stop")
+		heard = actors.NewInternalCommand[*trialpb.Part, nothing]("patient", "Heard")
+		done  = actors.NewInternalCommand[nothing, nothing]("patient", "Done")
+		wait  = actors.NewTask[nothing, nothing]("patient", "Wait")
+	)
+	return actors.Define("patient",
+		actors.On(begin, func(tx jobTx, _ nothing) (nothing, error) {
+			wait.Go(tx, nil, done, actors.Labeled("wait"), actors.OnProgress(heard))
+			return nil, nil
+		}),
+		actors.On(stop, func(tx jobTx, _ nothing) (nothing, error) { wait.Cancel(tx, "wait"); return nil, nil }),
+		actors.On(heard, func(tx jobTx, _ *trialpb.Part) (nothing, error) { tx.State.Asked++; return nil, nil }),
+		actors.On(done, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Done = uint64(tx.Task().Attempt); return nil, nil }),
+		actors.DoWith(wait, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, Backoff: time.Hour},
+			func(ctx context.Context, _ nothing) (nothing, error) { return nil, do(ctx) }),
+	)
+}
+
+// The context of a canceled task ends, also on a node that is no longer the actor's master.
+func TestCancelReachesAnotherNode(t *testing.T) {
+	var attempts []func() error // the errors of their contexts
+	b := patient(func(ctx context.Context) error {
+		attempts = append(attempts, ctx.Err)
+		return Sleep(ctx, time.Hour)
+	})
+	Test(t, Config{Seed: 1, Partitions: 1, Behaviors: []*actors.Behavior{b}}, func(w *World) {
+		attempts = nil
+		w.Sleep(3 * time.Second)
+		c := w.Client()
+		call := func(method string) {
+			if _, err := c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: method}); err != nil {
+				w.Fail("%s: %v", method, err)
+			}
+		}
+		call("Begin")
+		w.Sleep(9 * time.Second)
+		old := w.MasterOf(1)
+		w.Retire(old)
+		if w.Sleep(3 * time.Second); len(attempts) != 1 || attempts[0]() != nil || w.MasterOf(1) == old {
+			w.Fail("after the transfer, %d attempts have started; the master is %d, and was %d", len(attempts), w.MasterOf(1), old)
+			return
+		}
+		call("Stop")
+		if w.Sleep(time.Second); attempts[0]() == nil || w.Running(old) {
+			w.Fail("after the cancellation, the context has the error %v; the old master runs: %v", attempts[0](), w.Running(old))
+		}
+		w.Start(old)
+	})
+}
+
+// What 'ringmaster sim' does: pretended tasks reach the progress command, and a retry in an hour is no
+// violation.
+func TestExplorePretendedAttempts(t *testing.T) {
+	slow.Test(t)
+	b := patient(nil)
+	PretendWorks(b)
+	for _, seed := range seeds(t, 3) {
+		r := Test(t, Config{Seed: seed, Behaviors: []*actors.Behavior{b}, Workload: Explore, Faults: Swarm(), Duration: 30 * time.Second}, nil)
+		if missing := r.Coverage.Missing(); len(missing) > 0 {
+			t.Errorf("seed %d misses %v", seed, missing)
+		}
+	}
+}
