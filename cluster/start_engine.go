@@ -7,9 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
@@ -26,11 +28,15 @@ func (p *parts) startEngine(o *opening) error {
 	l, awake := loop.New(), make(chan struct{}, 1)
 	p.workers = workers.New(p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
-	engine, err := node.Start(p.engineConfig(o, l, awake))
+	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
+	cfg.TaskClient = tasks
+	engine, err := node.Start(cfg)
 	if err != nil {
 		return err
 	}
 	p.engine = engine
+	p.client = p.newClient()
+	tasks.Directory = p.client
 	p.delivery = delivery.New(p.calls(), p.logger)
 	p.certificates = certwatch.New(p.trust, p.self, p.members, p.gossip.Members, p.logger)
 	p.status = status.New(status.Config{
@@ -55,6 +61,18 @@ func (p *parts) startEngine(o *opening) error {
 		},
 	})
 	return nil
+}
+
+// taskClient is the node's own client as tasks get it: they can't close it. The engine needs it before
+// the client, which needs the engine, exists.
+type taskClient struct{ actors.Directory }
+
+// newClient returns the client that calls through this node.
+func (p *parts) newClient() *client.Client {
+	if p.tracer == nil {
+		return client.InProcess(p.calls())
+	}
+	return client.InProcess(p.calls(), client.WithInterceptor(p.tracer.Client()))
 }
 
 // engineConfig connects the engine to the other parts. It signals awake when the node is no longer idle.

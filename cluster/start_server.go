@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
 	"github.com/ringmaster/ringmaster/cluster/internal/backend"
 	"github.com/ringmaster/ringmaster/cluster/internal/enrollment"
@@ -40,15 +39,14 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 			Fail: p.failure.fail, Local: p.cfg.local,
 		}
 	}
-	var options []client.Option
 	if p.tracer != nil {
-		cfg.Tracer, options = p.tracer, []client.Option{client.WithInterceptor(p.tracer.Client())}
+		cfg.Tracer = p.tracer
 	}
 	server, err := api.New(cfg)
 	if err != nil {
 		return err
 	}
-	p.server, p.mounted, p.client = server, mount.New(server, cfg.TLS, p.cfg.Insecure), client.InProcess(p.calls(), options...)
+	p.server, p.mounted = server, mount.New(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
 		share := trust.NewShare(p.trust, p.members.Others, p.logger)
 		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either

@@ -134,9 +134,9 @@ func (p *parts) close(killed bool) error {
 	if p.engine != nil {
 		p.feed.Close()
 		p.delivery.Close()
+		p.client.Close()
 	}
 	if p.server != nil {
-		p.client.Close()
 		p.mounted.Close()
 		errs = append(errs, p.server.Close())
 	} else if p.port != nil {
