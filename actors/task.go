@@ -56,16 +56,16 @@ type taskSpec struct {
 	err      error
 }
 
-// labelBytesMax limits the label of a task, which is stored with it.
-const labelBytesMax = 128
+// LabelBytesMax limits the label of a task, which is stored with it; see [Labeled].
+const LabelBytesMax = 128
 
 // Labeled gives a task a label of 1 to 128 bytes, by which [Task.Cancel] finds it. The label is unique
 // among an actor's tasks of one token: a new task with the same label cancels its predecessor.
 func Labeled(label string) TaskOption {
 	return taskOption(func(s *taskSpec) {
 		s.label = label
-		if label == "" || len(label) > labelBytesMax || !utf8.ValidString(label) {
-			s.err = fmt.Errorf("the label %.40q is not 1 to %d bytes of UTF-8", label, labelBytesMax)
+		if label == "" || len(label) > LabelBytesMax || !utf8.ValidString(label) {
+			s.err = fmt.Errorf("the label %.40q is not 1 to %d bytes of UTF-8", label, LabelBytesMax)
 		}
 	})
 }
