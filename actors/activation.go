@@ -197,7 +197,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 			return Effects{}, err
 		}
 		t.effects.moveTo(a, &effects)
-		a.reset(&effects)
+		a.reset(&effects, t.effects.timers)
 		return effects, nil
 	}
 	next, err := a.encodeState(m, state)

@@ -37,6 +37,8 @@ type Behavior struct {
 	tasks map[string]*WorkMethod
 	// internal are the names given to Internal.
 	internal []string
+	// schedules are those of Schedule, sorted by key and name.
+	schedules []*declaredSchedule
 	// indexed are the fields given to each Index; Define resolves them to indexes.
 	indexed [][]string
 	indexes []*index.Index
@@ -143,6 +145,7 @@ func Define(kind string, options ...Option) *Behavior {
 	b.markInternal()
 	b.defineIndexes()
 	b.checkOptions()
+	b.checkSchedules()
 	return b
 }
 

@@ -217,8 +217,8 @@ func Inspect[S proto.Message](ctx context.Context, d Directory, kind, key string
 	return state.(S), stored, nil
 }
 
-// Delete deletes an actor with its state, buckets and timers, in a turn of its own. Its next
-// command finds an empty state. Deleting a missing actor succeeds.
+// Delete deletes an actor with its state, buckets and timers, in a turn of its own. Declared schedules
+// continue. The actor's next command finds an empty state. Deleting a missing actor succeeds.
 func Delete(ctx context.Context, d Directory, kind, key string) error {
 	return d.DeleteActor(ctx, ActorID{kind, key})
 }

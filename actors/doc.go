@@ -79,6 +79,7 @@
 //     of actors. [ReplyTo] delivers the reply to the sender, and [IfRejected] handles a
 //     rejection. [Query.Send] queries another actor.
 //   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
+//     [Schedule] declares one that exists from the start.
 //   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
 //     Only the entries that a turn touches are read and replicated, whereas the state is
 //     encoded and compared as a whole.

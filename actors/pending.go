@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -151,7 +152,8 @@ func (t *turn) Emit(event proto.Message) {
 
 // Delete deletes the actor at the end of this turn, with its state, buckets and timers. The
 // next command finds an empty state. The turn's sends, events and tasks take effect; its other
-// changes are discarded. Until the handler returns, all data can still be read.
+// changes are discarded. Until the handler returns, all data can still be read. A declared
+// [Schedule] continues.
 func (t *turn) Delete() {
 	t.check("Delete")
 	t.pending().deleted = true
@@ -175,18 +177,23 @@ func (t *turn) CorrelationID() string {
 // if [Activation.Deletable] returns nil.
 func (a *Activation) Delete() Effects {
 	e := Effects{Deleted: true}
-	a.reset(&e)
+	a.reset(&e, nil)
 	if a.broken {
 		a.broken, a.running = false, false
 	}
 	return e
 }
 
-// reset makes the activation that of a new actor, and records the deletion in e.
-func (a *Activation) reset(e *Effects) {
+// reset makes the activation that of a new actor, and records the deletion in e. Declared
+// schedules continue: changed has the turn's changes of timers, such as the next run of one.
+func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	canceled := make(map[string]*messages.Timer, len(a.timers))
 	for name := range a.timers {
-		canceled[name] = nil
+		if !declared.Is(name) {
+			canceled[name] = nil
+		} else if next, fired := changed[name]; fired {
+			canceled[name] = next
+		}
 	}
 	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(canceled)
 	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false

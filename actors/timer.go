@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -88,10 +89,11 @@ func OnDowntime(p DowntimePolicy) SendOption {
 }
 
 // Cancel cancels a timer and reports whether it was set. The timer that caused this turn is no
-// longer set, unless it is periodic.
+// longer set, unless it is periodic. The name of a declared [Schedule] fails the turn.
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
-	set := t.hasTimer(name)
+	t.refuseDeclared("Cancel", name)
+	set := t.hasTimer(name) && !declared.Is(name)
 	if set {
 		t.putTimer(name, nil)
 	}
@@ -128,13 +130,24 @@ func (t *turn) putTimer(name string, timer *messages.Timer) {
 
 // setTimer sets a timer of the turn's own actor.
 func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
-	due := s.at
-	if due.IsZero() {
-		due = t.now.Add(s.after)
-	}
 	name := s.name
 	if name == "" {
 		name = t.freeName()
+	}
+	t.refuseDeclared("Named", name)
+	timer := s.timer(t.now, method, payload)
+	if s.cron != nil || timer.GetMissedMax() > 0 {
+		t.requireUpgrade()
+	}
+	t.addEffect(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
+	t.putTimer(name, timer)
+}
+
+// timer returns the timer that the options describe, if it is set now.
+func (s *sendSpec) timer(now time.Time, method string, payload []byte) *messages.Timer {
+	due := s.at
+	if due.IsZero() {
+		due = now.Add(s.after)
 	}
 	timer := &messages.Timer{Due: nanos(due), Method: method, Payload: payload, Every: int64(s.every)}
 	if s.policy != nil {
@@ -146,11 +159,7 @@ func (t *turn) setTimer(method string, payload []byte, s *sendSpec) {
 		}
 		timer.Due, timer.Cron, timer.Zone = series{cron: s.cron}.after(timer.GetDue()), s.cron.Expression(), s.cron.Zone().String()
 	}
-	if s.cron != nil || timer.GetMissedMax() > 0 {
-		t.requireUpgrade()
-	}
-	t.addEffect(len(payload) + len(name) + len(timer.GetCron()) + len(timer.GetZone()))
-	t.putTimer(name, timer)
+	return timer
 }
 
 // nanos is a time in nanoseconds since 1970. Earlier times become 1, and times after 2262 the

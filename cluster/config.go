@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -185,6 +186,11 @@ type Config struct {
 	// data. All nodes should have the same value. Default 24 h. Negative: only an operator
 	// finalizes, with 'ringmaster upgrade finalize'.
 	FinalizeAfter time.Duration
+
+	// AwaitRestore starts no declared schedule (actors.Schedule) until a backup was restored into
+	// the cluster. Set it on all nodes of a new cluster that is meant for a restore: once a schedule
+	// has run, the cluster has data and rejects the backup.
+	AwaitRestore bool
 
 	// TraceEndpoint is the URL of an OpenTelemetry collector that receives traces of requests
 	// (OTLP over HTTP), such as http://127.0.0.1:4318. Default: no traces.
@@ -372,6 +378,9 @@ func (c Config) check() error {
 	}
 	if c.TickInterval > time.Second {
 		return fmt.Errorf("TickInterval is %v; it must be at most 1s, because a failover takes about twenty ticks", c.TickInterval)
+	}
+	if err := declared.CheckSize(declared.List(c.Behaviors)); err != nil {
+		return err
 	}
 	for _, origin := range c.AllowOrigins {
 		if _, err := api.ParseOrigin(origin); err != nil {

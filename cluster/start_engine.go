@@ -82,6 +82,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 	cfg := node.Config{
 		System: o.system, Loop: l, Self: p.self, Behaviors: p.cfg.Behaviors, Seed: binary.BigEndian.Uint64(seed[:]),
 		KindsOf: p.links.KindsOf, VersionOf: p.links.VersionOf, Clustered: p.members.Clustered,
+		SchedulesOf: p.links.SchedulesOf, AwaitRestore: p.cfg.AwaitRestore,
 
 		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
 		DiskFull:   func() bool { return p.store.Space().Full },

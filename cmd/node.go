@@ -110,6 +110,7 @@ func ringFlags(c *cobra.Command, n *noderun.Settings) {
 	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent moves of groups, cluster-wide; same value on all nodes")
 	f.DurationVar(&n.FinalizeAfter, "finalize-after", cluster.DefaultFinalizeAfter, "time on a newer version before the upgrade finalizes automatically; negative: only by 'upgrade finalize'; same value on all nodes")
 	flagvalue.MayBeNegative(f, "finalize-after")
+	f.BoolVar(&n.AwaitRestore, "await-restore", false, "start no declared schedule until a backup was restored; same value on all nodes")
 	f.DurationVar(&n.RejoinWait, "rejoin-wait", cluster.DefaultRejoinWait, "how long a starting node waits for peers to confirm its data is current")
 	_ = c.RegisterFlagCompletionFunc("rebalance", cobra.FixedCompletions([]string{api.RebalanceAuto, api.RebalanceManual}, cobra.ShellCompDirectiveNoFileComp))
 }

@@ -203,6 +203,8 @@ type LinkHello struct {
 	Level uint32 `protobuf:"varint,13,opt,name=level,proto3" json:"level,omitempty"`
 	// The versions of the behaviors in the sender's program.
 	Behaviors []*KindVersion `protobuf:"bytes,14,rep,name=behaviors,proto3" json:"behaviors,omitempty"`
+	// The schedules that the sender's program declares.
+	Schedules []*DeclaredSchedule `protobuf:"bytes,110,rep,name=schedules,proto3" json:"schedules,omitempty"`
 	// The newest feature level that the sender's program supports; 0: the same as level.
 	NewestLevel   uint32 `protobuf:"varint,120,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -337,9 +339,87 @@ func (x *LinkHello) GetBehaviors() []*KindVersion {
 	return nil
 }
 
+func (x *LinkHello) GetSchedules() []*DeclaredSchedule {
+	if x != nil {
+		return x.Schedules
+	}
+	return nil
+}
+
 func (x *LinkHello) GetNewestLevel() uint32 {
 	if x != nil {
 		return x.NewestLevel
+	}
+	return 0
+}
+
+// DeclaredSchedule is a schedule that a behavior declares.
+type DeclaredSchedule struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key   string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// The name of its timer.
+	Timer string `protobuf:"bytes,3,opt,name=timer,proto3" json:"timer,omitempty"`
+	// Digest of the timer without its due time.
+	Digest        uint64 `protobuf:"fixed64,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclaredSchedule) Reset() {
+	*x = DeclaredSchedule{}
+	mi := &file_links_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclaredSchedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclaredSchedule) ProtoMessage() {}
+
+func (x *DeclaredSchedule) ProtoReflect() protoreflect.Message {
+	mi := &file_links_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclaredSchedule.ProtoReflect.Descriptor instead.
+func (*DeclaredSchedule) Descriptor() ([]byte, []int) {
+	return file_links_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *DeclaredSchedule) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *DeclaredSchedule) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *DeclaredSchedule) GetTimer() string {
+	if x != nil {
+		return x.Timer
+	}
+	return ""
+}
+
+func (x *DeclaredSchedule) GetDigest() uint64 {
+	if x != nil {
+		return x.Digest
 	}
 	return 0
 }
@@ -356,7 +436,7 @@ type LinkRefusal struct {
 
 func (x *LinkRefusal) Reset() {
 	*x = LinkRefusal{}
-	mi := &file_links_proto_msgTypes[1]
+	mi := &file_links_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +448,7 @@ func (x *LinkRefusal) String() string {
 func (*LinkRefusal) ProtoMessage() {}
 
 func (x *LinkRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[1]
+	mi := &file_links_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -381,7 +461,7 @@ func (x *LinkRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkRefusal.ProtoReflect.Descriptor instead.
 func (*LinkRefusal) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{1}
+	return file_links_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LinkRefusal) GetCode() LinkRefusalCode {
@@ -416,7 +496,7 @@ type GossipMeta struct {
 
 func (x *GossipMeta) Reset() {
 	*x = GossipMeta{}
-	mi := &file_links_proto_msgTypes[2]
+	mi := &file_links_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +508,7 @@ func (x *GossipMeta) String() string {
 func (*GossipMeta) ProtoMessage() {}
 
 func (x *GossipMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[2]
+	mi := &file_links_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +521,7 @@ func (x *GossipMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMeta.ProtoReflect.Descriptor instead.
 func (*GossipMeta) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{2}
+	return file_links_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GossipMeta) GetMember() *Member {
@@ -491,7 +571,7 @@ type GossipDepartures struct {
 
 func (x *GossipDepartures) Reset() {
 	*x = GossipDepartures{}
-	mi := &file_links_proto_msgTypes[3]
+	mi := &file_links_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +583,7 @@ func (x *GossipDepartures) String() string {
 func (*GossipDepartures) ProtoMessage() {}
 
 func (x *GossipDepartures) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[3]
+	mi := &file_links_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +596,7 @@ func (x *GossipDepartures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipDepartures.ProtoReflect.Descriptor instead.
 func (*GossipDepartures) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{3}
+	return file_links_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GossipDepartures) GetDepartures() []*GossipDeparture {
@@ -537,7 +617,7 @@ type GossipDeparture struct {
 
 func (x *GossipDeparture) Reset() {
 	*x = GossipDeparture{}
-	mi := &file_links_proto_msgTypes[4]
+	mi := &file_links_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +629,7 @@ func (x *GossipDeparture) String() string {
 func (*GossipDeparture) ProtoMessage() {}
 
 func (x *GossipDeparture) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[4]
+	mi := &file_links_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +642,7 @@ func (x *GossipDeparture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipDeparture.ProtoReflect.Descriptor instead.
 func (*GossipDeparture) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{4}
+	return file_links_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GossipDeparture) GetNodeId() string {
@@ -602,7 +682,7 @@ type GossipHello struct {
 
 func (x *GossipHello) Reset() {
 	*x = GossipHello{}
-	mi := &file_links_proto_msgTypes[5]
+	mi := &file_links_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +694,7 @@ func (x *GossipHello) String() string {
 func (*GossipHello) ProtoMessage() {}
 
 func (x *GossipHello) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[5]
+	mi := &file_links_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +707,7 @@ func (x *GossipHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipHello.ProtoReflect.Descriptor instead.
 func (*GossipHello) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{5}
+	return file_links_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GossipHello) GetProtocol() uint32 {
@@ -694,7 +774,7 @@ type GossipVerdict struct {
 
 func (x *GossipVerdict) Reset() {
 	*x = GossipVerdict{}
-	mi := &file_links_proto_msgTypes[6]
+	mi := &file_links_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +786,7 @@ func (x *GossipVerdict) String() string {
 func (*GossipVerdict) ProtoMessage() {}
 
 func (x *GossipVerdict) ProtoReflect() protoreflect.Message {
-	mi := &file_links_proto_msgTypes[6]
+	mi := &file_links_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +799,7 @@ func (x *GossipVerdict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipVerdict.ProtoReflect.Descriptor instead.
 func (*GossipVerdict) Descriptor() ([]byte, []int) {
-	return file_links_proto_rawDescGZIP(), []int{6}
+	return file_links_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GossipVerdict) GetCode() GossipVerdictCode {
@@ -748,7 +828,7 @@ var File_links_proto protoreflect.FileDescriptor
 const file_links_proto_rawDesc = "" +
 	"\n" +
 	"\vlinks.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xcf\x03\n" +
+	"ringmaster\x1a\tlog.proto\"\x8b\x04\n" +
 	"\tLinkHello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12!\n" +
 	"\fprotocol_min\x18\x02 \x01(\rR\vprotocolMin\x12\x1d\n" +
@@ -766,8 +846,14 @@ const file_links_proto_rawDesc = "" +
 	"\x05types\x18\v \x03(\tR\x05types\x121\n" +
 	"\arefusal\x18\f \x01(\v2\x17.ringmaster.LinkRefusalR\arefusal\x12\x14\n" +
 	"\x05level\x18\r \x01(\rR\x05level\x125\n" +
-	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\x12!\n" +
-	"\fnewest_level\x18x \x01(\rR\vnewestLevel\"V\n" +
+	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\x12:\n" +
+	"\tschedules\x18n \x03(\v2\x1c.ringmaster.DeclaredScheduleR\tschedules\x12!\n" +
+	"\fnewest_level\x18x \x01(\rR\vnewestLevel\"f\n" +
+	"\x10DeclaredSchedule\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05timer\x18\x03 \x01(\tR\x05timer\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\x06R\x06digest\"V\n" +
 	"\vLinkRefusal\x12/\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x1b.ringmaster.LinkRefusalCodeR\x04code\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa3\x01\n" +
@@ -833,33 +919,35 @@ func file_links_proto_rawDescGZIP() []byte {
 }
 
 var file_links_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_links_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_links_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_links_proto_goTypes = []any{
 	(LinkRefusalCode)(0),     // 0: ringmaster.LinkRefusalCode
 	(GossipVerdictCode)(0),   // 1: ringmaster.GossipVerdictCode
 	(*LinkHello)(nil),        // 2: ringmaster.LinkHello
-	(*LinkRefusal)(nil),      // 3: ringmaster.LinkRefusal
-	(*GossipMeta)(nil),       // 4: ringmaster.GossipMeta
-	(*GossipDepartures)(nil), // 5: ringmaster.GossipDepartures
-	(*GossipDeparture)(nil),  // 6: ringmaster.GossipDeparture
-	(*GossipHello)(nil),      // 7: ringmaster.GossipHello
-	(*GossipVerdict)(nil),    // 8: ringmaster.GossipVerdict
-	(*KindVersion)(nil),      // 9: ringmaster.KindVersion
-	(*Member)(nil),           // 10: ringmaster.Member
+	(*DeclaredSchedule)(nil), // 3: ringmaster.DeclaredSchedule
+	(*LinkRefusal)(nil),      // 4: ringmaster.LinkRefusal
+	(*GossipMeta)(nil),       // 5: ringmaster.GossipMeta
+	(*GossipDepartures)(nil), // 6: ringmaster.GossipDepartures
+	(*GossipDeparture)(nil),  // 7: ringmaster.GossipDeparture
+	(*GossipHello)(nil),      // 8: ringmaster.GossipHello
+	(*GossipVerdict)(nil),    // 9: ringmaster.GossipVerdict
+	(*KindVersion)(nil),      // 10: ringmaster.KindVersion
+	(*Member)(nil),           // 11: ringmaster.Member
 }
 var file_links_proto_depIdxs = []int32{
-	3,  // 0: ringmaster.LinkHello.refusal:type_name -> ringmaster.LinkRefusal
-	9,  // 1: ringmaster.LinkHello.behaviors:type_name -> ringmaster.KindVersion
-	0,  // 2: ringmaster.LinkRefusal.code:type_name -> ringmaster.LinkRefusalCode
-	10, // 3: ringmaster.GossipMeta.member:type_name -> ringmaster.Member
-	6,  // 4: ringmaster.GossipDepartures.departures:type_name -> ringmaster.GossipDeparture
-	1,  // 5: ringmaster.GossipVerdict.code:type_name -> ringmaster.GossipVerdictCode
-	10, // 6: ringmaster.GossipVerdict.rival:type_name -> ringmaster.Member
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	4,  // 0: ringmaster.LinkHello.refusal:type_name -> ringmaster.LinkRefusal
+	10, // 1: ringmaster.LinkHello.behaviors:type_name -> ringmaster.KindVersion
+	3,  // 2: ringmaster.LinkHello.schedules:type_name -> ringmaster.DeclaredSchedule
+	0,  // 3: ringmaster.LinkRefusal.code:type_name -> ringmaster.LinkRefusalCode
+	11, // 4: ringmaster.GossipMeta.member:type_name -> ringmaster.Member
+	7,  // 5: ringmaster.GossipDepartures.departures:type_name -> ringmaster.GossipDeparture
+	1,  // 6: ringmaster.GossipVerdict.code:type_name -> ringmaster.GossipVerdictCode
+	11, // 7: ringmaster.GossipVerdict.rival:type_name -> ringmaster.Member
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_links_proto_init() }
@@ -874,7 +962,7 @@ func file_links_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_links_proto_rawDesc), len(file_links_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -72,7 +73,7 @@ func (w *World) ReadActor(_ context.Context, id actors.ActorID) (*messages.Actor
 	}, nil
 }
 
-// DeleteActor deletes an actor with its state, buckets and timers.
+// DeleteActor deletes an actor with its state, buckets and timers. Declared schedules continue.
 func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	if err := w.knows(id.Kind); err != nil {
 		return err
@@ -84,7 +85,8 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	if w.running != nil {
 		return actors.FromReply(refusal(messages.Code_CODE_INVALID, "%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
 	}
-	s.stored, s.version, s.shelf, s.live = actors.Stored{}, 0, memoryBuckets{}, nil
+	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool { return !declared.Is(c.GetName()) })
+	s.stored, s.version, s.shelf, s.live = actors.Stored{Timers: schedules}, 0, memoryBuckets{}, nil
 	return nil
 }
 

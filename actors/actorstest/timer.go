@@ -3,15 +3,17 @@ package actorstest
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Timer is an active timer of an actor.
 type Timer struct {
-	// Name is empty for a timer without [actors.Named].
+	// Name is empty for a timer without [actors.Named], unless [actors.Schedule] declares it.
 	Name   string
 	Due    time.Time
 	Method string
@@ -31,7 +33,9 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	for i, c := range s.stored.Timers {
 		t := c.GetTimer()
 		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone()}
-		if len(c.GetName()) > 0 && c.GetName()[0] == '~' {
+		if name, ok := strings.CutPrefix(c.GetName(), declared.Prefix); ok {
+			timers[i].Name = name
+		} else if strings.HasPrefix(name, "~") {
 			timers[i].Name = ""
 		}
 	}

@@ -159,7 +159,7 @@ func handlerStack(stack string) string {
 // apply applies the effects of a turn.
 func (w *World) apply(s *actorRecord, e actors.Effects) {
 	if e.Deleted {
-		s.stored, s.version, s.shelf = actors.Stored{}, 0, memoryBuckets{}
+		s.stored, s.version, s.shelf = actors.Stored{Timers: s.stored.Timers}, 0, memoryBuckets{} // e.Timers has those that end
 	}
 	if e.Changed {
 		s.stored.State, s.stored.Version = e.State, s.behavior.Version()

@@ -51,8 +51,8 @@ type actorRecord struct {
 	live    *actors.Activation
 }
 
-// New returns a World with these behaviors and no actors yet. It fails the test if two
-// behaviors have the same kind.
+// New returns a World with these behaviors and no actors yet. Their declared schedules begin at
+// [Start]. It fails the test if two behaviors have the same kind.
 func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 	t.Helper()
 	w := &World{
@@ -64,6 +64,9 @@ func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 			t.Fatalf("actorstest.New: two behaviors have the kind %q", b.Kind())
 		}
 		w.behaviors[b.Kind()] = b
+		for key, timers := range b.Schedules(Start) {
+			w.record(actors.ActorID{Kind: b.Kind(), Key: key}).setTimers(timers)
+		}
 	}
 	w.Seed(1)
 	return w

@@ -45,6 +45,10 @@ type Config struct {
 	KindsOf func(node string) []string
 	// VersionOf returns the version of a behavior on another node; see replica.Config.
 	VersionOf func(node, kind string) uint64
+	// SchedulesOf returns the schedules that another node declares; see replica.Config.
+	SchedulesOf func(node string) (list []*messages.DeclaredSchedule, linked bool)
+	// AwaitRestore starts no declared schedule until a backup was restored into the cluster.
+	AwaitRestore bool
 	// Clock returns the wall clock, nanoseconds since 1970. Called from any goroutine.
 	Clock func() int64
 	// Steady returns a monotonic time in nanoseconds. Its origin is arbitrary, but it is never 0.

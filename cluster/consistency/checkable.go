@@ -15,6 +15,9 @@ import (
 // random numbers; if it sends messages, sets timers or starts tasks, more than its clients'
 // requests change it.
 func NotCheckable(b *actors.Behavior, seed uint64) (reason string) {
+	if len(b.Schedules(time.Time{})) > 0 {
+		return "it declares schedules, so that not only clients change it"
+	}
 	const runs, requests = 20, 40
 	for run := range uint64(runs) {
 		rng := rand.New(rand.NewPCG(seed, run))

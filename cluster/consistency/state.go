@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -159,7 +160,8 @@ func (s *ActorState) bucketsText() string {
 func (s *ActorState) Apply(t *messages.Turn) bool {
 	change := t.GetState()
 	if change.GetDeleted() {
-		*s = ActorState{}
+		*s = ActorState{Timers: slices.DeleteFunc(slices.Clone(s.Timers), func(c *messages.TimerChange) bool { return !declared.Is(c.GetName()) })}
+		s.changeTimers(t.GetTimers())
 		return true
 	}
 	if d := change.GetDelta(); d != nil {
@@ -227,7 +229,7 @@ func (s *ActorState) Run(b *actors.Behavior, actor actors.ActorID, op *Op) (resu
 		*s = ActorState{}
 		return Step{changed: true}
 	}
-	a, err := b.Activate(actor, actors.Stored{State: s.State, Version: b.Version(), Timers: s.Timers}, s)
+	a, err := b.Activate(actor, actors.Stored{State: s.State, Version: b.Version(), Timers: op.timers(s)}, s)
 	if err != nil || !op.timerSet(s) {
 		return failed
 	}
@@ -267,10 +269,14 @@ func (s *ActorState) apply(e actors.Effects) bool {
 // operations that differ only in time must lead to equal states.
 const timerDue = 1
 
-// withoutTimes returns changes of timers without their times.
+// withoutTimes returns changes of timers without their times. It omits declared schedules, which no
+// operation starts or ends.
 func withoutTimes(changes []*messages.TimerChange) []*messages.TimerChange {
 	var list []*messages.TimerChange
 	for _, c := range changes {
+		if declared.Is(c.GetName()) {
+			continue
+		}
 		without := proto.CloneOf(c)
 		without.WasDue = 0
 		if without.GetTimer() != nil {
@@ -293,11 +299,21 @@ func (op *Op) Input() actors.Input {
 	return in
 }
 
+// timers returns the timers that the operation finds in a state. A declared schedule is always set.
+func (op *Op) timers(s *ActorState) []*messages.TimerChange {
+	name := op.Cause.GetFired().GetName()
+	if !declared.Is(name) {
+		return s.Timers
+	}
+	timer := &messages.Timer{Due: timerDue, Every: 1, Method: op.Method.Name, Payload: op.Payload}
+	return append(slices.Clip(s.Timers), &messages.TimerChange{Name: name, Timer: timer})
+}
+
 // timerSet reports whether the operation can run in a state: a timer fires only while it is
 // set.
 func (op *Op) timerSet(s *ActorState) bool {
 	f := op.Cause.GetFired()
-	return f == nil || slices.ContainsFunc(s.Timers, func(t *messages.TimerChange) bool {
+	return f == nil || slices.ContainsFunc(op.timers(s), func(t *messages.TimerChange) bool {
 		return t.GetName() == f.GetName() && t.GetTimer().GetMethod() == op.Method.Name && bytes.Equal(t.GetTimer().GetPayload(), op.Payload)
 	})
 }

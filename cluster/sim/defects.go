@@ -21,6 +21,8 @@ const (
 	NeedsCommands Need = "commands"
 	// NeedsSchedules: a behavior with cron expressions.
 	NeedsSchedules Need = "schedules"
+	// NeedsDeclaredSchedules: a behavior with actors.Schedule.
+	NeedsDeclaredSchedules Need = "declared schedules"
 	// NeedsSends, NeedsTimers, NeedsBuckets and NeedsEvents: a behavior that uses them.
 	NeedsSends   Need = "sends"
 	NeedsTimers  Need = "timers"
@@ -70,6 +72,7 @@ var defects = []Defect{
 	{"compensation-lost", "a rejected send is compensated", NeedsSends},
 	{"conf-not-in-batch", "the configuration changes atomically with the applied index", NeedsMoves},
 	{"dead-at-once", "a briefly silent member is not declared dead", NeedsMoves},
+	{"declared-schedule-restarted", "a new master continues a declared schedule", NeedsDeclaredSchedules},
 	{"delivery-gap-hidden", "an endpoint gets a gap event for expired events", NeedsSubscriptions},
 	{"delivery-overtakes", "an actor's events reach an endpoint in order", NeedsSubscriptions},
 	{"delivery-unsent-dropped", "an event is kept until its endpoint has it", NeedsSubscriptions},

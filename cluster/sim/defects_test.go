@@ -17,7 +17,7 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stage(seed)
 	}
 	suite := map[Need]string{
-		NeedsSchedules: "schedules", NeedsTasks: "attempts",
+		NeedsSchedules: "schedules", NeedsTasks: "attempts", NeedsDeclaredSchedules: "declared",
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes",
 	}[d.Needs]

@@ -61,6 +61,7 @@ func (f *finalChecks) conclude() {
 	} else {
 		f.settler.settle()
 	}
+	f.committed.CheckDeclared(f.cfg.Behaviors)
 	f.finalQuestions()
 	for _, check := range f.atEnd {
 		check(f.clients.add(f.director))

@@ -62,6 +62,7 @@ func trials() []trial {
 			states: []string{launch.ProbeTask, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
 		},
 		schedulesTrial(),
+		declaredTrial(),
 		agendasTrial(),
 		queuesTrial(),
 		rollbacksTrial(),

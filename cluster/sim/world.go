@@ -77,7 +77,7 @@ func newWorld(cfg Config, start launcher) *World {
 	})
 	w.nodes = launch.New(launch.Config{
 		Seed: cfg.Seed, Partitions: cfg.Partitions, Replicas: cfg.Replicas, SharedLogs: cfg.SharedLogs, Manual: cfg.Manual,
-		Behaviors: cfg.Behaviors, Swarm: cfg.Faults.Swarm,
+		Behaviors: cfg.Behaviors, Swarm: cfg.Faults.Swarm, AwaitRestore: cfg.Backup != nil,
 		Limits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
 	}, w.fleet, w.committed)
 	w.deploy(cfg.Behaviors)

@@ -82,6 +82,8 @@ type Config struct {
 	// program's behaviors, for its peers.
 	Level     uint32
 	Behaviors []*messages.KindVersion
+	// Schedules are those that the program declares, for its peers.
+	Schedules []*messages.DeclaredSchedule
 	// LevelNeeded returns the level that peers need to read this node's messages; older
 	// programs are refused. Nil: 0.
 	LevelNeeded func() uint32

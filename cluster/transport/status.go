@@ -91,6 +91,12 @@ func (t *Transport) VersionOf(nodeID, kind string) uint64 {
 	return 0
 }
 
+// SchedulesOf returns the schedules that a node declares, and whether it is connected.
+func (t *Transport) SchedulesOf(nodeID string) (list []*messages.DeclaredSchedule, connected bool) {
+	h := t.helloOf(nodeID)
+	return h.GetSchedules(), h != nil
+}
+
 // helloOf returns the hello of a node; nil while it is not connected.
 func (t *Transport) helloOf(nodeID string) *messages.LinkHello {
 	t.mu.Lock()

@@ -20,13 +20,13 @@ var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "internal/declared"}},
 	// The rules for attempts of tasks, which the engine and actorstest share.
 	{"actors/internal/attempt", []string{"messages"}},
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
-	{"actors/actorstest", []string{"messages", "actors", "actors/index", "actors/internal/attempt", "internal/follow"}},
+	{"actors/actorstest", []string{"messages", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
@@ -43,7 +43,7 @@ var importRules = []importRule{
 	{"actors/replica/internal/mode", nil},
 	{"actors/internal/group", nil},
 	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
-	{"actors/replica/internal/apply", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/..."}},
+	{"actors/replica/internal/apply", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/...", "internal/declared"}},
 	{"actors/replica/internal/query", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/..."}},
 	{"actors/replica/internal/failing", []string{"messages", "actors", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/internal/..."}},
 	{"actors/replica/internal/live", []string{"messages", "actors", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/call", "internal/follow"}},
@@ -52,7 +52,8 @@ var importRules = []importRule{
 	{"actors/replica/internal/timers", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/...", "actors/replica/internal/failing"}},
 	{"actors/replica/internal/taskpool", []string{"messages", "actors", "actors/replica/internal/shared", "actors/internal/..."}},
 	{"actors/replica/internal/tasks", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/clock", "actors/replica/internal/failing", "actors/replica/internal/taskpool", "actors/internal/..."}},
-	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live"}},
+	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared"}},
+	{"actors/replica/internal/schedules", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "internal/declared"}},
 	{"actors/replica/internal/digest", []string{"messages", "actors"}},
 	{"actors/replica/internal/clock", []string{"messages", "actors/replica/internal/shared", "actors/replica/internal/apply"}},
 	{"actors/replica/internal/raftlog", []string{"messages", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/group"}},
@@ -80,7 +81,7 @@ var importRules = []importRule{
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.
 	{"cluster/timeline", []string{"cluster/access", "cluster/api", "internal/files"}},
-	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows", "cluster/coverage"}},
+	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows", "cluster/coverage", "internal/declared"}},
 	// The Go client. The format of its link, and the queries that read many partitions, are
 	// packages of their own because cluster/api uses them, too.
 	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport", "internal/window", "internal/follow", "internal/sleep"}},
@@ -136,12 +137,12 @@ var importRules = []importRule{
 	// Files for browsers. They use the API over the network.
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
-	{"cluster/consistency", []string{"messages", "actors"}},
+	{"cluster/consistency", []string{"messages", "actors", "internal/declared"}},
 	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/..."}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules"}},
+	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules", "internal/declared"}},
 	{"cluster/sim/internal/explore", []string{"messages", "actors", "cluster/consistency", "cluster/coverage"}},
 	{"cluster/sim/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
@@ -155,12 +156,12 @@ var importRules = []importRule{
 	{"cluster/sim/internal/ringaudit", []string{"messages", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/machine", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/sim/internal/disk", "cluster/sim/internal/journal", "cluster/sim/internal/network", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/endpoint", []string{"messages", "actors", "actors/replica", "actors/ring", "actors/subscription", "cluster/sim/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
-	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/sim/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual"}},
+	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/sim/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual", "internal/declared"}},
 	{"cluster/sim/internal/faults", []string{"actors", "cluster/sim/internal/launch", "cluster/sim/internal/machine", "cluster/sim/internal/network", "cluster/sim/internal/random"}},
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/files"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/files", "internal/declared"}},
 
 	// Uses the exported API of each release, which must keep compiling.
 	{"internal/released", []string{"..."}},
@@ -180,6 +181,7 @@ var importRules = []importRule{
 	{"internal/window", nil},
 	{"internal/follow", []string{"messages"}},
 	{"internal/claims", []string{"messages"}},
+	{"internal/declared", []string{"messages"}},
 	{"internal/english", nil},
 	{"internal/routes", nil},
 	{"internal/sleep", nil},

@@ -189,6 +189,9 @@ func TimerKey(space uint64, id actors.ActorID, name string) []byte {
 	return append(TimerPrefix(space, id), name...)
 }
 
+// DueSpan is the range of the keys that find timers by their times.
+func DueSpan(space uint64) (from, to []byte) { return rowSpan(space, rowDue) }
+
 // DuePrefix is the lower bound of the keys of timers that are due at the given time or later.
 func DuePrefix(space uint64, due int64) []byte {
 	return binary.BigEndian.AppendUint64(rowKey(space, rowDue), uint64(max(due, 0)))

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,6 +75,9 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	change := t.GetState()
 	if change == nil {
+		if t.GetMethod() == declared.Method { // masterships must stay with nodes that have the kind
+			c.group.kinds[id.Kind] = max(c.group.kinds[id.Kind], 1)
+		}
 		return
 	}
 	c.next.Turns++

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -95,7 +96,7 @@ func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) 
 	}
 	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if t.GetState().GetDeleted() {
-			clear(timers)
+			maps.DeleteFunc(timers, func(name string, _ *messages.TimerChange) bool { return !declared.Is(name) })
 		}
 		for _, change := range t.GetTimers() {
 			timers[change.GetName()] = change
@@ -174,7 +175,7 @@ func (pt *Partition) ScanActors(ask *messages.ListActors, visit func(key string,
 }
 
 // DescribeContent names one thing that the partition holds, for an error message. It returns an
-// empty string if the partition is empty.
+// empty string if the partition is empty. Declared schedules that have not run yet don't count.
 func (pt *Partition) DescribeContent() (what string, err error) {
 	from, to := rows.SpaceSpan(pt.Space)
 	err = pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
@@ -183,6 +184,8 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 			return err
 		}
 		switch {
+		case (p.Sort == "timer" || p.Sort == "due") && declared.Is(p.Name):
+			return nil
 		case p.Sort == "session":
 			what = "answers to earlier requests"
 		case p.Key == "":
@@ -197,7 +200,7 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 	}
 	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			if t.GetOffset() == pt.Offset {
+			if t.GetOffset() == pt.Offset && t.GetMethod() != declared.Method {
 				what = fmt.Sprintf("the actor %s/%s", t.GetKind(), t.GetKey())
 			}
 		}

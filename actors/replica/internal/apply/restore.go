@@ -142,6 +142,11 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	if err != nil {
 		return // void
 	}
+	if s.GetNumber() == 0 {
+		// The partition is empty but for declared schedules. Those of the backup take their place.
+		c.deleteRange(rows.TimerSpan(c.space))
+		c.deleteRange(rows.DueSpan(c.space))
+	}
 	events := c.next.GetRestore().GetEvents()
 	c.next.Restore = p
 	c.next.Events += p.GetEvents() - events

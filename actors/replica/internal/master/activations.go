@@ -51,9 +51,11 @@ type activation struct {
 	changed *batch
 	queue   []*turn
 	running *turnRun
-	backoff turns.Backoff
-	warned  bool // of a large state
-	weight  int  // its share of Host.activeBytes
+	// afterBatch, if set, is called once before the next batch starts.
+	afterBatch func()
+	backoff    turns.Backoff
+	warned     bool // of a large state
+	weight     int  // its share of Host.activeBytes
 	// live is its state until the store has it; see liveRows.
 	live liveRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,10 +24,13 @@ type firing struct {
 	recorder *recorder
 	runner   *runner
 	queue    *timers.Queue
+
+	declarations *declarations
 }
 
-// ticked queues the timers that are due.
+// ticked starts declared schedules, and queues the timers that are due.
 func (f *firing) ticked(now int64) {
+	f.declarations.ticked()
 	if err := f.queue.Tick(now); err != nil {
 		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
 	}
@@ -59,6 +63,12 @@ func (f *firing) fire(d *timers.Due) {
 	if refusal := f.runner.refuseForSpace(d.Actor, t); refusal != nil {
 		f.ledger.abandon(t, refusal)
 		return
+	}
+	if declared.Is(d.Name) {
+		if wait := f.declarations.hold(d.Actor, t); wait != nil {
+			f.ledger.abandon(t, wait)
+			return
+		}
 	}
 	b := f.env.Cfg.Behaviors[d.Actor.Kind]
 	if b == nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/schedules"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -20,7 +21,8 @@ type Host struct {
 	// groups returns the number of replicas on the node, which share the time for index builds.
 	groups func() int
 
-	programs programs
+	programs  programs
+	schedules *schedules.Watcher
 	// activeBytes is about the memory that the active actors take.
 	activeBytes int
 	spareRuns   spareRuns
@@ -30,7 +32,7 @@ type Host struct {
 // NewHost returns the host of a node's masters.
 func NewHost(node *shared.Node, groups func() int) *Host {
 	cfg, p := &node.Cfg, programs{node}
-	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), groups: groups, programs: p, Turns: turns.Config{
+	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), groups: groups, programs: p, schedules: schedules.NewWatcher(node), Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,

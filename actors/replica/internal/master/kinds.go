@@ -26,9 +26,17 @@ type kinds struct {
 	programs programs
 	ledger   *ledger
 	reads    *reads
-	// wanted are the kinds that were called and that this node does not serve.
+	// wanted are the kinds that were called or have schedules here, and that this node does not serve.
 	wanted map[string]bool
 	newer  newerActors
+}
+
+// want notes that the group needs a kind that this node does not serve.
+func (ks *kinds) want(kind string) {
+	if ks.wanted == nil {
+		ks.wanted = map[string]bool{}
+	}
+	ks.wanted[kind] = true
 }
 
 // hasSuccessor reports whether another voter could serve the actors of a kind as their master.
@@ -67,11 +75,8 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 	if !successor && len(nodes) == 0 {
 		return false
 	}
-	if ks.wanted == nil {
-		ks.wanted = map[string]bool{}
-	}
 	first := !ks.wanted[kind]
-	ks.wanted[kind] = true
+	ks.want(kind)
 	if successor {
 		ks.transferForKind()
 		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it

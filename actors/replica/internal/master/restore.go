@@ -50,6 +50,9 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 		if state.Senders, err = pt.Senders(); err == nil && p == nil {
 			state.Holds, err = pt.DescribeContent()
 		}
+		if state.GetHolds() != "" && m.host.schedules.MayHaveRun() {
+			state.Holds += " (to keep declared schedules from running before a restore, start the new nodes with --await-restore)"
+		}
 		if err != nil {
 			state.Problem = err.Error()
 		}

@@ -259,6 +259,10 @@ func (a *activation) requeue(unrun []*turn) {
 
 // startOrIdle runs what is queued at a free activation, or marks it as idle.
 func (rn *runner) startOrIdle(a *activation) {
+	if f := a.afterBatch; f != nil {
+		a.afterBatch = nil
+		f()
+	}
 	if len(a.queue) > 0 {
 		rn.start(a)
 	} else {

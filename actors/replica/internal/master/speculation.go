@@ -1,6 +1,7 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
@@ -58,6 +59,10 @@ func (m *Master) speculate() {
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
 		recorder: s.recorder, runner: s.runner, queue: timers.NewQueue(env, state),
+		declarations: &declarations{
+			env: env, state: state, mode: m.mode, clock: m.clock, ledger: ledger, kinds: &m.kinds, pipeline: s.pipeline, active: s.active,
+			sets: s.sets, recorder: s.recorder, watcher: m.host.schedules, actors: map[actors.ActorID]*scheduledActor{},
+		},
 	}
 }
 

@@ -48,6 +48,11 @@ type Config struct {
 	// VersionOf returns the version of a behavior on another node; 0: unknown. Nil: unknown
 	// for all nodes, so masterships don't move to newer versions.
 	VersionOf func(node, kind string) uint64
+	// SchedulesOf returns the schedules that another node declares, and whether it is linked. It
+	// needs KindsOf. Nil: only this node's declarations count.
+	SchedulesOf func(node string) (list []*messages.DeclaredSchedule, linked bool)
+	// AwaitRestore starts no declared schedule until a backup was restored into the cluster.
+	AwaitRestore bool
 	// Faults may be nil.
 	Faults fault.Points
 	Logger *slog.Logger

@@ -72,6 +72,8 @@ type Log struct {
 	// tasksByUID has the tasks by their public IDs, and labels those of each actor by label.
 	tasksByUID map[string]*taskRecord
 	labels     map[actors.ActorID]labels
+	// lastRuns are the times of the newest runs of declared schedules.
+	lastRuns map[declaredTimer]int64
 	// writers are the versions of the behaviors that wrote the actors' states.
 	writers map[actors.ActorID]uint64
 	// turns are the turns of each actor, in log order.
@@ -195,7 +197,7 @@ func New(cfg Config) *Log {
 		Config: cfg, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
-		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{},
+		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[*actors.Method]int{},
 	}
 }
@@ -293,6 +295,9 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	for _, change := range t.GetTimers() {
 		l.timerChanged(r, change)
 	}
+	if t.GetState().GetDeleted() {
+		l.deleted(r)
+	}
 	r.labels = l.labels[r.Actor]
 	for _, id := range t.GetCanceledTasks() {
 		l.taskCanceled(r, id)
@@ -332,9 +337,6 @@ func (l *Log) version(r *Turn) {
 	case change == nil:
 	case change.GetDeleted():
 		delete(l.versions, r.Actor)
-		if len(l.timers[r.Actor]) > len(r.Message.GetTimers()) {
-			l.World.Violate("a deleted actor has no timers", "%s removes %d of %d", r.Place(), len(r.Message.GetTimers()), len(l.timers[r.Actor]))
-		}
 	default:
 		l.versions[r.Actor]++
 		if r.Partition == 0 && l.versions[r.Actor] == 1 {

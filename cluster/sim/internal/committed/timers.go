@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,6 +29,9 @@ func (l *Log) fired(r *Turn, f *messages.Fired) {
 	}
 	if r.time < f.GetDue() && l.World.LatestClock() < f.GetDue() {
 		l.World.Violate("no timer fires early", "%s: the timer %q is due at %d, and no clock has reached that time", r.Place(), f.GetName(), f.GetDue())
+	}
+	if declared.Is(f.GetName()) {
+		l.declaredFired(r, f)
 	}
 	i := slices.IndexFunc(r.Message.GetTimers(), func(t *messages.TimerChange) bool { return t.GetName() == f.GetName() })
 	if i < 0 {
@@ -88,6 +92,9 @@ func (l *Log) timerChanged(r *Turn, change *messages.TimerChange) {
 	set := l.timers[r.Actor]
 	if was := set[change.GetName()]; was.due() != change.GetWasDue() {
 		l.World.Violate("a timer change names the previous time", "%s: the timer %q was due at %d, but the change has %d", r.Place(), change.GetName(), was.due(), change.GetWasDue())
+	}
+	if declared.Is(change.GetName()) {
+		l.declaredChanged(r, set[change.GetName()], change)
 	}
 	if change.GetTimer() == nil {
 		delete(set, change.GetName())

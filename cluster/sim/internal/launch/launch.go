@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,6 +45,8 @@ type Config struct {
 	Limits               replica.Limits
 	CoordinatorLimits    coordinator.Limits
 	OwnerLimits          ringowner.Limits
+	// AwaitRestore is set if the cluster starts from a backup.
+	AwaitRestore bool
 	// Swarm makes workers slow or full at times.
 	Swarm bool
 }
@@ -85,7 +88,7 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 	tasks := &Tasks{fleet: s.fleet, h: h, l: l}
 	return node.Start(node.Config{
 		System: h.NewSystem(l), Loop: l.Loop, Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
-		KindsOf: s.kindsOf, VersionOf: s.versionOf,
+		KindsOf: s.kindsOf, VersionOf: s.versionOf, SchedulesOf: s.schedulesOf, AwaitRestore: cfg.AwaitRestore,
 		Clock: h.Clock, Steady: h.Steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot)),
 		After: func(d time.Duration, f func()) { h.After(l, d, f) },
 		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
@@ -128,6 +131,13 @@ func (s *Launcher) versionOf(node, kind string) uint64 {
 		}
 	}
 	return 0
+}
+
+func (s *Launcher) schedulesOf(node string) (list []*messages.DeclaredSchedule, linked bool) {
+	if h := s.fleet.ByID(node); h == nil || !h.Running() {
+		return nil, false
+	}
+	return declared.List(s.behaviorsOf(node)), true
 }
 
 // observer observes one life of a node.

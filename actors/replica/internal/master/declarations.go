@@ -1,0 +1,191 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/schedules"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// declarations records the changes that package schedules plans for the timers of declared schedules.
+type declarations struct {
+	env      *shared.Env
+	state    *apply.State
+	mode     *mode.Mode
+	clock    *clock.Clock
+	ledger   *ledger
+	kinds    *kinds
+	pipeline *pipeline
+	active   *activations
+	sets     *timers.Sets
+	recorder *recorder
+	watcher  *schedules.Watcher
+
+	census *schedules.Census
+	// actors are those of this group that have or need such timers.
+	actors map[actors.ActorID]*scheduledActor
+}
+
+// scheduledActor is an actor that has or needs the timers of declared schedules.
+type scheduledActor struct {
+	id actors.ActorID
+	pt *apply.Partition
+	// planned is the census that its timers follow.
+	planned *schedules.Census
+	// waiting is why a schedule can't start, and warnAt the tick at which to log that, or 0.
+	waiting string
+	warnAt  uint64
+}
+
+// waitingWarnAfter is how long a schedule may wait to start without a warning. In a new cluster, all
+// wait for a moment.
+const waitingWarnAfter = 10 * time.Second
+
+// ticked brings the timers up to date with the census.
+func (ds *declarations) ticked() {
+	if census := ds.watcher.Census(ds.env.Tick); census != ds.census {
+		ds.census = census
+		for _, id := range census.Actors() {
+			if pt := ds.state.PartitionAt(ds.env.Cfg.PartitionOf(id.Kind, id.Key)); pt != nil {
+				ds.track(pt, id)
+				if census.Open() && ds.env.Cfg.Behaviors[id.Kind] == nil {
+					ds.kinds.want(id.Kind)
+				}
+			}
+		}
+	}
+	var ready []actors.ActorID
+	for id, s := range ds.actors {
+		if s.planned != ds.census || s.warnAt != 0 && s.warnAt <= ds.env.Tick {
+			ready = append(ready, id)
+		}
+	}
+	slices.SortFunc(ready, rows.CompareActors)
+	for _, id := range ready {
+		s := ds.actors[id]
+		if ds.update(s); s.warnAt != 0 && s.warnAt <= ds.env.Tick {
+			s.warnAt = 0
+			ds.env.Logger.Warn("a declared schedule has not started", "actor", id.String(), "reason", s.waiting)
+		}
+	}
+}
+
+func (ds *declarations) track(pt *apply.Partition, id actors.ActorID) *scheduledActor {
+	if ds.actors[id] == nil {
+		ds.actors[id] = &scheduledActor{id: id, pt: pt}
+	}
+	return ds.actors[id]
+}
+
+// update records the changes that an actor's timers need. Its activation has a copy of them, so a
+// batch that runs must end first, and the next one activates the actor again.
+func (ds *declarations) update(s *scheduledActor) {
+	if s.planned == ds.census || !ds.mode.Allows(mode.StartWork) {
+		return
+	}
+	var own []*messages.TimerChange
+	now, stored := ds.clock.Now(), ds.timersOf(s)
+	if b := ds.env.Cfg.Behaviors[s.id.Kind]; b != nil {
+		own = b.Schedules(time.Unix(0, now))[s.id.Key]
+	}
+	changes, waiting := ds.census.Plan(s.id, stored, own, now)
+	if s.planned == nil && ds.env.Planted("declared-schedule-restarted") {
+		changes = restarted(stored, own)
+	}
+	if waiting == "" {
+		s.warnAt = 0
+	} else if waiting != s.waiting {
+		s.warnAt = ds.env.Tick + uint64(waitingWarnAfter/ds.env.Cfg.Limits.Tick)
+	}
+	s.waiting = waiting
+	if a := ds.active.pool.Get(s.id); a != nil && len(changes) > 0 {
+		if a.running != nil {
+			ds.env.Reached("a declared schedule changed while its actor ran")
+			a.afterBatch = func() { ds.update(s) }
+			return
+		}
+		ds.active.release(a)
+	}
+	if s.planned = ds.census; len(changes) > 0 {
+		ds.record(s, stored, changes)
+	}
+}
+
+func (ds *declarations) record(s *scheduledActor, stored, changes []*messages.TimerChange) {
+	req := &call.Request{Partition: s.pt.Number, Call: &messages.Call{Kind: s.id.Kind, Key: s.id.Key}, Done: func(reply *messages.Reply) {
+		if reply.GetCode() == messages.Code_CODE_OK {
+			ds.logChanges(s.id, changes)
+		}
+	}}
+	ds.ledger.started(req)
+	ds.sets.Change(s.id, stored, changes, &ds.pipeline.open.index)
+	e := &messages.Turn{Kind: s.id.Kind, Key: s.id.Key, Method: declared.Method, Timers: changes}
+	ds.recorder.appendTurn(ds.ledger.newTurn(req), e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
+	ds.env.Wake()
+}
+
+func (ds *declarations) logChanges(id actors.ActorID, changes []*messages.TimerChange) {
+	for _, c := range changes {
+		if timer := c.GetTimer(); timer != nil {
+			ds.env.Logger.Info("set a declared schedule", "actor", id.String(), "timer", c.GetName(), "next_run", time.Unix(0, timer.GetDue()).UTC())
+		} else {
+			ds.env.Logger.Info("removed a schedule", "actor", id.String(), "timer", c.GetName())
+		}
+	}
+}
+
+func (ds *declarations) timersOf(s *scheduledActor) []*messages.TimerChange {
+	list, err := ds.sets.Of(s.pt, s.id, true)
+	if err != nil {
+		panic(fmt.Errorf("group %d: read the timers of %s: %w", ds.env.Group, s.id, err))
+	}
+	return list
+}
+
+// hold returns the reply that makes a due timer of a declared schedule wait, or nil if it may fire. This
+// is also how a master finds the timers of actors that no program mentions any more.
+func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
+	if ds.state.WaitsForRestore() != "" {
+		// Its run would make the partition refuse the backup.
+		return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs}
+	}
+	s := ds.track(t.pt, id)
+	ds.update(s)
+	timer, b := timers.Find(ds.timersOf(s), t.Fired), ds.env.Cfg.Behaviors[id.Kind]
+	if timer == nil || t.Fired.GetGiveUp() {
+		return nil
+	}
+	if !ds.census.Declares(id, timer) {
+		ds.env.Reached("a schedule that no node declares waited")
+		return shared.WaitForProgram(&messages.Reply{Message: "no linked node declares this schedule; it ends or changes once all members are up"})
+	}
+	if b != nil {
+		if _, ok := b.Method(timer.GetTimer().GetMethod()); !ok {
+			return shared.WaitForProgram(&messages.Reply{Message: "only other nodes declare this schedule and have its command; finish the upgrade"})
+		}
+	}
+	return nil
+}
+
+// restarted is a planted defect: it begins the declared schedules again.
+func restarted(stored, own []*messages.TimerChange) []*messages.TimerChange {
+	for _, c := range own {
+		for _, old := range stored {
+			if old.GetName() == c.GetName() {
+				c.WasDue = old.GetTimer().GetDue()
+			}
+		}
+	}
+	return own
+}
