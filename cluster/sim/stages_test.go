@@ -27,6 +27,8 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"split-skipped":             stageMissedSplit(true),
 	"split-undrained":           stageSlowSplit,
 	"stale-read":                stageStaleRead,
+	"task-canceled-delivered":   stageQueuedCancel,
+	"task-report-twice":         stageDistantAttempt,
 	"task-handover-ignored":     stageHandover,
 	"vote-unsynced":             stageElections,
 }

@@ -60,6 +60,58 @@ func TestTasksFinishAcrossPlannedTransfers(t *testing.T) {
 	}
 }
 
+// stageDistantAttempt lets an attempt report over slow links to another node's master. Polls then cross
+// its reports, which it sends again, and the copies arrive after the commit.
+func stageDistantAttempt(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Partitions: 1, Behaviors: []*actors.Behavior{teller()}}, func(w *World) {
+		w.Finally("stories end", storiesEnded(w))
+		w.Sleep(3 * time.Second)
+		c, old := w.Client(), w.MasterOf(1)
+		c.Typical()
+		for _, label := range []string{"a", "b", "c"} {
+			_, _ = tellerBegin.Call(c.Context(), c, "far", &trialpb.Story{Label: label, Parts: 10, Millis: 300}) // the history records the outcome
+		}
+		w.Retire(old)
+		w.Sleep(time.Second)
+		for _, other := range []int{(old + 1) % 3, (old + 2) % 3} {
+			w.SlowLink(old, other, 200*time.Millisecond)
+		}
+		for w.Running(old) {
+			w.Sleep(100 * time.Millisecond)
+		}
+		w.Start(old)
+	}
+}
+
+// stageQueuedCancel makes handlers slow, so that reports and results wait behind their cancellation.
+func stageQueuedCancel(seed uint64) (Config, func(w *World)) {
+	return Config{Seed: seed, Partitions: 1, Behaviors: []*actors.Behavior{teller()}}, func(w *World) {
+		w.Finally("stories end", storiesEnded(w))
+		w.Sleep(3 * time.Second)
+		w.SlowHandlers("teller", 300*time.Millisecond)
+		c := w.Client()
+		c.Typical()
+		for n := range 20 {
+			// The history records the outcomes.
+			story := &trialpb.Story{Label: "a", Parts: uint32(n % 2)}
+			_, _ = tellerBegin.Call(c.Context(), c, "slow", story)
+			_, _ = tellerStop.Call(c.Context(), c, "slow", story)
+		}
+	}
+}
+
+func TestRacesOfTasks(t *testing.T) {
+	slow.Test(t)
+	for _, seed := range seeds(t, 2) {
+		cfg, body := stageDistantAttempt(seed)
+		Test(t, cfg, body)
+		cfg, body = stageQueuedCancel(seed)
+		if r := Test(t, cfg, body); r.Probes["a task was canceled while its turn was queued"] == 0 {
+			t.Errorf("seed %d: no turn of a task waited behind its cancellation", seed)
+		}
+	}
+}
+
 // patient is a behavior whose task is retried for hours, and reports.
 func patient(do func(ctx context.Context) error) *actors.Behavior {
 	type nothing = *trialpb.Nothing
