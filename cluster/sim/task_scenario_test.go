@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -165,6 +166,31 @@ func TestCancelReachesAnotherNode(t *testing.T) {
 		}
 		w.Start(old)
 	})
+}
+
+// A retry is due by the cluster's clock, like a timer. The checks run no attempt of their own, which a
+// fake would count.
+func TestRetryFollowsTheClock(t *testing.T) {
+	attempts := 0
+	b := patient(func(context.Context) error {
+		if attempts++; attempts == 1 {
+			return errors.New("later")
+		}
+		return nil
+	})
+	Test(t, Config{Seed: 1, Partitions: 1, Behaviors: []*actors.Behavior{b}}, func(w *World) {
+		attempts = 0
+		w.Sleep(3 * time.Second)
+		c := w.Client()
+		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: "Begin"}) // attempts shows the outcome
+		if w.Sleep(10 * time.Second); attempts != 1 {
+			w.Fail("%d attempts before the backoff has passed", attempts)
+		}
+		w.fleet.Clocks.Advance(time.Hour)
+	})
+	if attempts != 2 {
+		t.Errorf("%d attempts, want 2", attempts)
+	}
 }
 
 // What 'ringmaster sim' does: pretended tasks reach the progress command, and a retry in an hour is no

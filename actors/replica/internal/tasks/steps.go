@@ -46,6 +46,10 @@ func (tb *Table) Advance(take func(*Step)) {
 	}
 }
 
+// backoffCheck is how often a task compares the time of its retry with the clock. Ticks alone would
+// miss a clock that is corrected.
+const backoffCheck = time.Minute
+
 // next returns the next step of a task, or nil if the task waits for something.
 func (tb *Table) next(t *task) *Step {
 	switch {
@@ -59,7 +63,7 @@ func (tb *Table) next(t *task) *Step {
 	}
 	if wait := time.Duration(t.state().GetRetryAt() - tb.Clock.Now()); wait > 0 {
 		tb.pause(t)
-		tb.Failing.After(uint64(wait/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
+		tb.Failing.After(uint64(min(wait, backoffCheck)/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
 		return nil
 	}
 	method, refusal := tb.method(t)
