@@ -13,7 +13,8 @@ type Execution struct {
 }
 
 // Observed returns a copy of the behavior that calls observe after each run of a handler, on the
-// handler's goroutine. It is for simulations. observe must not modify the execution.
+// handler's goroutine. It is for simulations. observe must not modify the execution. The copy has
+// its own tasks, for [WorkMethod.Replace].
 func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 	c := *b
 	c.methods, c.byName = nil, make(map[string]*Method, len(b.byName))
@@ -33,6 +34,10 @@ func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 			return x.Effects, x.Err
 		}
 		c.methods, c.byName[m.Name] = append(c.methods, &observed), &observed
+	}
+	c.tasks = make(map[string]*WorkMethod, len(b.tasks))
+	for name, task := range b.tasks {
+		c.tasks[name] = new(*task)
 	}
 	return &c
 }

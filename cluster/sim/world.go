@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"runtime"
 	"time"
 
@@ -99,7 +100,18 @@ func newWorld(cfg Config, start launcher) *World {
 func (w *World) deploy(behaviors []*actors.Behavior) {
 	w.nodes.Behaviors = nil
 	for _, b := range behaviors {
-		w.nodes.Behaviors = append(w.nodes.Behaviors, b.Observed(w.executed))
+		observed := b.Observed(w.executed)
+		for _, task := range b.Works() {
+			copied, _ := observed.Work(task.Name)
+			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
+				result, err := task.Run(ctx, payload)
+				if err == nil {
+					w.committed.Returned(actors.RunningTask(ctx), result)
+				}
+				return result, err
+			})
+		}
+		w.nodes.Behaviors = append(w.nodes.Behaviors, observed)
 	}
 }
 

@@ -2,7 +2,6 @@ package committed
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"time"
 
@@ -84,16 +83,12 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 			break
 		}
 	}
-	if ran == nil && r.Message.GetCause().GetWork() != nil && r.known { // the task gave another result when it ran again
-		r.known = false
-		return l.rerun(b, before, r, payloads)
-	}
 	const guarantee = "replayed turns have the same effects"
 	if ran == nil {
 		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: in the log, %s; no handler did that for this request", r.Place(), r.effectsText(b, want))
 		return false
 	}
-	if !r.known { // the result of a task that the history lacks
+	if !r.known { // the result of a task from before level 3
 		r.payload = ran.input.Payload
 		l.markNondeterministic(b.Kind())
 	}
@@ -234,26 +229,4 @@ func (r *Turn) effectsText(b *actors.Behavior, encoded []byte) string {
 		text += " and does {" + t.String() + "}"
 	}
 	return text
-}
-
-// result determines the result of a task that always returns the same, by running it twice. It leaves
-// out tasks with a policy or with reports, whose functions expect to run only as attempts.
-func (l *Log) result(r *Turn, task *messages.Work) {
-	if f := task.GetIfFailed(); f != nil && r.Method == f.GetMethod() && r.Method != task.GetDone() {
-		r.payload, r.known = f.GetPayload(), true
-		return
-	}
-	b := l.behavior(r.Actor.Kind)
-	if b == nil || r.Method != task.GetDone() {
-		return
-	}
-	method, ok := b.Work(task.GetName())
-	if !ok || method.Policy != (actors.TaskPolicy{}) || task.GetOnProgress() != "" {
-		return
-	}
-	first, err := method.Run(context.Background(), task.GetPayload())
-	second, again := method.Run(context.Background(), task.GetPayload())
-	if err == nil && again == nil && bytes.Equal(first, second) {
-		r.payload, r.known = first, true
-	}
 }

@@ -21,6 +21,8 @@ type taskRecord struct {
 	// done is the turn that ended the task, or canceled it.
 	done     *Turn
 	canceled bool
+	// results are those that its function returned, by attempt.
+	results map[uint32][]byte
 }
 
 // Event is one committed event.
@@ -42,7 +44,7 @@ func (l *Log) taskStarted(b *partitionLog, r *Turn, task *messages.Work) {
 
 // addTask records a new or restored task.
 func (l *Log) addTask(r *Turn, task *messages.Work) {
-	record := &taskRecord{by: r, task: task}
+	record := &taskRecord{by: r, task: task, results: map[uint32][]byte{}}
 	l.tasks[taskID{r.Partition, task.GetId()}] = record
 	if uid := task.GetUid(); uid != "" {
 		if other := l.tasksByUID[uid]; other != nil {
@@ -76,6 +78,14 @@ func (ls labels) canceledIDs(canceled []actors.CanceledTask) (ids []uint64) {
 		}
 	}
 	return ids
+}
+
+// Returned records the result of an attempt. It ignores tasks from before level 3, whose
+// attempts the log does not have.
+func (l *Log) Returned(task actors.TaskInfo, result []byte) {
+	if record := l.tasksByUID[task.ID]; record != nil {
+		record.results[uint32(task.Attempt)] = result
+	}
 }
 
 // ProgressCommand returns the command that takes the reports of the task with this public ID, or nil.
@@ -142,11 +152,16 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 		if s := task.GetState(); s.GetNode() == "" || d.GetAttempt() != s.GetAttempt() || r.Method != command {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
+		if r.payload, r.known = record.results[d.GetAttempt()]; !r.known && d.GetError() == nil {
+			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
+		}
+	}
+	if f := record.task.GetIfFailed(); d.GetError() != nil || f != nil && r.Method == f.GetMethod() && r.Method != record.task.GetDone() {
+		r.payload, r.known = f.GetPayload(), true
 	}
 	if l.World.MasterSince(r.Partition, record.by.At) {
 		l.World.Reached(ProbeWorkLater)
 	}
-	l.result(r, record.task)
 	l.internal(r)
 }
 
