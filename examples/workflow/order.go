@@ -33,8 +33,8 @@ var (
 const (
 	// deadline is how long an order may take until it ships, while the buyer waits.
 	deadline = 30 * time.Second
-	// refundPause is the time between two attempts to refund, because the payment service may
-	// be down.
+	// refundPause is the longest time between two attempts to refund, because the payment service
+	// may be down.
 	refundPause = 5 * time.Second
 	// quantityMax and centsMax limit an order. Sums of many orders stay far from overflow.
 	quantityMax, centsMax = 1_000_000, 1_000_000_000_000
@@ -61,7 +61,7 @@ func Order(p Payments) *actors.Behavior {
 			paid, err := p.Charge(ctx, m.GetOrder(), m.GetCents())
 			return &pb.Receipt{Paid: paid}, err
 		}),
-		actors.Do(refund, func(ctx context.Context, m *pb.Payment) (*pb.Receipt, error) {
+		actors.DoWith(refund, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, MaxBackoff: refundPause, Timeout: deadline}, func(ctx context.Context, m *pb.Payment) (*pb.Receipt, error) {
 			return &pb.Receipt{}, p.Cancel(ctx, m.GetOrder())
 		}),
 	)
@@ -133,6 +133,8 @@ func onRefunded(tx *actors.Tx[*pb.Order], _ *pb.Receipt) (*pb.StepReply, error) 
 	return nil, nil
 }
 
+// onPostpone repeats a refund that its policy did not: after a permanent error, or on a node of an
+// earlier release.
 func onPostpone(tx *actors.Tx[*pb.Order], _ *pb.Step) (*pb.StepReply, error) {
 	if tx.State.GetStage() == pb.Stage_STAGE_REFUNDING {
 		overdue.Schedule(tx, &pb.Step{}, actors.In(refundPause), actors.Named("deadline"))
