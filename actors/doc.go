@@ -84,7 +84,8 @@
 //     Only the entries that a turn touches are read and replicated, whereas the state is
 //     encoded and compared as a whole.
 //   - [Task.Go] starts work that is slow or has side effects elsewhere. It runs outside of any
-//     turn, at least once, and its result comes back as a command.
+//     turn, at least once, and its result comes back as a command. [DoWith] gives it retries and
+//     a timeout.
 //   - [Tx.Emit] publishes an event to watchers.
 //   - [Tx.Delete] deletes the actor.
 //

@@ -117,7 +117,7 @@ func (w *World) runFunction(k *Task, reports int) ([]byte, error) {
 		reports--
 		done(w.report(k, k.info(), report))
 	}
-	return method.Run(a.Into(ctx), k.Payload)
+	return method.Run(a.Into(attempt.WithTimeoutError(ctx)), k.Payload)
 }
 
 // expireAttempts ends the contexts of the running attempts whose timeout has passed.

@@ -141,7 +141,9 @@ func TestFailuresReachTheHandler(t *testing.T) {
 		"#1 (declined: no funds)":                      func(context.Context, *writer) error { return actors.Reject("declined", "no funds") },
 		"#2 (panic: task writer.Write panicked: boom)": func(context.Context, *writer) error { panic("boom") },
 		"#2 (timeout: the attempt timed out (TaskPolicy.Timeout))": func(ctx context.Context, w *writer) error {
-			w.Advance(time.Minute)
+			if w.Advance(time.Minute); !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				t.Errorf("after the timeout, the context has the error %v", ctx.Err())
+			}
 			return ctx.Err()
 		},
 		"#2 (failed: \uFFFD" + strings.Repeat("é", 510) + ")": func(context.Context, *writer) error {

@@ -24,6 +24,20 @@ const (
 // ErrTimeout is the cause with which the context of an attempt ends at its timeout.
 var ErrTimeout = fmt.Errorf("the attempt ran past the Timeout of its policy: %w", context.DeadlineExceeded)
 
+// WithTimeoutError returns a context whose Err is that of context.WithTimeout if ErrTimeout has ended it.
+func WithTimeoutError(ctx context.Context) context.Context { return timeoutContext{ctx} }
+
+type timeoutContext struct{ context.Context } //nolint:containedctx // it is a context
+
+// Err implements context.Context.
+func (c timeoutContext) Err() error {
+	err := c.Context.Err()
+	if err != nil && errors.Is(context.Cause(c.Context), ErrTimeout) {
+		return context.DeadlineExceeded
+	}
+	return err
+}
+
 // Error is the error of an attempt, with what the rules need to know about it.
 type Error struct {
 	Code string

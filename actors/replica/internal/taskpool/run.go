@@ -84,7 +84,7 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 		if cfg.TaskTimeout != nil {
 			r.ctx, _ = cfg.TaskTimeout(r.ctx, timeout, attempt.ErrTimeout) // r.cancel releases its timer
 		}
-		r.ctx, r.timeoutAt = timeoutContext{r.ctx}, r.startedAt+int64(min(timeout, forever))
+		r.ctx, r.timeoutAt = attempt.WithTimeoutError(r.ctx), r.startedAt+int64(min(timeout, forever))
 	}
 	ctx := r.attempt.Into(r.ctx)
 	if span != nil {
@@ -199,17 +199,4 @@ func (r *run) confirm(m *messages.AttemptPoll) {
 	default:
 		done(actors.FromReply(&messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}))
 	}
-}
-
-// timeoutContext reports the timeout of an attempt as context.WithTimeout does, also if a tick
-// noticed it.
-type timeoutContext struct{ context.Context }
-
-// Err implements context.Context.
-func (c timeoutContext) Err() error {
-	err := c.Context.Err()
-	if err != nil && errors.Is(context.Cause(c.Context), attempt.ErrTimeout) {
-		return context.DeadlineExceeded
-	}
-	return err
 }
