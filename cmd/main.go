@@ -16,7 +16,8 @@ import (
 )
 
 // Main runs the command line with the process's arguments and exits. Unless GOGC is set, it
-// runs garbage collections less often than Go's default while the heap is small.
+// runs garbage collections less often than Go's default while the heap is small and few streams
+// are open.
 func Main(behaviors ...*actors.Behavior) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	if os.Getenv("GOGC") == "" {

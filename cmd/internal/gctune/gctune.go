@@ -18,10 +18,14 @@ const (
 	// gcGarbage limits the garbage in bytes. The live heap has its own limits (see
 	// replica.Limits.ActivationBytes), so together they limit the memory of the process.
 	gcGarbage = 384 << 20
+	// goroutinesFew and goroutinesMany bound the range in which the percentage falls to
+	// gcPercentLeast. So many goroutines are open streams. Their stacks and buffers make little
+	// garbage, but would each reserve four times their size for it.
+	goroutinesFew, goroutinesMany = 2500, 5000
 )
 
-// Start makes garbage collections rarer while the heap is small, until the context ends.
-// It runs after each collection, so an idle process stays idle.
+// Start makes garbage collections rarer while the heap is small and few streams are open, until
+// the context ends. It runs after each collection, so an idle process stays idle.
 func Start(ctx context.Context) {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	percent := 0
@@ -31,7 +35,7 @@ func Start(ctx context.Context) {
 			return
 		}
 		metrics.Read(live)
-		if p := gcPercentFor(live[0].Value.Uint64()); p != percent {
+		if p := min(gcPercentFor(live[0].Value.Uint64()), gcPercentWith(runtime.NumGoroutine())); p != percent {
 			percent = p
 			debug.SetGCPercent(percent)
 		}
@@ -50,4 +54,10 @@ func gcPercentFor(live uint64) int {
 	}
 	percent := gcGarbage * 100 / live
 	return int(min(max(percent, gcPercentLeast), gcPercentMost)) / 10 * 10
+}
+
+// gcPercentWith returns the highest GC percentage for a number of goroutines, in steps of 10.
+func gcPercentWith(goroutines int) int {
+	above := min(max(goroutines, goroutinesFew), goroutinesMany) - goroutinesFew
+	return (gcPercentMost - (gcPercentMost-gcPercentLeast)*above/(goroutinesMany-goroutinesFew)) / 10 * 10
 }
