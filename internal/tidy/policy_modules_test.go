@@ -219,6 +219,12 @@ var dependencies = []dependency{
 		"testscript runs command lines in tests",
 	},
 	{
+		"google.golang.org/grpc",
+		[]string{},
+		[]string{"cluster"},
+		"a stock client for streams, in tests; the exporter of traces links it anyway",
+	},
+	{
 		"go.uber.org/goleak",
 		[]string{},
 		[]string{"cluster", "cluster/...", "cmd"},

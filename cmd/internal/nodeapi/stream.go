@@ -50,6 +50,8 @@ type Stream struct {
 // ErrStop ends a stream without an error.
 var ErrStop = errors.New("the stream was stopped")
 
+var errNoLiveQueries = errors.New("runs an earlier release without live queries; upgrade it, or choose another node with --addr")
+
 // Run follows the events, trying the nodes in turn.
 func (s *Stream) Run(ctx context.Context) error {
 	for at := 0; ; at++ {
@@ -77,7 +79,7 @@ func (s *Stream) Run(ctx context.Context) error {
 
 // unreached returns the error of a watch that never started.
 func (s *Stream) unreached(err error) error {
-	if _, answered := errors.AsType[*ProblemError](err); answered {
+	if _, answered := errors.AsType[*ProblemError](err); answered || errors.Is(err, errNoLiveQueries) {
 		return err
 	}
 	return s.Client.Remote.unreached(err)
@@ -158,9 +160,8 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 	}
 	p := problemOf(addr, resp, text)
 	if s.Live && p.Status == http.StatusNotFound && strings.HasPrefix(p.Message, "the path of a call is ") {
-		// Another node may be upgraded already.
-		p = &ProblemError{Status: http.StatusNotImplemented}
-		p.Message = addr + " runs an earlier release without live queries; upgrade it, or choose another node with --addr"
+		// The error is not final, because another node may be upgraded already.
+		return nil, fmt.Errorf("%s %w", addr, errNoLiveQueries)
 	}
 	return nil, p
 }
