@@ -160,7 +160,7 @@ bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
-	$(GO) test ./internal/scalebench -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
+	$(GO) test ./internal/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
 peerbench: ## compare slow handlers with Proto.Actor's virtual actors, on three processes each
 	cd internal/peerbench && $(GO) run -mod=mod .
