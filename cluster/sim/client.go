@@ -26,6 +26,9 @@ import (
 //
 // It implements actors.Directory, so the methods of a behavior's contract and functions such
 // as actors.List accept it. It ignores the context of Invoke: deadlines are virtual.
+//
+// A live query waits until its context ends or the client is no longer [Client.Running]. In the body
+// of a test and in checks, it waits for each change as long as [Client.Patience] allows.
 type Client struct {
 	env     *clientEnv
 	p       *virtual.Process
@@ -132,13 +135,16 @@ func (c *Client) Typical() {
 func (c *Client) Index() int { return c.index }
 
 // Invoke calls one method of an actor and records it in the history.
-func (c *Client) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error) {
+func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
 	m, err := c.env.cfg.method(inv.Actor.Kind, inv.Method)
 	if err != nil {
 		return nil, err
 	}
 	if err := c.admit(inv.Actor, inv.Method); err != nil {
 		return nil, err
+	}
+	if inv.Live != nil && m.Query {
+		return c.awaitChange(ctx, m, inv)
 	}
 	if inv.MaxLag > 0 {
 		return c.stale(m, inv)
@@ -206,7 +212,7 @@ func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) 
 
 // try sends the call until an answer settles it or the time is up.
 func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) *messages.Reply {
-	if c.env.draining && c.p != c.env.director && !c.ofTask && op.Attempts == 0 {
+	if c.finishing() && op.Attempts == 0 {
 		c.p.Sleep(time.Second) // the client may loop without checking Running
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the simulated clients have finished"}
 	}
@@ -223,7 +229,7 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 		if c.home >= 0 {
 			call.TimeoutMs = uint32(random.Between(c.rng, 2000, 12000))
 		}
-		call.TimeoutMs += call.GetQuestion().GetWatch().GetWaitMs()
+		call.TimeoutMs += call.GetQuestion().GetWatch().GetWaitMs() + call.GetFollow().GetWaitMs()
 		c.send(target)
 		noteRequest(op, call.GetRequest())
 		if (c.style != plain || query) && random.Chance(c.rng, c.hedge) {

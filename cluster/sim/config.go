@@ -103,6 +103,8 @@ type Config struct {
 
 	// shrunk are the flags that made the run smaller; see Shrink.
 	shrunk []string
+	// followers is the number of extra clients that follow the workload's queries.
+	followers int
 	// failFast ends the run with the first violation.
 	failFast bool
 	// hints and script are the parsed Hints and Requests. Without a script, clients are free.

@@ -141,6 +141,7 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 			restore(w.Client(), cfg.Backup)
 		}
 		startLookups(w)
+		startFollowers(w)
 		body(w)
 		w.final.conclude()
 	})

@@ -16,6 +16,8 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"dirty-read":                stageDirtyRead,
 	"events-by-flush":           stageEvents,
 	"keep-speculation":          stageRefused,
+	"live-from-the-past":        stageLiveFromThePast,
+	"live-inexact-index":        stageLiveBursts,
 	"queue-timed-as-one":        stageQueues,
 	"rollback-stops-group":      stageRollback,
 	"timer-hint-dropped":        stageAgendas,

@@ -67,6 +67,7 @@ func trials() []trial {
 		queuesTrial(),
 		rollbacksTrial(),
 		attemptsTrial(),
+		liveTrial(),
 	}
 }
 

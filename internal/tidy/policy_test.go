@@ -138,7 +138,7 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "actors", "internal/declared"}},
-	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/..."}},
+	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.

@@ -1,6 +1,6 @@
 // Package answers checks the answers that simulated clients got against the committed log: the
-// history of each actor, stale reads, and the reported outcomes of requests. It runs after the
-// simulation, when the log is complete.
+// history of each actor, stale reads, live queries, and the reported outcomes of requests. It runs
+// after the simulation, when the log is complete.
 package answers
 
 import (
@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Audit collects the answers that are not part of the history, and checks all answers at the end.
@@ -23,11 +24,14 @@ type Audit struct {
 	entries  *committed.Log
 	stale    []*StaleRead
 	outcomes []Outcome
+	polls    []*Poll
+	// values are the replies of live queries, by digest.
+	values map[string]*messages.Reply
 }
 
 // New returns an Audit that compares answers with a log.
 func New(j *journal.Journal, entries *committed.Log) *Audit {
-	return &Audit{journal: j, entries: entries}
+	return &Audit{journal: j, entries: entries, values: map[string]*messages.Reply{}}
 }
 
 // AddStaleRead records an answered stale read.
@@ -36,12 +40,13 @@ func (a *Audit) AddStaleRead(s *StaleRead) { a.stale = append(a.stale, s) }
 // AddOutcome records the answer to a question about a command's outcome.
 func (a *Audit) AddOutcome(o Outcome) { a.outcomes = append(a.outcomes, o) }
 
-// Check checks the stale reads, the outcomes and the history of each actor. paths are the states
-// that the actors went through.
+// Check checks the stale reads, the polls, the outcomes and the history of each actor. paths are the
+// states that the actors went through.
 func (a *Audit) Check(paths map[actors.ActorID][]committed.TurnState) {
 	checker := consistency.NewChecker(a.entries.Behaviors...)
 	committed.SetInitialStates(checker, paths)
 	a.checkStaleReads(paths)
+	a.checkPolls(paths)
 	a.checkOutcomes()
 	for _, ops := range a.entries.History.AllByActor() {
 		if err := a.checkHistory(checker, ops, paths[ops[0].Actor]); err != nil {
