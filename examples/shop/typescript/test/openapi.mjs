@@ -10,7 +10,16 @@ assert.deepEqual(await validator.validate(await (await fetch(`${base}/openapi.js
 assert.equal(validator.version, "3.1");
 
 const ajv = new Ajv({ validateFormats: false });
-for (const [path, { post }] of Object.entries(validator.resolveRefs().paths)) {
+for (const [path, { get, post }] of Object.entries(validator.resolveRefs().paths)) {
+  if (get) {
+    const stream = await fetch(base + path.replace("{key}", "openapi"), { headers: { "Request-Timeout": "60s" } });
+    const type = stream.headers.get("Content-Type").split(";")[0];
+    assert.notEqual(stream.status, 404, path);
+    assert.ok(type in (get.responses[stream.status] ?? get.responses.default).content, `${path}: ${type} is not described`);
+    await stream.body.cancel();
+    console.log(path, stream.status);
+    continue;
+  }
   const headers = post.parameters.filter((p) => p.in === "header" && p.required).map((p) => [p.name, "openapi"]);
   const url = base + path.replace("{kind}", "cart").replace("{key}", "openapi");
   const response = await fetch(url, { method: "POST", headers: [...headers, ["Request-Timeout", "60s"]], body: "{}" });
