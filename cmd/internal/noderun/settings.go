@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // Settings configure a node. The fields besides Config have the values of the flags of 'node'.
@@ -29,8 +30,10 @@ type Settings struct {
 	Key, KeyFile string
 	JoinToken    string
 	// KeepLog is in MiB, MoveRate in bytes per second.
-	KeepLog     int
-	MoveRate    int
+	KeepLog  int
+	MoveRate int
+	// LiveQueries is 0 for a limit that fits the process.
+	LiveQueries int
 	DebugListen string
 	Log         Logging
 	// Given reports whether a flag was set.
@@ -85,6 +88,10 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 	}
 	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
 	s.ReplicaLimits.SnapshotRate = s.MoveRate
+	s.APILimits.LiveQueries = s.LiveQueries
+	if openFiles, err := machine.OpenFilesMax(); err == nil && s.LiveQueries <= 0 {
+		s.APILimits.LiveQueries = liveQueriesFor(openFiles)
+	}
 	if s.CertsDir != "" {
 		if err := s.openCertificates(); err != nil {
 			return err
@@ -113,6 +120,16 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 		return "", err
 	})
 	return s.readKeys()
+}
+
+// liveQueriesFor returns the limit of live queries, or 0 for the default. Each can have its own
+// connection, and a store that cannot open a file stops the node.
+func liveQueriesFor(openFiles uint64) int {
+	const byDefault = 50_000
+	if most := openFiles / 4 * 3; most < byDefault {
+		return int(most)
+	}
+	return 0
 }
 
 // openCertificates reads the node's certificates. The node notices new ones; SIGHUP also
