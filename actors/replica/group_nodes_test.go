@@ -48,7 +48,7 @@ func (n *groupNode) Here(point string) {
 // Fails implements fault.Points.
 func (n *groupNode) Fails(point string) bool {
 	n.Here(point)
-	return false
+	return n.g.fails != nil && n.g.fails(point)
 }
 
 // Reached implements fault.Points.

@@ -40,6 +40,8 @@ type testGroup struct {
 	steps map[string]int
 	crash func(node, point string) bool
 	lost  func(from, to string, message any) bool
+	// fails selects the steps that fail at their fault points; nil: none.
+	fails func(point string) bool
 	// added is what was acknowledged for each key; pending are requests without an
 	// answer.
 	added    map[string]int64

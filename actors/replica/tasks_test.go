@@ -64,6 +64,25 @@ func TestAttemptsSurviveFailoverAndRestart(t *testing.T) {
 	}
 }
 
+func TestRefusedProposalsAreRepeatedOncePerTick(t *testing.T) {
+	o := threeNodes(t, actors.TaskPolicy{})
+	o.do(orderCall("a", "Charge"))
+	o.attempt(1).finish("done")
+	refused := 0
+	o.fails = func(point string) bool {
+		if point != "replica.refuseProposal" || refused == 1000 {
+			return false
+		}
+		refused++
+		return true
+	}
+	if o.wait(time.Second); refused == 0 || refused > 21 {
+		t.Errorf("%d proposals were refused in 20 ticks", refused)
+	}
+	o.fails = nil
+	o.expect("a", "done@1", 1)
+}
+
 func TestPermanentErrorIsNotRetried(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts})
 	o.do(orderCall("a", "Charge"))

@@ -77,6 +77,7 @@ func (m *Master) proposeBatch(b *batch) bool {
 		m.env.Reached("raft refused a proposal")
 		m.env.Logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.pipeline.queue = append([]*batch{b}, m.pipeline.queue...)
+		m.stepsAt = m.env.Tick + 1
 		m.resetUntil(m.log.LastIndex())
 		m.resume()
 		return false

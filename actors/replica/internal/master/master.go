@@ -61,6 +61,9 @@ type Master struct {
 
 	// resumeAt is the entry that ends mode.Resetting.
 	resumeAt uint64
+	// stepsAt is the tick from which tasks may take steps again after a refused proposal. A loaded task
+	// is ready at once, so the master would otherwise spin for as long as the log refuses.
+	stepsAt uint64
 	// servedAt is the steady clock's time of the newest tick at which it served.
 	servedAt int64
 }

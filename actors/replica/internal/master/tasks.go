@@ -18,7 +18,7 @@ func (m *Master) EachWaitingTask(visit func(call.Task)) { m.tasks.EachWaiting(vi
 
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {
-	if m.mode.Allows(mode.StartWork) {
+	if m.mode.Allows(mode.StartWork) && m.env.Tick >= m.stepsAt {
 		m.tasks.Advance(m.takeStep)
 	}
 }
