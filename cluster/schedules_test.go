@@ -151,6 +151,9 @@ func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
 		return ring.Allows(newest(l.Nodes()), ring.Level3)
 	})
 	awaitRuns(t, l, "called", "declared")
+	waitFor(t, "the change in the actor's history", func() bool {
+		return strings.Contains(httpText(t, http.MethodGet, l.Node("n1"), "/v1/actors/digest/main/history?limit=100"), `"cause":"release"`)
+	})
 }
 
 // A new cluster takes a backup as long as none of its schedules has run, and continues the backup's.

@@ -143,7 +143,7 @@ func deleteCommand(env *cli.Env) *cobra.Command {
 		Short: "Delete an actor with its state, buckets and timers",
 		Long: `Permanently deletes an actor with its state, buckets and timers. Messages that
 it has already sent are still delivered. The next command to the same key
-creates a new actor.`,
+creates a new actor. Schedules that its behavior declares continue.`,
 		Example: "  ringmaster actor delete counter/alice --yes",
 		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -144,6 +145,8 @@ func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
 	default:
 		if t.GetState().GetDeleted() && k.Methods[t.GetMethod()] == nil {
 			v.Cause, v.Method = "delete", ""
+		} else if t.GetMethod() == declared.Method {
+			v.Cause = "release"
 		}
 	}
 	switch {

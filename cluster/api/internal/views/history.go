@@ -34,7 +34,7 @@ type TurnView struct {
 	Index uint64    `json:"index"`
 	Term  uint64    `json:"term"`
 	Time  time.Time `json:"time"`
-	// Cause is "call", "send", "timer", "task" or "delete".
+	// Cause is "call", "send", "timer", "task", "delete", or "release" for a change of declared schedules.
 	Cause  string `json:"cause"`
 	Method string `json:"method,omitempty"`
 	// Caller is the name of the client, or "client " and the beginning of its session's ID if
