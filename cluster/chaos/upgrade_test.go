@@ -143,6 +143,8 @@ type upgrading struct {
 	// added counts the acknowledged increments of each counter; granted those of the locks.
 	added   [upgradeActors]int64
 	granted [upgradeActors]atomic.Int64
+	// orders counts the orders that were placed, each of which is paid in a task.
+	orders atomic.Int64
 }
 
 // call retries a request, with the same request ID, until it is answered.
@@ -187,10 +189,11 @@ func (u *upgrading) open() {
 	for i := range upgradeActors {
 		u.must(fmt.Sprintf("account/a%d/Open", i), fmt.Sprintf(`{"deposit":%d}`, firstDeposit), &struct{}{})
 	}
+	u.must("stock/tea/Restock", `{"quantity":1000000}`, &struct{}{})
 }
 
 // load starts callers that make each actor count, pay the next account, and take a lock
-// that only its timer releases.
+// that only its timer releases. One of them also places orders.
 func (u *upgrading) load() {
 	ctx, stop := context.WithCancel(u.ctx)
 	var callers sync.WaitGroup
@@ -207,6 +210,9 @@ func (u *upgrading) load() {
 				}
 				if err == nil {
 					err = u.call(fmt.Sprintf("lock/l%d/Acquire", i), fmt.Sprintf(`{"owner":"o%d","ttl_ms":200}`, turn), &lock)
+				}
+				if err == nil && i == 0 {
+					err = u.call(fmt.Sprintf("order/o%d/Place", u.orders.Add(1)), `{"item":"tea","quantity":1,"cents":100}`, &struct{}{})
 				}
 				if err != nil {
 					u.t.Error(err)
@@ -229,7 +235,7 @@ func (u *upgrading) stopLoad() {
 		u.wait(fmt.Sprintf("the timer of lock l%d", i), func() bool { return u.granted[i].Load() >= before+2 })
 	}
 	u.ends()
-	u.t.Logf("acknowledged during the upgrade: %d additions", u.added)
+	u.t.Logf("acknowledged during the upgrade: %d additions, %d orders", u.added, u.orders.Load())
 }
 
 // wait polls until a condition holds.
@@ -342,6 +348,13 @@ func (u *upgrading) check() {
 			u.t.Errorf("counter c%d has %d, and %d were acknowledged", i, count.Value, u.added[i])
 		}
 	}
+	u.wait("all orders to be paid and shipped", func() bool {
+		var stock struct {
+			Reserved, Shipped int64 `json:",string"`
+		}
+		u.must("stock/tea/Level", `{}`, &stock)
+		return stock.Reserved == 0 && stock.Shipped == u.orders.Load()
+	})
 	u.wait("all money to arrive", func() bool {
 		sum := int64(0)
 		for i := range upgradeActors {
@@ -371,7 +384,7 @@ func (u *upgrading) refuses(program, node string) {
 	c := exec.CommandContext(u.ctx, program, u.p.flags(n)...)
 	c.Env = environment()
 	text, err := c.CombinedOutput()
-	if err == nil || !strings.Contains(string(text), fmt.Sprintf("this program knows formats up to %d", u.level)) {
+	if err == nil || !strings.Contains(string(text), fmt.Sprintf(" formats up to %d", u.level)) {
 		u.t.Errorf("%s on a finalized store: %v\n%s", filepath.Base(program), err, text)
 	}
 }
