@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -308,7 +309,9 @@ func TestDecommissionWaitsForTasks(t *testing.T) {
 	t.Parallel()
 	s := startShop(t, 4, 0)
 	s.pay(40)
-	node := s.tasks(nil).Tasks[0].Node
+	// The list comes from n1, which would know its own tasks in any case.
+	all := s.tasks(nil).Tasks
+	node := all[max(slices.IndexFunc(all, func(t api.TaskView) bool { return t.Node != "n1" }), 0)].Node
 	progress, err := os.Create(filepath.Join(s.dir, "progress"))
 	s.must(err)
 	defer progress.Close()
@@ -323,6 +326,7 @@ func TestDecommissionWaitsForTasks(t *testing.T) {
 	if !strings.Contains(string(text), node+" still runs") {
 		t.Errorf("the command does not wait: %v\n%s", err, text)
 	}
+	s.wait("the list to include the removed node", func() bool { return s.tasks(nil).Total == uint64(s.payments) })
 	for _, node := range s.Nodes() {
 		s.provider.release(s.PID(node))
 	}

@@ -193,7 +193,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
 		&admin.Tasks{
 			Own: cfg.Tasks, Get: Peers{Transport: cfg.Forward, Secure: cfg.TLS != nil}.Get, Table: cfg.Engine.Table,
-			Callers: p.callers, Names: p.names, Timeout: statusTimeout,
+			Status: status, Callers: p.callers, Names: p.names, Timeout: statusTimeout,
 		},
 		&admin.DashboardFeed{Dashboard: cfg.Dashboard, Watches: p.watches, Callers: p.callers, Timeout: statusTimeout},
 		&admin.Timeline{

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
@@ -36,6 +37,7 @@ type Tasks struct {
 	// Get requests JSON from another member.
 	Get     func(ctx context.Context, address, path string, into any) error
 	Table   func() *messages.Table
+	Status  *Status
 	Callers auth.Callers
 	Names   *respond.Names
 	// Timeout limits the wait for each node.
@@ -72,21 +74,16 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	table := t.Table()
-	members := table.GetMembers()
-	if len(members) == 0 {
+	if len(t.Table().GetMembers()) == 0 {
 		respond.Error(w, directory.NoCluster(), t.Names)
 		return
 	}
-	if values.Has("node") {
-		member, p := memberOf(table, values.Get("node"))
-		if p != nil {
-			p.Write(w)
-			return
-		}
-		members = []*messages.Member{member}
-		values.Del("node")
+	members, p := t.nodes(r.Context(), values.Get("node"))
+	if p != nil {
+		p.Write(w)
+		return
 	}
+	values.Del("node")
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
 	lists, problems := make([]*views.TasksView, len(members)), make([]error, len(members))
@@ -115,6 +112,32 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 	slices.SortFunc(view.Tasks, func(a, b views.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
 	view.Tasks = view.Tasks[:min(len(view.Tasks), q.Limit)]
 	t.respond(w, r, view)
+}
+
+// nodes returns the nodes that may have tasks, or the one with a name. A decommissioned node may
+// still finish some.
+func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *respond.Problem) {
+	table := t.Table()
+	nodes := slices.Clone(table.GetMembers())
+	if len(table.GetFormer()) > 0 {
+		status, err := t.Status.read(ctx)
+		if err != nil {
+			return nil, respond.NotReady(err.Error())
+		}
+		for i := range status.Members {
+			if m := &status.Members[i]; m.Standing == views.StandingFormer && m.Linked && ring.MemberByName(table, m.Name) == nil {
+				nodes = append(nodes, &messages.Member{Name: m.Name, ApiAddress: m.APIAddress})
+			}
+		}
+	}
+	if name == "" {
+		return nodes, nil
+	}
+	if at := slices.IndexFunc(nodes, func(m *messages.Member) bool { return m.GetName() == name }); at >= 0 {
+		return nodes[at : at+1], nil
+	}
+	member, p := memberOf(table, name)
+	return []*messages.Member{member}, p
 }
 
 // addTasks adds the tasks of one node to those of the cluster.

@@ -96,7 +96,7 @@ const countColumns: Column<TaskCount>[] = [
       </a>
     ),
   },
-  ...states.map((s) => ({ title: s.charAt(0).toUpperCase() + s.slice(1), number: true, minor: s === "finishing", sort: (c: TaskCount) => c[s], cell: (c: TaskCount) => number(c[s]) })),
+  ...states.map((s) => ({ title: s.charAt(0).toUpperCase() + s.slice(1), number: true, sort: (c: TaskCount) => c[s], cell: (c: TaskCount) => number(c[s]) })),
 ];
 
 function Items({ of: list, actors = false }: { of: TaskList; actors?: boolean }) {
