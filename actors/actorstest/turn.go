@@ -17,7 +17,8 @@ const failuresMax = 8
 // answerKey identifies a command by its idempotency key.
 type answerKey struct {
 	actor actors.ActorID
-	key   string
+	// user is the end user who chose the key, if any.
+	key, user string
 }
 
 // answer is a command with its reply.
@@ -50,17 +51,18 @@ func (w *World) invoke(ctx context.Context, inv actors.Invocation) *messages.Rep
 	if m.Internal {
 		return refusal(messages.Code_CODE_INVALID, "%s is internal: only sends, timers and the results of tasks can call it", m)
 	}
+	in, user := inputOf(ctx, m, inv.Payload)
 	if inv.IdempotencyKey == "" || m.Query {
-		return w.run(s, actors.Input{Method: m, Payload: inv.Payload})
+		return w.run(s, in)
 	}
-	key := answerKey{inv.Actor, inv.IdempotencyKey}
+	key := answerKey{inv.Actor, inv.IdempotencyKey, user}
 	if known, ok := w.answers[key]; ok {
 		if known.method != inv.Method || known.payload != string(inv.Payload) {
 			return refusal(messages.Code_CODE_CONFLICT, "the request number or idempotency key was already used for another request; use a new one")
 		}
 		return known.reply
 	}
-	reply := w.run(s, actors.Input{Method: m, Payload: inv.Payload})
+	reply := w.run(s, in)
 	if isDurable(reply) {
 		w.answers[key] = answer{inv.Method, string(inv.Payload), reply}
 	}

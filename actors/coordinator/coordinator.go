@@ -213,6 +213,9 @@ func (c *coordinator) send(r *call.Request, node string) {
 		if !r.Trail.AtReplica && !r.Call.GetRelay() && c.route.relays(node) {
 			forward.Relay, forward.Elsewhere = true, true
 		}
+		if forward.GetClaims() != nil && fault.Planted(c.cfg.Faults, "claims-dropped") {
+			forward.Claims = nil
+		}
 		if c.probe == r.Trail.Number {
 			forward.Question = withoutWait(forward.GetQuestion())
 		}

@@ -41,7 +41,9 @@ type stepKey struct {
 	state   string
 	payload string
 	// cause distinguishes operations whose handlers get a sender or a timer.
-	cause *messages.Cause
+	cause  *messages.Cause
+	caller string
+	claims *messages.CallerClaims
 }
 
 // NewChecker returns a checker for actors of the given behaviors.
@@ -209,7 +211,7 @@ func equalReplies(m *actors.Method, a, b []byte) bool {
 
 // step runs one operation on an encoded state.
 func (c stepCache) step(b *actors.Behavior, actor actors.ActorID, state string, op *Op) Step {
-	key := stepKey{method: op.Method, key: actor.Key, state: state, payload: string(op.Payload), cause: op.Cause}
+	key := stepKey{method: op.Method, key: actor.Key, state: state, payload: string(op.Payload), cause: op.Cause, caller: op.Caller, claims: op.Claims}
 	if s, known := c[key]; known {
 		return s
 	}

@@ -69,6 +69,9 @@ type Op struct {
 	Requests []*messages.RequestID
 	// Deletes: the operation deletes the actor, and Method is only a name.
 	Deletes bool
+	// Caller and Claims describe the client to the handler; see actors.Input.
+	Caller string
+	Claims *messages.CallerClaims
 }
 
 // History records operations in the order of their invocation.

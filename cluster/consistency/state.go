@@ -289,7 +289,7 @@ func withoutTimes(changes []*messages.TimerChange) []*messages.TimerChange {
 
 // Input is what the handler gets in the model.
 func (op *Op) Input() actors.Input {
-	in := actors.Input{Method: op.Method, Payload: op.Payload, Now: time.Unix(0, op.CallTime)}
+	in := actors.Input{Method: op.Method, Payload: op.Payload, Now: time.Unix(0, op.CallTime), Caller: op.Caller, Claims: op.Claims}
 	if d := op.Cause.GetDelivery(); d != nil {
 		in.From, in.CorrelationID = actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}, d.GetCorrelationId()
 	}

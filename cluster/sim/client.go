@@ -53,6 +53,8 @@ type Client struct {
 	style style
 	// key is the request ID for the idempotency key of the operation in progress; nil: it has none.
 	key []byte
+	// caller is that of the operation in progress; see As.
+	caller identity
 	// home, if not -1, is the only node that the client calls while that node runs, like a
 	// client behind a fixed address. It waits long for each answer.
 	home int
@@ -173,6 +175,7 @@ func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 
 // complete runs one operation to its outcome.
 func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) {
+	op.Caller, op.Claims = c.caller.name, c.caller.claims
 	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.env.cfg.Partitions))
 	call := &messages.Call{Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes}
 	switch {
@@ -327,7 +330,8 @@ func (c *Client) send(node int) {
 	env, h := c.env, c.env.fleet.Hosts[node]
 	env.callID++
 	id := env.callID
-	c.request.Id = id
+	c.request.Id, c.request.Caller, c.request.Claims = id, c.caller.name, c.caller.claims
+	env.committed.Sent(c.request)
 	b, err := proto.Marshal(c.request)
 	if err != nil {
 		env.journal.Violate("message of a client", "%v", err)

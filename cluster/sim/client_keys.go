@@ -20,6 +20,7 @@ type keyedRequest struct {
 // because a later call may run it.
 func (c *Client) completeKeyed(m *actors.Method, inv actors.Invocation) (*consistency.Op, *messages.Call, *messages.Reply) {
 	env := c.env
+	inv.IdempotencyKey += c.caller.keyScope()
 	op := &consistency.Op{Actor: inv.Actor, Method: m, Payload: inv.Payload, CallTime: env.scheduler.Now()}
 	if request := (keyedRequest{inv.IdempotencyKey, op.Digest()}); !env.keyed[request] {
 		env.keyed[request] = true

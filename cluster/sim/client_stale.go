@@ -18,6 +18,7 @@ func (c *Client) stale(m *actors.Method, inv actors.Invocation) ([]byte, error) 
 		MaxLagMs: uint32(max(1, inv.MaxLag.Milliseconds())), MinIndex: c.newest[partition],
 	}
 	read := &answers.StaleRead{Client: c.index, Actor: inv.Actor, Method: m, Payload: inv.Payload, Called: c.env.scheduler.Now(), Least: call.GetMinIndex()}
+	read.Caller, read.Claims = c.caller.name, c.caller.claims
 	c.busySince = c.env.scheduler.Now()
 	reply := c.try(&consistency.Op{}, call, partition)
 	c.busySince = -1

@@ -38,6 +38,8 @@ const (
 	// indexes, as in the tests of this package.
 	NeedsIndexes      Need = "indexes"
 	NeedsIndexChanges Need = "index changes"
+	// NeedsCallers: clients with callers; see Client.As.
+	NeedsCallers Need = "callers"
 	// NeedsSlowTurns: a long queue at one actor; see World.SlowHandlers.
 	NeedsSlowTurns Need = "slow turns"
 	// NeedsRollbacks: nodes that restart with an older behavior version, as in the tests of this package.
@@ -67,7 +69,9 @@ var defects = []Defect{
 	{"backup-unconfirmed", "only the current master takes a backup", NeedsBackups},
 	{"backup-without-hold", "a backup is consistent across partitions", NeedsBackups},
 	{"buckets-left", "a deleted actor leaves nothing behind", NeedsBuckets},
+	{"caller-of-batch", "each turn of a batch sees its own caller", NeedsCallers},
 	{"change-forgotten", "a configuration change survives a restart", NeedsSteps},
+	{"claims-dropped", "a forwarded call keeps the claims of its caller", NeedsCallers},
 	{"commit-not-raised", "what was applied before a restart counts as committed after it", NeedsCommands},
 	{"compensation-lost", "a rejected send is compensated", NeedsSends},
 	{"conf-not-in-batch", "the configuration changes atomically with the applied index", NeedsMoves},

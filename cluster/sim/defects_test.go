@@ -19,7 +19,7 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 	suite := map[Need]string{
 		NeedsSchedules: "schedules", NeedsTasks: "attempts", NeedsDeclaredSchedules: "declared",
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
-		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes", NeedsLiveQueries: "live",
+		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes", NeedsCallers: "callers", NeedsLiveQueries: "live",
 	}[d.Needs]
 	switch {
 	case d.Needs == NeedsSubscriptions:

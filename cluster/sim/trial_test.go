@@ -65,6 +65,7 @@ func trials() []trial {
 		declaredTrial(),
 		agendasTrial(),
 		queuesTrial(),
+		callersTrial(),
 		rollbacksTrial(),
 		attemptsTrial(),
 		liveTrial(),

@@ -26,7 +26,7 @@ var importRules = []importRule{
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
-	{"actors/actorstest", []string{"messages", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
+	{"actors/actorstest", []string{"messages", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
@@ -138,7 +138,7 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "actors", "internal/declared"}},
-	{"cluster/sim", []string{"messages", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.

@@ -17,6 +17,8 @@ type StaleRead struct {
 	Actor   actors.ActorID
 	Method  *actors.Method
 	Payload []byte
+	Caller  string
+	Claims  *messages.CallerClaims
 	// Called and Returned are virtual times.
 	Called, Returned int64
 	// Least is the newest log index that the session had seen.
@@ -57,7 +59,7 @@ func (a *Audit) checkStaleReads(paths map[actors.ActorID][]committed.TurnState) 
 // fits reports whether a state explains a read.
 func (a *Audit) fits(s *StaleRead, state *consistency.ActorState) bool {
 	op := &consistency.Op{Actor: s.Actor, Method: s.Method, Payload: s.Payload, Outcome: consistency.Acked, Reply: s.Reply.GetPayload(), Rejection: s.Reply.GetRejection()}
-	op.CallTime, op.ReturnTime = s.Called, s.Returned
+	op.CallTime, op.ReturnTime, op.Caller, op.Claims = s.Called, s.Returned, s.Caller, s.Claims
 	return a.entries.Explains(state, op)
 }
 

@@ -32,6 +32,7 @@ type executionKey struct {
 
 // Executed records a run of a handler.
 func (l *Log) Executed(x *actors.Execution) {
+	l.checkCaller(x)
 	switch m := x.Input.Method; {
 	case x.Panic != nil:
 		l.Coverage.Method(m.String()).Panic(fmt.Sprintf("panic at %s: %v", rules.PanicSite(), x.Panic))
@@ -68,6 +69,7 @@ func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 			in := x.input
 			if bytes.Equal(x.after, after) && bytes.Equal(x.reply, t.GetReply()) && x.rejection == t.GetRejection().GetCode() &&
 				(!r.known || bytes.Equal(in.Payload, r.payload)) && in.From == from && in.CorrelationID == r.request.GetCorrelationId() &&
+				(t.GetCaller() == "" || in.Caller == t.GetCaller()) &&
 				in.Fired.GetName() == fired.GetName() && in.Fired.GetDue() == fired.GetDue() && r.aboutTask(in) && !yield(x) {
 				return
 			}
@@ -82,7 +84,7 @@ func (l *Log) Explains(state *consistency.ActorState, q *consistency.Op) bool {
 		return true
 	}
 	for _, x := range l.executed(q.Actor, q.Method.Name, q.CallTime, q.ReturnTime) {
-		if bytes.Equal(x.input.Payload, q.Payload) && q.Matches(answer(b, q.Actor, state, x.input)) {
+		if bytes.Equal(x.input.Payload, q.Payload) && x.input.Caller == q.Caller && q.Matches(answer(b, q.Actor, state, x.input)) {
 			l.markNondeterministic(b.Kind())
 			return true
 		}
