@@ -49,7 +49,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "chaos", "join", "manual", "operate", "sim", "subcommand_restart", "tasks"}
+var longScripts = []string{"backup", "chaos", "end_users", "join", "manual", "operate", "sim", "subcommand_restart", "tasks"}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

@@ -214,6 +214,9 @@ func readable(err error, text []byte) error {
 	lines := make([]string, len(wrong.Errors))
 	for i, text := range wrong.Errors {
 		lines[i] = text
+		if strings.HasSuffix(text, "cannot unmarshal !!map into string") {
+			lines[i] += `; text in braces needs quotes, as in "{sub}"`
+		}
 		at, rest, ok := strings.Cut(text, ": field ")
 		if !ok {
 			continue

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/internal/claims"
 	"github.com/ringmaster/ringmaster/messages"
@@ -50,13 +51,27 @@ func scoped(scope []string, id []byte) []byte {
 	return sum[:min(len(id), len(sum))]
 }
 
-// Redact returns the reply that a client may see. For an end user without read_state, that excludes
-// the text of a handler's error or panic, which can quote any part of the state.
+// redacted replaces the text of a handler's error or panic, which can quote any part of the state.
+const redacted = "the handler failed, and nothing was changed; end users see the cause only with read_state"
+
+func hides(i *access.Identity, code messages.Code) bool {
+	return code == messages.Code_CODE_FAILED && i.EndUser() && !i.ReadState
+}
+
+// Redact returns the reply that a client may see.
 func Redact(i *access.Identity, r *messages.Reply) *messages.Reply {
-	if r.GetCode() != messages.Code_CODE_FAILED || !i.EndUser() || i.ReadState {
+	if !hides(i, r.GetCode()) {
 		return r
 	}
 	r = proto.CloneOf(r)
-	r.Message = "the handler failed, and nothing was changed; end users see the cause only with read_state"
+	r.Message = redacted
 	return r
+}
+
+// RedactError is [Redact] for an error, which may be nil.
+func RedactError(i *access.Identity, e *actors.Error) *actors.Error {
+	if e == nil || !hides(i, e.Code) {
+		return e
+	}
+	return &actors.Error{Code: e.Code, Message: redacted, Partition: e.Partition}
 }

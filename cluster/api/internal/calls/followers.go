@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
@@ -21,6 +22,7 @@ type Followers struct {
 // follower is a live query that ends with its client's credentials.
 type follower struct {
 	*hub.Follower
+	caller  *access.Identity
 	release func()
 }
 
@@ -34,7 +36,8 @@ func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *message
 	if p != nil {
 		return nil, respond.ErrorOf(respond.OverloadedReply(p))
 	}
-	auth.SetCaller(call, fs.Callers.Of(ctx).Identity)
+	caller := fs.Callers.Of(ctx).Identity
+	auth.SetCaller(call, caller)
 	fl, err := fs.Hub.Follow(call)
 	if err != nil {
 		release()
@@ -47,11 +50,23 @@ func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *message
 			}
 		})
 	}
-	return &follower{fl, release}, nil
+	return &follower{fl, caller, release}, nil
 }
 
 func notAQuery(m *dispatch.Method) string {
 	return m.String() + " is a command; only queries can be followed or awaited"
+}
+
+// Take is [hub.Follower.Take] with the error that the client may see.
+func (f *follower) Take(wake func()) (*hub.Value, *actors.Error) {
+	v, err := f.Follower.Take(wake)
+	return v, auth.RedactError(f.caller, err)
+}
+
+// Next is [hub.Follower.Next] with the error that the client may see.
+func (f *follower) Next(ctx context.Context) (*hub.Value, *actors.Error) {
+	v, err := f.Follower.Next(ctx)
+	return v, auth.RedactError(f.caller, err)
 }
 
 // Close ends the live query.

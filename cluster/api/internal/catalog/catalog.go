@@ -231,7 +231,7 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDOverloaded, "overloaded",
-		"The queue of the node or partition is full, or the actor has too many undelivered messages. The call did not run.",
+		"The queue of the node or partition is full, the actor has too many undelivered messages, or an end user has exceeded --user-rate or --user-streams. The call did not run.",
 		[]string{
 			"retry after retry_after_ms",
 			"an actor handles one command at a time: spread a hot key over several actors",
@@ -354,7 +354,7 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDUnauthenticated, "not authenticated",
-		"The cluster has access rules, and the request has no client certificate or token, or one that is unknown, expired or revoked. The call did not run.",
+		"The cluster has access rules, and the request has no client certificate, token or ticket, or one that is unknown, expired or revoked. The call did not run.",
 		[]string{
 			"use a certificate (--certs-dir DIR) or a token (--token-file FILE, or the variable RINGMASTER_TOKEN)",
 			"see the cause in the node's log or audit log",

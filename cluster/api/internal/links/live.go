@@ -2,6 +2,7 @@ package links
 
 import (
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -57,7 +58,7 @@ func (l *link) answerLive(p *livePoll, caller *access.Identity, r *messages.Repl
 		// One change can answer thousands of polls, and must not close the link.
 		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link has too many unread replies; retry"}
 	}
-	l.reply(r, 0, nil)
+	l.reply(auth.Redact(caller, r), 0, nil)
 }
 
 // endLive answers the polls in the hub, since the link ends. The caller holds the lock.
