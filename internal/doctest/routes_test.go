@@ -18,7 +18,8 @@ this port.
 
 Permissions apply if the node has an [access file](../operating/access.md). Without one, every client that can connect may use
 every route. A client needs all permissions in a row. Only {{admin}} includes {{read-state}}; a token or certificate of another role
-gets it with {{--read-state}}. Access files spell it {{read_state}}.
+gets it with {{--read-state}}. Access files spell it {{read_state}}. The column "roles" omits [end users](../operating/end-users.md#what-end-users-may-do),
+who may use only the routes of their own actors.
 `
 
 func TestReferenceRoutes(t *testing.T) {
