@@ -57,7 +57,13 @@ func voting(c *Client) {
 		// The history records the outcomes.
 		as, key := callers[c.rng.IntN(len(callers))], c.Pick("poll", 2).Key
 		switch n := c.rng.Int64N(1000); n % 8 {
-		case 0, 1:
+		case 0:
+			seen := 0 // followers with other callers wait for the same change
+			_, _ = pollWeight.WaitUntil(c.Context(), as, key, &counterpb.GetRequest{}, func(*counterpb.Count) bool {
+				seen++
+				return seen > 1 || c.Index()%2 == 0 // the others keep voting
+			})
+		case 1:
 			_, _ = pollWeight.Call(c.Context(), as, key, &counterpb.GetRequest{})
 		case 2:
 			_, _ = pollWeight.Call(c.Context(), as, key, &counterpb.GetRequest{}, actors.MaxLag(time.Second))

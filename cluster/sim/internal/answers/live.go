@@ -69,6 +69,7 @@ func (a *Audit) checkPoll(p *Poll, id actors.ActorID, path []committed.TurnState
 	op := &consistency.Op{
 		Actor: id, Method: p.Method, Payload: p.Call.GetPayload(), Outcome: consistency.Acked,
 		Reply: p.value.GetPayload(), Rejection: p.value.GetRejection(), ReturnTime: p.Returned,
+		Caller: p.Call.GetCaller(), Claims: p.Call.GetClaims(),
 	}
 	if a.entries.IsChecked(id.Kind) && !a.entries.Explains(state, op) {
 		return committedValue, "the state at that entry gives another reply"
