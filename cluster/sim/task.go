@@ -34,8 +34,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 var errPretended = errors.New("random failure of the simulation")
 
 // PretendWorks replaces the tasks of behaviors, so that a simulation has no effects
-// outside: results and reports are random, and one attempt in eight fails. Equal requests have equal
-// results, except in retries. Call it before the behaviors are used.
+// outside: results and reports are random, and about one task in eight fails for good. Equal requests have
+// equal results, unless the task has retries: then one attempt in eight fails, too. Call it before the
+// behaviors are used.
 func PretendWorks(behaviors ...*actors.Behavior) {
 	for _, b := range behaviors {
 		for _, w := range b.Works() {
@@ -45,15 +46,19 @@ func PretendWorks(behaviors ...*actors.Behavior) {
 }
 
 func pretend(ctx context.Context, w *actors.WorkMethod, payload []byte) ([]byte, error) {
-	seed := xxhash.Sum64(payload)
-	if w.Policy.MaxAttempts != 0 {
-		seed += uint64(actors.RunningTask(ctx).Attempt) // or a retry would always fail again
+	seed, task := xxhash.Sum64(payload), actors.RunningTask(ctx)
+	retries := w.Policy.MaxAttempts > 1 || w.Policy.MaxAttempts == actors.UnlimitedAttempts
+	if retries {
+		seed = xxhash.Sum64String(task.ID) + uint64(task.Attempt)
 	}
 	r := rand.New(rand.NewPCG(seed, xxhash.Sum64String(w.Name)))
 	if err := pretendReports(ctx, r); err != nil {
 		return nil, err
 	}
-	if r.IntN(8) == 0 {
+	switch n := r.IntN(8); {
+	case n == 0:
+		return nil, actors.Permanent(errPretended) // or the command of IfFailed would almost never run
+	case n == 1 && retries:
 		return nil, errPretended
 	}
 	return explore.RandomMessage(r, w.Result), nil

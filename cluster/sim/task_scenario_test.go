@@ -121,14 +121,16 @@ func patient(do func(ctx context.Context) error) *actors.Behavior {
 		stop  = actors.NewCommand[nothing, nothing]("patient", "Stop")
 		heard = actors.NewInternalCommand[*trialpb.Part, nothing]("patient", "Heard")
 		done  = actors.NewInternalCommand[nothing, nothing]("patient", "Done")
+		lost  = actors.NewInternalCommand[nothing, nothing]("patient", "Lost")
 		wait  = actors.NewTask[nothing, nothing]("patient", "Wait")
 	)
 	return actors.Define("patient",
 		actors.On(begin, func(tx jobTx, _ nothing) (nothing, error) {
-			wait.Go(tx, nil, done, actors.Labeled("wait"), actors.OnProgress(heard))
+			wait.Go(tx, nil, done, actors.Labeled("wait"), actors.OnProgress(heard), actors.IfFailed(lost, nil))
 			return nil, nil
 		}),
 		actors.On(stop, func(tx jobTx, _ nothing) (nothing, error) { wait.Cancel(tx, "wait"); return nil, nil }),
+		actors.On(lost, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Failed++; return nil, nil }),
 		actors.On(heard, func(tx jobTx, _ *trialpb.Part) (nothing, error) { tx.State.Asked++; return nil, nil }),
 		actors.On(done, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Done = uint64(tx.Task().Attempt); return nil, nil }),
 		actors.DoWith(wait, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, Backoff: time.Hour},
@@ -193,8 +195,8 @@ func TestRetryFollowsTheClock(t *testing.T) {
 	}
 }
 
-// What 'ringmaster sim' does: pretended tasks reach the progress command, and a retry in an hour is no
-// violation.
+// What 'ringmaster sim' does: pretended tasks reach the commands for progress and failure, and a retry
+// in an hour is no violation.
 func TestExplorePretendedAttempts(t *testing.T) {
 	slow.Test(t)
 	b := patient(nil)
