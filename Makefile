@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients chat nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
@@ -80,6 +80,14 @@ $(SHOP_MODULES): examples/shop/typescript/package-lock.json
 clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl; see examples/shop/README.md
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
+
+CHAT_MODULES := examples/chat/node_modules/.package-lock.json
+$(CHAT_MODULES): examples/chat/package-lock.json
+	cd $(<D) && npm ci --no-fund --no-audit --ignore-scripts
+
+chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium with three nodes; SCREENSHOTS=dir saves pictures
+	cd examples/chat && npm run --silent check
+	$(GO) test ./examples/chat -count=1 -v -run '^TestBrowser$$' -args -chat.browser -chat.screenshots='$(abspath $(SCREENSHOTS))'
 
 race: ## run the tests of RACE with the race detector, in short mode
 	$(GO) test -race -short -run . -timeout 30m $(RACE)

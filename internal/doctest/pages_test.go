@@ -246,12 +246,18 @@ func freePorts(t *testing.T) ports {
 // buildRingmaster builds the program for the pages.
 func buildRingmaster(t *testing.T) string {
 	t.Helper()
-	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, sourcetree.Root+"/cmd/ringmaster").CombinedOutput()
+	return filepath.Dir(build(t, "cmd/ringmaster"))
+}
+
+// build builds the program in a folder of the repository, and returns its path.
+func build(t *testing.T, folder string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), path.Base(folder))
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, sourcetree.Root+"/"+folder).CombinedOutput()
 	if err != nil {
-		t.Fatalf("go build ./cmd/ringmaster: %v\n%s", err, out)
+		t.Fatalf("go build ./%s: %v\n%s", folder, err, out)
 	}
-	return dir
+	return program
 }
 
 // The README's main commands: one runs the tests, the other starts a cluster.

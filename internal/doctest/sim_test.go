@@ -54,15 +54,17 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 }
 
 // The ringmaster program includes the behaviors of every example and simulates them
-// together.
+// together. An example with a program of its own is simulated through that one.
 func TestExamplesAreSimulated(t *testing.T) {
 	slow.Test(t)
 	var main string
-	examples := map[string]bool{}
+	examples, programs := map[string]bool{}, map[string]bool{}
 	for _, s := range sourcetree.Files(t) {
 		switch {
 		case s.Path == "cmd/ringmaster/main.go":
 			main = s.Text
+		case strings.HasPrefix(s.Path, "examples/") && path.Base(s.Path) == "main.go" && strings.Contains(s.Text, "cmd.Main("):
+			programs[path.Dir(s.Path)] = true
 		case strings.HasPrefix(s.Path, "examples/") && !strings.HasSuffix(s.Path, "_test.go") && !s.Generated() && strings.Contains(s.Text, ".Define"):
 			examples[path.Dir(s.Path)] = true
 		}
@@ -73,6 +75,12 @@ func TestExamplesAreSimulated(t *testing.T) {
 	for example := range examples {
 		if _, err := os.Stat(filepath.Join(sourcetree.Root, example, "go.mod")); err == nil {
 			continue // the program can't import another module, whose own tests simulate it
+		}
+		if programs[path.Dir(example)] {
+			if !testing.Short() {
+				simulated(t, build(t, path.Dir(example)))
+			}
+			continue
 		}
 		if !strings.Contains(main, `"`+sourcetree.Module+"/"+example+`"`) {
 			t.Errorf("cmd/ringmaster does not include the behaviors of %s", example)
