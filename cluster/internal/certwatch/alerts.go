@@ -30,6 +30,7 @@ const (
 	alertExpired       = "certificate_expired"
 	alertClientExpires = "client_certificate_expires"
 	alertIssuer        = "oidc_issuer_unavailable"
+	alertOutdated      = "access_file_rejected"
 )
 
 // seenCertificate is the certificate that a member presented at some time.
@@ -119,6 +120,12 @@ func (w *Watch) Alerts(now time.Time) []api.Alert {
 			Fix:     "renew it at its issuer or with 'ringmaster certs renew'",
 		})
 	}
+	for _, name := range w.tls.Outdated() {
+		alerts = append(alerts, api.Alert{
+			Name: alertOutdated, Message: name + " cannot read the access file of " + w.self.GetName() + ", so it misses all edits, including revocations",
+			Fix: "upgrade " + name + ", or remove the entries for end users from the access file",
+		})
+	}
 	if w.tls.Policy != nil {
 		for _, err := range w.tls.Policy.IssuerProblems() {
 			alerts = append(alerts, api.Alert{
@@ -137,7 +144,7 @@ func (w *Watch) Problems(now time.Time) map[string]int {
 		return nil
 	}
 	const fileProblem = "access_file"
-	counts := map[string]int{alertRevoked: 0, alertExpired: 0, alertClientExpires: 0, alertIssuer: 0, fileProblem: 0}
+	counts := map[string]int{alertRevoked: 0, alertExpired: 0, alertClientExpires: 0, alertIssuer: 0, alertOutdated: 0, fileProblem: 0}
 	for _, a := range w.Alerts(now) {
 		counts[a.Name]++
 	}

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -40,7 +42,7 @@ type Share struct {
 	policy *access.Policy
 	others func() []*messages.Member
 	http   *http.Client
-	secure bool
+	tls    *TLS
 	logger *slog.Logger
 	// running counts the exchanges in progress.
 	running sync.WaitGroup
@@ -50,13 +52,15 @@ type Share struct {
 	// members with an exchange in progress.
 	sent map[string][sha256.Size]byte
 	busy map[string]bool
+	// rejected are the members that have rejected the last file that they received.
+	rejected map[string]bool
 }
 
 // NewShare returns the share of a node with a Policy. others returns a new list of the other members.
 func NewShare(t *TLS, others func() []*messages.Member, logger *slog.Logger) *Share {
 	return &Share{
 		policy: t.Policy, others: others, logger: logger, http: &http.Client{Transport: t.OneShotTransport(), Timeout: shareTimeout},
-		secure: t.Secure(), sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
+		tls: t, rejected: make(map[string]bool), sent: make(map[string][sha256.Size]byte), busy: make(map[string]bool),
 	}
 }
 
@@ -95,6 +99,7 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	others := s.others()
+	s.reportOutdated(others)
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	for _, m := range others {
 		id := m.GetNodeId()
@@ -111,12 +116,33 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			delete(s.busy, id)
+			if err == nil {
+				delete(s.rejected, id)
+			} else if errors.Is(err, errRejected) && !s.rejected[id] {
+				s.rejected[id] = true
+				s.logger.Warn("a member rejects the access file, and misses its edits and revocations; upgrade it", "member", m.GetName(), "error", err)
+			}
 			if delete(s.sent, id); err == nil {
 				s.sent[id] = sha256.Sum256(sent)
 			}
 		})
 	}
 }
+
+// reportOutdated updates [TLS.Outdated]. The caller holds the lock.
+func (s *Share) reportOutdated(others []*messages.Member) {
+	var names []string
+	for _, m := range others {
+		if s.rejected[m.GetNodeId()] {
+			names = append(names, m.GetName())
+		}
+	}
+	slices.Sort(names)
+	s.tls.outdated.Store(&names)
+}
+
+// errRejected is the error of a member that cannot read the file.
+var errRejected = errors.New("the file was rejected")
 
 // Exchange merges a member's file into this node's, and sends it the result, which it returns.
 // It reads first, because members of older releases replace their file instead of merging it.
@@ -137,7 +163,7 @@ func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, 
 // post sends a file to a member and returns the member's.
 func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]byte, error) {
 	scheme := "http://"
-	if s.secure {
+	if s.tls.Secure() {
 		scheme = "https://"
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+to.GetApiAddress()+api.AccessFilePath, bytes.NewReader(text))
@@ -153,6 +179,8 @@ func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]b
 	switch {
 	case err != nil:
 		return nil, err
+	case response.StatusCode == http.StatusBadRequest:
+		return nil, fmt.Errorf("%w: %.300s", errRejected, theirs)
 	case response.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("%s: %.200s", response.Status, theirs)
 	case len(theirs) > accessFileMax:

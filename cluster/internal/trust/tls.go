@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -28,6 +29,18 @@ type TLS struct {
 	Policy *access.Policy
 	// Token authenticates a node that has a Policy but no certificates; see [NodeToken].
 	Token string
+
+	// outdated has the result of Outdated.
+	outdated atomic.Pointer[[]string]
+}
+
+// Outdated returns the sorted names of the members that reject this node's access file, because
+// their program does not know some of its entries.
+func (t *TLS) Outdated() []string {
+	if names := t.outdated.Load(); names != nil {
+		return *names
+	}
+	return nil
 }
 
 // Secure reports whether the port for clients uses TLS.
