@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"bytes"
+	"fmt"
 	"testing"
 	"time"
 
@@ -114,6 +116,56 @@ func TestPollsLeaveAFormerMaster(t *testing.T) {
 		if got := g.answerOf(reply); got.GetCode() != messages.Code_CODE_NOT_MASTER {
 			t.Errorf("got %v, want a redirect", got)
 		}
+	}
+}
+
+// Each followed actor gets a turn before and after an evaluation, so each needs an entry of its own.
+// These entries must not wait for each other's commits.
+func TestFollowedActorsShareARound(t *testing.T) {
+	const followed = 20
+	g := newGroup(t, 3, 3, Limits{RoundsInFlight: 1})
+	g.add("x")
+	g.ticks(2)
+	master := g.master()
+	node, before := g.nodes[g.masterNode()], master.member.LastIndex()
+	send := func(key string, c *messages.Call) func() *messages.Reply {
+		c.Kind, c.Key = "counter", key
+		return g.try(c)
+	}
+	add := func(key string) { send(key, &messages.Call{Method: "Add", Payload: []byte{1 << 3, 1}}) }
+	add("x") // its entry fills the only round until the disks run
+	node.loop.Drain(nil)
+	var replies []func() *messages.Reply
+	for i := range followed {
+		key := fmt.Sprint(i)
+		add(key)
+		replies = append(replies, send(key, pollOf(&follow.Cursor{}, 0)))
+		node.loop.Drain(nil)
+		add(key)
+		node.loop.Drain(nil)
+	}
+	for master.state.Applied == before {
+		g.pass()
+	}
+	if node.loop.Drain(nil); master.member.LastIndex() < before+followed {
+		t.Errorf("%d entries are proposed after the first commit, want one for each of %d actors", master.member.LastIndex()-before, followed)
+	}
+	for i, reply := range replies {
+		if got := g.answerOf(reply); got.GetIndex() != before+2+uint64(i) || !bytes.Equal(got.GetPayload(), []byte{1 << 3, 1}) {
+			t.Errorf("actor %d: got %v, want the value 1 at entry %d", i, got, before+2+uint64(i))
+		}
+	}
+}
+
+// A partition that refuses clients still evaluates its live queries.
+func TestPollsPassAFullPartition(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{QueuedRequests: 1})
+	g.add("x")
+	get := func() *messages.Call { return &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true} }
+	g.try(get())
+	refused, poll := g.try(get()), g.try(pollOf(&follow.Cursor{}, 0))
+	if g.answerOf(refused).GetCode() != messages.Code_CODE_OVERLOADED || g.answerOf(poll).GetCode() != messages.Code_CODE_OK {
+		t.Errorf("the query got %v, the poll %v; want a refusal and a value", refused(), poll())
 	}
 }
 

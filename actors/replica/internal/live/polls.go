@@ -53,8 +53,8 @@ type actor struct {
 }
 
 const (
-	// roundsMax limits the running rounds of a group. It is far below Limits.QueuedRequests, which
-	// they share with clients.
+	// roundsMax limits the running rounds of a group. They are never refused for
+	// Limits.QueuedRequests, but count toward it, so this is far below.
 	roundsMax = 512
 	// roundsPerActor limits how many queries a command can find ahead of it, and keeps a slow actor
 	// from using all rounds.

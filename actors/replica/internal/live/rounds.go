@@ -151,7 +151,7 @@ func (ps *Polls) publish(q *query, r round, value *messages.Reply) {
 }
 
 // fail passes the error of a round on to the polls, except those that need a later round. Parked
-// polls outlast an overload, and the back-off after the panics of other handlers: the next sweep
+// polls outlast busy workers, and the back-off after the panics of other handlers: the next sweep
 // retries for them.
 func (ps *Polls) fail(q *query, reply *messages.Reply) {
 	passes := reply.GetCode() == messages.Code_CODE_OVERLOADED ||

@@ -156,6 +156,9 @@ const sendsRetryMs = 200
 
 // overLimit returns the reply that refuses a request over a limit, or nil.
 func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
+	if live.IsPoll(t.req.Call) {
+		return nil // package live limits its rounds; refusing thousands of them would only add load
+	}
 	if problem := m.runner.refuseForSpace(id, t); problem != nil {
 		return problem
 	}

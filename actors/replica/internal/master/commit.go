@@ -85,7 +85,7 @@ func (m *Master) proposeBatch(b *batch) bool {
 	for _, a := range b.answers {
 		a.Index = b.index
 	}
-	m.pipeline.inFlight = append(m.pipeline.inFlight, b)
+	m.pipeline.proposed(b)
 	m.host.Rounds.Proposed(len(b.entry.GetTurns()))
 	m.env.Observe(shared.EventPropose, b.index, "", "")
 	if !m.advance() {
@@ -128,8 +128,7 @@ func (m *Master) Committed(index, term uint64) {
 		return
 	}
 	for p := m.pipeline; len(p.inFlight) > 0 && p.inFlight[0].index <= index; {
-		b := p.inFlight[0]
-		p.inFlight = p.inFlight[1:]
+		b := p.committed()
 		m.polls.Committed(b.entry, b.index)
 		m.sendReplies(b)
 		if b.otherEffects {

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
@@ -43,11 +44,22 @@ func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 
 // holdValue is holdReply for the value of a live query. Its index is exact, so that followers can
 // order values. changed is the newest batch that may have a turn of the actor, or nil.
-func (rs *reads) holdValue(rd *read, g gatedReply, changed *batch) {
-	if changed == rs.pipeline.open && !rs.env.Planted("live-inexact-index") {
-		// Later turns of the actor must not join that entry, or no index would have this value.
-		rs.pipeline.closeOpen()
+func (rs *reads) holdValue(rd *read, g gatedReply, id actors.ActorID, changed *batch) {
+	if b := rs.pipeline.open; changed == b && !rs.env.Planted("live-inexact-index") {
+		if b.sealed == nil {
+			b.sealed = map[actors.ActorID]bool{}
+		}
+		b.sealed[id], b.urgent = true, true
 	}
 	rd.executed, rd.gated, rd.saw, rd.exact = true, g, changed, rs.state.Applied
 	rs.tryAnswer(rd)
+}
+
+// makeWay precedes a turn of an actor. If a live query has seen the actor's turns in the open batch,
+// this one needs a new entry: otherwise no index would have the query's value.
+func (p *pipeline) makeWay(id actors.ActorID) {
+	if len(p.open.sealed) > 0 && p.open.sealed[id] {
+		p.open.partial = true
+		p.closeOpen()
+	}
 }

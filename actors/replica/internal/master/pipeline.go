@@ -3,6 +3,7 @@ package master
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
@@ -20,6 +21,9 @@ type pipeline struct {
 	open     *batch
 	queue    []*batch
 	inFlight []*batch
+	// partials counts the partial batches in flight. They travel with the next batch and use no round,
+	// or many followed actors would leave each round with a few turns.
+	partials int
 	// newest has the newest uncommitted batch with a turn of each partition, by offset, or nil.
 	newest []*batch
 }
@@ -38,7 +42,11 @@ type batch struct {
 	otherEffects bool
 	// urgent is set if a query or the turn of a fast handler waits for it.
 	urgent bool
-	round  rounds.Ticket
+	// sealed has the actors that must get no further turn in it, and partial is set if that closed it
+	// early; see makeWay.
+	sealed  map[actors.ActorID]bool
+	partial bool
+	round   rounds.Ticket
 }
 
 // gatedReply is a reply that waits for a commit.
@@ -82,6 +90,22 @@ func (p *pipeline) queueBatch() *batch {
 	return b
 }
 
+// proposed adds a batch to those in flight.
+func (p *pipeline) proposed(b *batch) {
+	if p.inFlight = append(p.inFlight, b); b.partial {
+		p.partials++
+	}
+}
+
+// committed removes the oldest batch in flight.
+func (p *pipeline) committed() *batch {
+	b := p.inFlight[0]
+	if p.inFlight, b.sealed = p.inFlight[1:], nil; b.partial {
+		p.partials--
+	}
+	return b
+}
+
 // all returns the batches, oldest first.
 func (p *pipeline) all() []*batch { return slices.Concat(p.inFlight, p.queue, []*batch{p.open}) }
 
@@ -92,7 +116,7 @@ func (p *pipeline) batch(number uint64) *batch {
 }
 
 // full reports whether further proposals have to wait for a commit.
-func (p *pipeline) full() bool { return len(p.inFlight) >= p.env.Cfg.Limits.RoundsInFlight }
+func (p *pipeline) full() bool { return len(p.inFlight)-p.partials >= p.env.Cfg.Limits.RoundsInFlight }
 
 // empty reports whether everything that was recorded is committed.
 func (p *pipeline) empty() bool {

@@ -50,6 +50,7 @@ const (
 
 // record adds the effects of a turn to the open entry. The reply waits for its commit.
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
+	rc.pipeline.makeWay(a.ID)
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
 		Reply: done.Reply, Rejection: done.Rejection,

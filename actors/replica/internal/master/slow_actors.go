@@ -66,7 +66,7 @@ func (rn *runner) returnTurns() {
 func (rn *runner) queuedAtOthers(pt *apply.Partition, id actors.ActorID) int {
 	n := 0
 	for _, a := range rn.active.pool.Running() {
-		if a.pt == pt && a.ID != id && len(a.queue) > batchTurnsMax {
+		if len(a.queue) > batchTurnsMax && a.pt == pt && a.ID != id {
 			n += len(a.queue)
 		}
 	}
