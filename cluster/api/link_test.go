@@ -185,6 +185,10 @@ func TestLinkRefusesCalls(t *testing.T) {
 			with(8, func(c *messages.Call) { c.Payload = make([]byte, 101) }),
 			with(9, func(c *messages.Call) { c.Payload = []byte{0xff} }),
 			with(10, func(c *messages.Call) { c.IdempotencyKey = true }),
+			// Its payload would count against the link's limit for good.
+			{Id: 11, Partition: 1, Payload: []byte{1}, Question: &messages.Question{
+				Question: &messages.Question_List{List: &messages.ListActors{Kind: addCall(0, 0).GetKind()}},
+			}},
 		},
 	}
 	for code, list := range calls {

@@ -156,8 +156,8 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 			return actors.ToReply(err)
 		}
 	}
-	if c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil {
-		return respond.InvalidReply("a question names only a partition: no actor, method or request ID")
+	if c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil || len(c.GetPayload()) > 0 {
+		return respond.InvalidReply("a question names only a partition: no actor, method, payload or request ID")
 	}
 	count := uint64(partitions)
 	if count == 0 {
