@@ -70,6 +70,34 @@ func TestAcceptedCopyOfDisk(t *testing.T) {
 	})
 }
 
+// A node that starts alone from an older copy runs the replicas on it after RejoinWait, including
+// those that it had removed since. They send until the first other node exposes the copy.
+func TestOldCopyWithRemovedReplicas(t *testing.T) {
+	Test(t, Config{Seed: 1, Nodes: 3, SeparateLogs: true, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
+		w.Sleep(5 * time.Second)
+		old, id := w.CopyDisk(0), w.NodeID(0)
+		w.AddNode()
+		w.Sleep(5 * time.Second)
+		if _, placed := w.AwaitPlaced(time.Minute); !placed {
+			w.Fail("the new node did not get its replicas: %s", w.Placed())
+		}
+		for i := range w.Nodes() {
+			w.Crash(i)
+		}
+		w.RestoreDisk(0, old)
+		w.Start(0)
+		w.Sleep(3 * time.Second)
+		for i := 1; i < w.Nodes(); i++ {
+			w.SlowLink(i, 0, time.Second) // the replicas campaign before the answer arrives
+			w.Start(i)
+		}
+		if w.Sleep(15 * time.Second); w.NodeID(0) == id {
+			w.Fail("the copy was not detected")
+		}
+		w.Heal()
+	})
+}
+
 // A copy of a disk without later writes is complete. After restoring it, the cluster
 // rightly reports that it can lose one node.
 func TestCopyOfIdleDisk(t *testing.T) {

@@ -138,6 +138,9 @@ func (r *Audit) Reread(h Machine) {
 			}
 			r.hold(h, row)
 			r.births[row.GetReplicaId()] = at.store
+			if h.Restored { // the copy predates the removal, so the node can't know about it
+				delete(r.removed, [2]uint64{at.partition, row.GetReplicaId()})
+			}
 		case rowTombstone:
 			row := &messages.TombstoneRow{}
 			if err := proto.Unmarshal(value, row); err != nil {
