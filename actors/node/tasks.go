@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -38,7 +37,8 @@ const (
 // TaskQuery selects tasks. An empty string selects all.
 type TaskQuery struct {
 	Kind, Key, Name, State string
-	// Limit is the length of the list at most; 0: only count.
+	// Limit is the length of the list at most; 0: only count. Only a list or a Key makes the node
+	// look at each waiting task.
 	Limit int
 }
 
@@ -74,45 +74,54 @@ func (n *Node) Tasks(q TaskQuery, reply func(*Tasks)) { n.send(&tasksRequest{q, 
 func (n *Node) FinishTasks(done func()) { n.send(&finishTasks{done}) }
 
 func (r *root) onTasks(m *tasksRequest) {
-	q, counts, list := m.query, map[[2]string]*TaskCount{}, []Task(nil)
-	r.host.EachTask(func(t Task) {
-		if !q.selects(&t) {
-			return
+	q, counts, tasks := m.query, call.TaskCounts{}, &Tasks{}
+	if q.Limit <= 0 && q.Key == "" {
+		r.host.CountTasks(counts)
+	} else {
+		r.host.EachTask(func(t Task) {
+			if !matches(q.Key, t.Actor.Key) || !q.selects(t.Class()) {
+				return
+			}
+			if counts[t.Class()]++; q.Limit <= 0 {
+				return
+			}
+			if tasks.List = append(tasks.List, t); len(tasks.List)/2 >= q.Limit {
+				tasks.List = oldestTasks(tasks.List, q.Limit)
+			}
+		})
+		tasks.List = oldestTasks(tasks.List, max(q.Limit, 0))
+	}
+	for class, n := range counts {
+		if q.selects(class) {
+			tasks.add(class, n)
 		}
-		name := [2]string{t.Actor.Kind, t.Name}
-		if counts[name] == nil {
-			counts[name] = &TaskCount{Kind: t.Actor.Kind, Name: t.Name}
-		}
-		counts[name].add(t.State)
-		if q.Limit <= 0 {
-			return
-		}
-		if list = append(list, t); len(list)/2 >= q.Limit {
-			list = oldestTasks(list, q.Limit)
-		}
-	})
-	tasks := &Tasks{List: oldestTasks(list, max(q.Limit, 0))}
-	for _, name := range slices.SortedFunc(maps.Keys(counts), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		tasks.Counts = append(tasks.Counts, *counts[name])
 	}
 	m.reply(tasks)
 }
 
-func (q *TaskQuery) selects(t *Task) bool {
-	matches := func(want, got string) bool { return want == "" || want == got }
-	return matches(q.Kind, t.Actor.Kind) && matches(q.Key, t.Actor.Key) && matches(q.Name, t.Name) && matches(q.State, t.State)
+func matches(want, got string) bool { return want == "" || want == got }
+
+func (q *TaskQuery) selects(c call.TaskClass) bool {
+	return matches(q.Kind, c.Kind) && matches(q.Name, c.Name) && matches(q.State, c.State)
 }
 
-func (c *TaskCount) add(state string) {
-	switch state {
+// add counts n tasks of a class.
+func (t *Tasks) add(class call.TaskClass, n int) {
+	i, found := slices.BinarySearchFunc(t.Counts, class, func(a TaskCount, b call.TaskClass) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	if !found {
+		t.Counts = slices.Insert(t.Counts, i, TaskCount{Kind: class.Kind, Name: class.Name})
+	}
+	switch c := &t.Counts[i]; class.State {
 	case TaskRunning:
-		c.Running++
+		c.Running += n
 	case TaskWaiting:
-		c.Waiting++
+		c.Waiting += n
 	case TaskRetrying:
-		c.Retrying++
+		c.Retrying += n
 	case TaskFinishing:
-		c.Finishing++
+		c.Finishing += n
 	}
 }
 

@@ -168,6 +168,16 @@ func (h *Host) EachTask(visit func(call.Task)) {
 	}
 }
 
+// CountTasks adds the tasks that EachTask would visit to counts, without a pass over those that wait.
+func (h *Host) CountTasks(counts call.TaskCounts) {
+	h.masters.Tasks.Count(counts)
+	for _, r := range h.replicas {
+		if m := r.master(); m != nil {
+			m.CountWaitingTasks(counts)
+		}
+	}
+}
+
 // BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 func (h *Host) BlockingDisks() []string {
 	var names []string

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -102,7 +103,7 @@ func (o *orders) behavior() *actors.Behavior {
 			case "broken":
 				return errors.New("out of order")
 			}
-			tx.State.Value += fmt.Sprintf("%s@%d ", m.GetValue(), tx.Task().Attempt)
+			tx.State.Value += fmt.Sprintf("%.20s@%d ", m.GetValue(), tx.Task().Attempt)
 			return nil
 		}),
 		on(failed, func(tx textTx, _ text) error {
@@ -199,6 +200,7 @@ func (o *orders) wait(d time.Duration) {
 		o.resumeAll()
 		o.ticks(1)
 	}
+	o.listed()
 	o.check()
 }
 
@@ -249,10 +251,15 @@ func (o *orders) expect(key, want string, attempts int) {
 // listed returns the states of the tasks that the running nodes list, sorted.
 func (o *orders) listed() string {
 	var states []string
+	listed, counted := call.TaskCounts{}, call.TaskCounts{}
 	for _, n := range o.nodes {
 		if n.up {
-			n.host.EachTask(func(t call.Task) { states = append(states, t.State) })
+			n.host.EachTask(func(t call.Task) { states = append(states, t.State); listed[t.Class()]++ })
+			n.host.CountTasks(counted)
 		}
+	}
+	if !maps.Equal(listed, counted) {
+		o.t.Errorf("the nodes list %v and count %v", listed, counted)
 	}
 	slices.Sort(states)
 	return strings.Join(states, " ")

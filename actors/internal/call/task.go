@@ -27,6 +27,15 @@ type Task struct {
 	RetryAt time.Time
 }
 
+// TaskClass is what the counts of tasks distinguish.
+type TaskClass struct{ Kind, Name, State string }
+
+// Class returns the class in which a task is counted.
+func (t *Task) Class() TaskClass { return TaskClass{t.Actor.Kind, t.Name, t.State} }
+
+// TaskCounts counts open tasks.
+type TaskCounts map[TaskClass]int
+
 // The states of a task, and the outcomes of an attempt. Package node explains them.
 const (
 	TaskRunning   = "running"

@@ -16,6 +16,9 @@ func (m *Master) TaskStatus(status *messages.AttemptStatus) { m.tasks.Status(sta
 // EachWaitingTask visits the open tasks that have no attempt.
 func (m *Master) EachWaitingTask(visit func(call.Task)) { m.tasks.EachWaiting(visit) }
 
+// CountWaitingTasks adds those tasks to counts.
+func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaiting(counts) }
+
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {
 	if m.mode.Allows(mode.StartWork) && m.env.Tick >= m.stepsAt {

@@ -21,10 +21,20 @@ func Describe(partition uint64, row *messages.Work, id, state string, since int6
 // Each visits the attempts, in no order.
 func (p *Pool) Each(visit func(call.Task)) {
 	for _, r := range p.runs {
-		state := call.TaskRunning
-		if r.movedAt != 0 {
-			state = call.TaskFinishing
-		}
-		visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, state, r.since))
+		visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, r.state(), r.since))
 	}
+}
+
+// Count adds the attempts to counts.
+func (p *Pool) Count(counts call.TaskCounts) {
+	for _, r := range p.runs {
+		counts[call.TaskClass{Kind: r.attempt.Work.GetKind(), Name: r.attempt.Work.GetName(), State: r.state()}]++
+	}
+}
+
+func (r *run) state() string {
+	if r.movedAt != 0 {
+		return call.TaskFinishing
+	}
+	return call.TaskRunning
 }

@@ -38,12 +38,19 @@ func (tb *Table) launch(t *task) {
 // follow counts the attempt in a task's row as alive, for as long as its node answers.
 func (tb *Table) follow(t *task) {
 	t.running, t.heardAt = true, tb.Env.Cfg.Steady()
+	tb.recount(t)
 	if len(tb.polled) == 0 {
 		tb.polledAt = t.heardAt
 	}
 	if !t.polled {
 		t.polled, tb.polled = true, append(tb.polled, t)
 	}
+}
+
+// unfollow counts a task as one without an attempt.
+func (tb *Table) unfollow(t *task) {
+	t.running, t.since = false, tb.Env.Cfg.Clock()
+	tb.recount(t)
 }
 
 // pollOf returns a poll for the attempt in a task's row.
@@ -66,7 +73,7 @@ func (tb *Table) stop(t *task) {
 	m := tb.pollOf(t)
 	m.Stop = true
 	tb.send(t.state().GetNode(), m)
-	t.running, t.since = false, tb.Env.Cfg.Clock()
+	tb.unfollow(t)
 }
 
 func (tb *Table) send(node string, m *messages.AttemptPoll) {
@@ -110,7 +117,7 @@ func (tb *Table) Status(m *messages.AttemptStatus) {
 // interrupted gives up an attempt. An event that has arrived still takes effect.
 func (tb *Table) interrupted(t *task) {
 	tb.Env.Reached("an attempt was interrupted")
-	t.running, t.since = false, tb.Env.Cfg.Clock()
+	tb.unfollow(t)
 	tb.wake(t)
 }
 
@@ -131,6 +138,11 @@ func (tb *Table) Tick() {
 		return !t.polled
 	})
 	for _, t := range tb.polled {
+		// An attempt on this node needs no polls once its end is here. No limit bounds the number of
+		// those: their slots are free, and their commands may be slow or keep failing.
+		if t.event.GetEnd() && t.state().GetNode() == tb.Env.Cfg.NodeID {
+			continue
+		}
 		t.heardAt = min(t.heardAt+blocked, now)
 		limit := silenceMax
 		if !tb.linked(t.state().GetNode()) {

@@ -61,7 +61,10 @@ func (tb *Table) next(t *task) *Step {
 	case t.running:
 		return nil
 	}
-	if wait := time.Duration(t.state().GetRetryAt() - tb.Clock.Now()); wait > 0 {
+	wait := time.Duration(t.state().GetRetryAt() - tb.Clock.Now())
+	t.retrying = wait > 0
+	tb.recount(t)
+	if t.retrying {
 		tb.pause(t)
 		tb.Failing.After(uint64(min(wait, backoffCheck)/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
 		return nil

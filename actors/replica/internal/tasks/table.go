@@ -3,7 +3,6 @@ package tasks
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -36,6 +35,10 @@ type Table struct {
 	// lastID has the newest ID of a task, by partition.
 	lastID map[uint64]uint64
 	open   map[taskID]*task
+	// waiting counts the open tasks without an attempt, and openIn all open tasks by their partition's
+	// offset. Metrics and reports read them, so they must not cost a pass over the tasks.
+	waiting call.TaskCounts
+	openIn  map[uint32]uint64
 	// labeled has the tasks that a turn can still cancel.
 	labeled map[taskLabel]*task
 	// ready are the tasks that may be able to take a step.
@@ -68,6 +71,10 @@ type task struct {
 	// busy is set while the turn that creates the task, or one of its steps, is not committed or waits
 	// to be repeated. ended is set once a turn is recorded that ends or cancels the task.
 	busy, ended bool
+	// retrying is set until the time of its retry has come.
+	retrying bool
+	// counted is the state in which Table.waiting counts it, or empty.
+	counted string
 	// slot is for the next attempt.
 	slot *taskpool.Slot
 	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
@@ -97,7 +104,10 @@ func (t *task) label() taskLabel { return taskLabel{t.actor(), t.row.GetName(), 
 
 // New returns an empty table. A master calls Load, Recall and Start before it runs turns.
 func New(cfg Config) *Table {
-	return &Table{Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{}}
+	return &Table{
+		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
+		waiting: call.TaskCounts{}, openIn: map[uint32]uint64{},
+	}
 }
 
 // Load reads the tasks of a partition from the store.
@@ -181,6 +191,8 @@ func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {
 	if tb.open[t.id()] = t; row.GetLabel() != "" {
 		tb.labeled[t.label()] = t
 	}
+	tb.openIn[pt.Offset]++
+	tb.recount(t)
 	return t
 }
 
@@ -189,11 +201,13 @@ func (tb *Table) end(t *task) {
 	if t.ended = true; tb.labeled[t.label()] == t {
 		delete(tb.labeled, t.label())
 	}
+	tb.recount(t)
 }
 
 func (tb *Table) remove(t *task) {
 	tb.end(t)
 	delete(tb.open, t.id())
+	tb.openIn[t.pt.Offset]--
 }
 
 // Record completes a turn that is about to join the open entry: it ends the tasks with the canceled
@@ -264,34 +278,4 @@ func (tb *Table) release(t *task) {
 func (tb *Table) Ended(pt *apply.Partition, id uint64) bool {
 	t := tb.open[taskID{pt.Number, id}]
 	return t == nil || t.ended
-}
-
-// Len is the number of open tasks.
-func (tb *Table) Len() int { return len(tb.open) }
-
-// CountByPartition adds the open tasks to the figures of the partitions, which are by offset.
-func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
-	for _, t := range tb.open {
-		if int(t.pt.Offset) < len(figures) {
-			figures[t.pt.Offset].WorksOpen++
-		}
-	}
-}
-
-// EachWaiting visits the tasks without an attempt, in no order. The pools have the others.
-func (tb *Table) EachWaiting(visit func(call.Task)) {
-	if len(tb.open) == 0 {
-		return // the clock may not have started
-	}
-	now := tb.Clock.Now()
-	for _, t := range tb.open {
-		if t.running || t.ended {
-			continue
-		}
-		info := taskpool.Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since)
-		if at := t.state().GetRetryAt(); at > now {
-			info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, at)
-		}
-		visit(info)
-	}
 }
