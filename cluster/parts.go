@@ -61,6 +61,7 @@ type parts struct {
 
 	workers      *workers.Pool
 	attempts     *metrics.Attempts
+	cancelTasks  context.CancelCauseFunc
 	stats        status.Stats
 	engine       *node.Node
 	delivery     *delivery.Service

@@ -30,6 +30,7 @@ func (p *parts) startEngine(o *opening) error {
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
 	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
 	cfg.TaskClient = tasks
+	cfg.TaskContext, p.cancelTasks = context.WithCancelCause(context.Background())
 	engine, err := node.Start(cfg)
 	if err != nil {
 		return err

@@ -127,6 +127,9 @@ func (p *parts) leave(ctx context.Context, others bool) error {
 // gets no time to answer, and the store is already closed.
 func (p *parts) close(killed bool) error {
 	var errs []error
+	if p.cancelTasks != nil { // first, or a task could fail for good because its client was closed
+		p.cancelTasks(errors.New("the task's node is stopping; the task runs again"))
+	}
 	if p.history != nil {
 		p.history.Journal.Close()
 	}

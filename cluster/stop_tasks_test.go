@@ -11,6 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
 var (
@@ -80,6 +82,47 @@ func TestContextEndsTheWaitForTasks(t *testing.T) {
 	t.Parallel()
 	if err := startExport(t, nil).Stop(within(t, 200*time.Millisecond)); err != nil {
 		t.Error(err)
+	}
+}
+
+// A node that closes ends the contexts of its tasks before it breaks their calls, and they run again.
+func TestClosingNodeInterruptsItsTasks(t *testing.T) {
+	t.Parallel()
+	for name, stop := range map[string]func(*testing.T, *Node) error{
+		"killed":      func(_ *testing.T, n *Node) error { return n.Kill() },
+		"out of time": func(t *testing.T, n *Node) error { return n.Stop(within(t, 50*time.Millisecond)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ended, started, interrupted, cfg := make(chan string, 2), make(chan struct{}), make(chan error, 1), testConfig(t)
+			cfg.Dir, cfg.Name = t.TempDir(), "n1"
+			cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(ctx context.Context) error {
+				task := actors.RunningTask(ctx)
+				if task.Attempt > 1 {
+					return nil
+				}
+				close(started)
+				_, err := counter.Get.WaitUntil(context.WithoutCancel(ctx), task.Client, "c", nil, func(*counterpb.Count) bool { return false })
+				interrupted <- ctx.Err()
+				return actors.Permanent(err)
+			}))
+			n := startNode(t, cfg)
+			await(t, "the node to be ready", n.Ready())
+			if _, err := errandRun.Call(t.Context(), n.Client(), "e", nil); err != nil {
+				t.Fatal(err)
+			}
+			await(t, "the task to start", started)
+			if err := stop(t, n); err != nil {
+				t.Error(err)
+			}
+			if await(t, "the task's call to fail", interrupted) == nil {
+				t.Error("the task's call failed before its context ended")
+			}
+			startNode(t, cfg)
+			if got := await(t, "the end of the task", ended); strings.Contains(got, " ") {
+				t.Errorf("the task ends with %q, want a result", got)
+			}
+		})
 	}
 }
 

@@ -70,6 +70,10 @@ type Config struct {
 	TaskWait func(ctx context.Context, start func(wake func())) error
 	// TaskClient is the client that tasks find in their context; it may be nil.
 	TaskClient actors.Directory
+	// TaskContext is the parent of the contexts of attempts; it may be nil. Once it has ended, their
+	// outcomes are ignored, and the tasks run again after a restart or on another node. End it before
+	// closing anything that tasks use.
+	TaskContext context.Context
 	// TaskTimeout is context.WithTimeoutCause, which gives an attempt a deadline that it can pass on to
 	// other systems. Nil: its context has no deadline, and ends at the first tick after its timeout.
 	TaskTimeout func(parent context.Context, d time.Duration, cause error) (context.Context, context.CancelFunc)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -248,6 +249,83 @@ func TestHandoverHasALimit(t *testing.T) {
 			t.Errorf("limit %v: the task restarted after %v of virtual time; first context: %v", limit, took, first.ctx.Err())
 		}
 		first.fail(first.ctx.Err())
+		o.attempt(2).finish("done")
+		o.expect("a", "done@2", 2)
+	}
+}
+
+func TestResultTooLargeForAHandover(t *testing.T) {
+	large := strings.Repeat("x", 16<<20)
+	for _, transferFirst := range []bool{true, false} {
+		o := threeNodes(t, actors.TaskPolicy{})
+		o.lost = func(_, _ string, message any) bool { // as the transport does
+			m, _ := message.(*messages.AttemptStatus)
+			return len(m.GetEvent().GetPayload()) >= 16<<20
+		}
+		o.do(orderCall("a", "Charge"))
+		first := o.attempt(1)
+		if transferFirst {
+			o.transfer("")
+			o.wait(time.Second)
+			first.finish(large)
+		} else {
+			o.nodes[first.node].host.node.Cfg.DiskFull = func() bool { return true } // the result waits, and the mastership leaves
+			first.finish(large)
+			o.resumeAll()
+			o.await("another master", func() bool { return o.master() != nil && o.masterNode() != first.node })
+		}
+		if took := o.await("a second attempt", func() bool { return len(o.attempts) == 2 }); took > time.Second {
+			t.Errorf("it started after %v of virtual time", took)
+		}
+		if cause := context.Cause(first.ctx); cause == nil || !strings.Contains(cause.Error(), "too large") {
+			t.Errorf("the first attempt ended with: %v", cause)
+		}
+		o.attempt(2).finish(large) // the master's own node has no limit
+		o.expect("a", large[:20]+"@2", 2)
+	}
+}
+
+func TestEndedAttemptsAreNotPolled(t *testing.T) {
+	o := threeNodes(t, actors.TaskPolicy{})
+	o.do(orderCall("a", "Charge"))
+	o.attempt(1).finish("broken")
+	o.wait(time.Second)
+	statuses, system := 0, o.nodes[o.masterNode()].host.node.Cfg.System
+	system.Root = system.Root.Copy().WithSenderMiddleware(func(next actor.SenderFunc) actor.SenderFunc {
+		return func(c actor.SenderContext, to *actor.PID, envelope *actor.MessageEnvelope) {
+			if _, is := envelope.Message.(*messages.AttemptStatus); is {
+				statuses++
+			}
+			next(c, to, envelope)
+		}
+	})
+	if o.wait(30 * time.Second); statuses > 0 || len(o.attempts) > 1 {
+		t.Errorf("while its result waited, the task caused %d messages and had %d attempts", statuses, len(o.attempts))
+	}
+	o.transfer("")
+	if o.wait(30 * time.Second); o.listed() != "finishing" || len(o.attempts) > 1 {
+		t.Errorf("after a transfer: %q, with %d attempts", o.listed(), len(o.attempts))
+	}
+}
+
+// A node that closes breaks the calls of its tasks. Their errors say nothing about the tasks.
+func TestOutcomeAfterTheNodeClosedIsIgnored(t *testing.T) {
+	for _, moved := range []bool{false, true} {
+		o := threeNodes(t, actors.TaskPolicy{})
+		ctx, cancel := context.WithCancel(t.Context())
+		o.nodes[o.masterNode()].host.node.Cfg.TaskContext = ctx
+		o.do(orderCall("a", "Charge"))
+		first := o.attempt(1)
+		if moved {
+			o.transfer("")
+			o.wait(time.Second)
+		}
+		if cancel(); first.ctx.Err() == nil {
+			t.Error("the attempt's context has not ended")
+		}
+		first.fail(errors.New("the client was closed"))
+		o.wait(time.Second)
+		o.kill(first.node)
 		o.attempt(2).finish("done")
 		o.expect("a", "done@2", 2)
 	}

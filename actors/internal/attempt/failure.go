@@ -27,7 +27,7 @@ var ErrTimeout = fmt.Errorf("the attempt ran past the Timeout of its policy: %w"
 // WithTimeoutError returns a context whose Err is that of context.WithTimeout if ErrTimeout has ended it.
 func WithTimeoutError(ctx context.Context) context.Context { return timeoutContext{ctx} }
 
-type timeoutContext struct{ context.Context } //nolint:containedctx // it is a context
+type timeoutContext struct{ context.Context }
 
 // Err implements context.Context.
 func (c timeoutContext) Err() error {

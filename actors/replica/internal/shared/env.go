@@ -5,6 +5,7 @@ package shared
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"time"
 
@@ -31,6 +32,9 @@ const defaultTaskHandover = 5 * time.Minute
 func NewNode(cfg Config) *Node {
 	cfg.Limits = WithDefaults(cfg.Limits)
 	cfg.TaskHandover = cmp.Or(cfg.TaskHandover, defaultTaskHandover)
+	if cfg.TaskContext == nil {
+		cfg.TaskContext = context.Background()
+	}
 	if cfg.Steady == nil {
 		cfg.Steady = cfg.Clock
 	}

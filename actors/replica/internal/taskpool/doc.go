@@ -10,8 +10,10 @@
 // An attempt is dropped, and its context ends, when
 //
 //   - a master stops it, because a committed entry has ended or replaced it,
-//   - no master has polled it for orphanTime, or
-//   - its master has been on another node for Config.TaskHandover.
+//   - no master has polled it for orphanTime,
+//   - its master has been on another node for Config.TaskHandover,
+//   - its result is too large to reach a master on another node, or
+//   - Config.TaskContext has ended.
 //
 // It keeps its slot until its function returns, so the limits hold for functions that ignore their
 // context. Everything but these functions runs on the node's loop.

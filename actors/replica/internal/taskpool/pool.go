@@ -21,6 +21,8 @@ const (
 	orphanTime = 10 * time.Second
 	// timeoutGrace is how long a function has to return its own error after its timeout.
 	timeoutGrace = time.Second
+	// handoverBytesMax is the largest result that fits into a message between nodes, which has 16 MiB.
+	handoverBytesMax = 16<<20 - 4<<10
 )
 
 // These are the causes with which the context of an attempt ends.
@@ -29,6 +31,7 @@ var (
 	errOrphaned = errors.New("the task's node has lost contact with the master of its actor; the task runs again")
 	errHandover = errors.New("the task did not finish within --task-handover after its actor moved or its node began to stop; it runs again")
 	errMoved    = errors.New("the task's node is no longer the master of its actor; the task runs again")
+	errTooLarge = errors.New("the task's result is too large to send to the new master of its actor (16 MiB); the task runs again")
 	errShutdown = errors.New("the task's node is stopping; the task runs again")
 )
 
@@ -98,7 +101,16 @@ func (p *Pool) Poll(m *messages.AttemptPoll) {
 		r.movedAt = r.polledAt
 	}
 	r.confirm(m)
-	p.send(m, &messages.AttemptStatus{Event: r.next()})
+	p.sendNext(r)
+}
+
+// sendNext sends the master of an attempt the event that it needs, or else a sign of life.
+func (p *Pool) sendNext(r *run) {
+	if e := r.next(); r.movedAt != 0 && len(e.GetPayload()) > handoverBytesMax {
+		p.interrupt(r, errTooLarge)
+	} else {
+		p.send(r.master, &messages.AttemptStatus{Event: e})
+	}
 }
 
 // Detach reports that the master that sent a poll from this node has dropped its tasks. The attempt
@@ -142,25 +154,37 @@ func (p *Pool) drop(r *run, cause error) {
 // Tick ends the attempts that have run past a time limit.
 func (p *Pool) Tick() {
 	now := p.node.Cfg.Steady()
-	for _, r := range p.sorted(func(r *run) bool { return r.timeoutAt != 0 && now >= r.timeoutAt && r.endedAt == 0 }) {
-		p.node.Reached("an attempt ran past its timeout")
-		if r.cancel(attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
-			p.add(r, r.end(nil, attempt.TimedOut(nil)))
+	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {
+		if r.timedOut(now) {
+			p.node.Reached("an attempt ran past its timeout")
+			if r.cancel(attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
+				p.add(r, r.end(nil, attempt.TimedOut(nil)))
+			}
 		}
-	}
-	for _, r := range p.sorted(func(r *run) bool { return r.movedAt != 0 || p.closed }) {
-		switch {
-		case p.closed && now >= p.finishBy, r.movedAt != 0 && now-r.movedAt >= int64(p.node.Cfg.TaskHandover):
-			p.node.Reached("an attempt ran past the limit of a handover")
-			p.interrupt(r, errHandover)
-		case r.movedAt != 0 && now-r.polledAt >= int64(orphanTime):
-			p.node.Reached("an attempt lost contact with its master")
-			p.interrupt(r, errOrphaned)
-		case p.closed && r.endedAt != 0 && now-r.endedAt >= int64(orphanTime):
-			p.interrupt(r, errShutdown) // the command of its result keeps failing
+		if cause := p.overdue(r, now); cause != nil {
+			p.node.ReachedIf(errors.Is(cause, errHandover), "an attempt ran past the limit of a handover")
+			p.node.ReachedIf(errors.Is(cause, errOrphaned), "an attempt lost contact with its master")
+			p.interrupt(r, cause)
 		}
 	}
 	p.continueFinish()
+}
+
+func (r *run) timedOut(now int64) bool {
+	return r.timeoutAt != 0 && now >= r.timeoutAt && r.endedAt == 0
+}
+
+// overdue returns why an attempt must be dropped now, or nil.
+func (p *Pool) overdue(r *run, now int64) error {
+	switch {
+	case p.closed && now >= p.finishBy, r.movedAt != 0 && now-r.movedAt >= int64(p.node.Cfg.TaskHandover):
+		return errHandover
+	case r.movedAt != 0 && now-r.polledAt >= int64(orphanTime):
+		return errOrphaned
+	case p.closed && r.endedAt != 0 && now-r.endedAt >= int64(orphanTime):
+		return errShutdown // the command of its result keeps failing
+	}
+	return nil
 }
 
 func (p *Pool) interrupt(r *run, cause error) {
@@ -209,8 +233,9 @@ func (p *Pool) continueFinish() {
 // forever keeps a deadline within an int64.
 const forever = 100 * 365 * 24 * time.Hour
 
-// Stop drops all attempts.
+// Stop drops all attempts, and grants no more slots.
 func (p *Pool) Stop() {
+	p.closed = true
 	for _, r := range p.sorted(func(*run) bool { return true }) {
 		p.drop(r, errShutdown)
 	}

@@ -79,7 +79,7 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 		Work: row, ID: id, Number: r.id.GetNumber(), Client: cfg.TaskClient, Wait: cfg.TaskWait,
 		Deliver: func(report []byte, done func(error)) { root.Send(inbox, &reported{r, report, done}) },
 	}
-	r.ctx, r.cancel = context.WithCancelCause(context.Background())
+	r.ctx, r.cancel = context.WithCancelCause(cfg.TaskContext)
 	if timeout := method.Policy.Timeout; timeout > 0 {
 		if cfg.TaskTimeout != nil {
 			r.ctx, _ = cfg.TaskTimeout(r.ctx, timeout, attempt.ErrTimeout) // r.cancel releases its timer
@@ -127,6 +127,9 @@ func (r *run) end(result []byte, err error) event {
 func (p *Pool) onReturn(m *returned) {
 	p.node.At("replica.workEnded")
 	r := m.run
+	if p.node.Cfg.TaskContext.Err() != nil {
+		p.Stop() // the closing of the node may have caused the outcome
+	}
 	p.functions--
 	p.Release(r.slot)
 	p.node.ReachedIf(r.movedAt != 0, "a task ended after its mastership")
@@ -163,7 +166,7 @@ func (p *Pool) add(r *run, e event) {
 		p.ended(r, call.AttemptFailed)
 	}
 	if len(r.events) == 1 && r.master != nil {
-		p.send(r.master, &messages.AttemptStatus{Event: e.AttemptEvent})
+		p.sendNext(r)
 	}
 }
 
