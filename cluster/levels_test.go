@@ -104,6 +104,9 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 		if got := n.engine.Table().GetLevel(); got != n.cfg.featureLevel() {
 			t.Errorf("%s is ready at level %d, want %d", n.Name(), got, n.cfg.featureLevel())
 		}
+		if !n.engine.Table().GetUpgrade().GetFromStart() {
+			t.Errorf("%s would not store the attempts of tasks that start before it is ready", n.Name())
+		}
 	}
 }
 
@@ -152,6 +155,9 @@ func TestUpgradeToLevel3(t *testing.T) {
 			if marked := n.store.Identity().GetLevel(); marked != ring.Level3 {
 				t.Errorf("the store of %s has level %d, want 3", n.Name(), marked)
 			}
+		}
+		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
+			t.Errorf("a cluster of level %d claims to have had level 3 from the start", old)
 		}
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
 			t.Errorf("restore after the upgrade from level %d: %v", old, err)

@@ -4165,7 +4165,9 @@ type Upgrade struct {
 	// when all have.
 	Finalized uint32 `protobuf:"varint,1,opt,name=finalized,proto3" json:"finalized,omitempty"`
 	// How long every member has run a program with a newer level, in nanoseconds.
-	Waited        int64 `protobuf:"varint,2,opt,name=waited,proto3" json:"waited,omitempty"`
+	Waited int64 `protobuf:"varint,2,opt,name=waited,proto3" json:"waited,omitempty"`
+	// The cluster was created with that level, so every table that it ever had names it.
+	FromStart     bool `protobuf:"varint,3,opt,name=from_start,json=fromStart,proto3" json:"from_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4212,6 +4214,13 @@ func (x *Upgrade) GetWaited() int64 {
 		return x.Waited
 	}
 	return 0
+}
+
+func (x *Upgrade) GetFromStart() bool {
+	if x != nil {
+		return x.FromStart
+	}
+	return false
 }
 
 // Standing is the state of one member, with its reason.
@@ -5027,10 +5036,12 @@ const file_log_proto_rawDesc = "" +
 	"\x0frestored_backup\x18\r \x01(\tR\x0erestoredBackup\x12'\n" +
 	"\x0frestore_aborted\x18\x14 \x01(\bR\x0erestoreAborted\x12-\n" +
 	"\aupgrade\x18\x0e \x01(\v2\x13.ringmaster.UpgradeR\aupgrade\x12\x14\n" +
-	"\x05blank\x18\x15 \x03(\tR\x05blank\"?\n" +
+	"\x05blank\x18\x15 \x03(\tR\x05blank\"^\n" +
 	"\aUpgrade\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\rR\tfinalized\x12\x16\n" +
-	"\x06waited\x18\x02 \x01(\x03R\x06waited\"\xa3\x01\n" +
+	"\x06waited\x18\x02 \x01(\x03R\x06waited\x12\x1d\n" +
+	"\n" +
+	"from_start\x18\x03 \x01(\bR\tfromStart\"\xa3\x01\n" +
 	"\bStanding\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.ringmaster.StandingStateR\x05state\x12\x14\n" +

@@ -214,7 +214,7 @@ func (b *bootstrap) propose() {
 	}
 	// A new cluster has no data that an older program might have to read.
 	if level := ring.CommonLevel(members); level > ring.FirstLevel {
-		plan.Table.Upgrade = &messages.Upgrade{Finalized: level}
+		plan.Table.Upgrade = &messages.Upgrade{Finalized: level, FromStart: true}
 	}
 	b.report("", Event{Kind: Proposed, ClusterID: id, Count: n})
 	b.accept(plan)

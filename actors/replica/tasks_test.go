@@ -438,6 +438,31 @@ func TestStoppingNodeFinishesItsAttempts(t *testing.T) {
 	o.expect("a", "first@1 second@1", 2)
 }
 
+// Level 3 is finalized, and the members have not all reported that their stores are marked.
+func TestTasksWhileLevel3IsEnabled(t *testing.T) {
+	enabling := func(fromStart bool) *orders {
+		o := newOrders(t, newGroup(t, 3, 3, Limits{}), ring.FirstLevel, actors.TaskPolicy{})
+		o.change(func(*messages.Assignment) {
+			o.table.Upgrade = &messages.Upgrade{Finalized: ring.Level3, FromStart: fromStart}
+		})
+		return o
+	}
+	created := enabling(true)
+	created.do(orderCall("a", "Stream"))
+	first := created.attempt(1)
+	created.transfer("")
+	first.finish("done")
+	created.expect("a", "done@1", 1)
+
+	// In an upgraded cluster, a slave may not know yet that it can't return to the older program.
+	upgraded := enabling(false)
+	upgraded.do(orderCall("a", "Charge"))
+	upgraded.attempt(1)
+	upgraded.transfer("")
+	upgraded.attempt(2).finish("done")
+	upgraded.expect("a", "done@1", 2)
+}
+
 func TestTasksBeforeLevel3(t *testing.T) {
 	o := newOrders(t, newGroup(t, 3, 3, Limits{}), ring.Level2, actors.TaskPolicy{MaxAttempts: 3})
 	for _, n := range o.nodes {

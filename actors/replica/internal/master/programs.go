@@ -28,6 +28,9 @@ func (p programs) replies() *actors.Error {
 
 // taskOptions returns why a turn cannot label or cancel tasks or take their reports, or nil if it can.
 func (p programs) taskOptions() *actors.Error {
+	if p.node.WritesLevel3() {
+		return nil
+	}
 	return p.require(ring.Level3, "labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -202,9 +201,7 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	}
 	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
 		back := answerTo(d, c.GetMethod(), c.GetPayload())
-		// This need not wait until the level is in use, which takes a new cluster a moment: after the
-		// finalization no older program serves, and one that reads the send would only ignore the field.
-		if ring.Finalized(rc.env.Table()) >= ring.Level3 && !rc.env.Planted("rejection-lost") {
+		if rc.env.WritesLevel3() && !rc.env.Planted("rejection-lost") {
 			back.Rejection = e.GetRejection()
 		}
 		e.Sends = append(e.Sends, back)

@@ -63,7 +63,13 @@ func (n *Node) Table() *messages.Table {
 func (n *Node) WritesLevel2() bool { return ring.Allows(n.Table(), ring.Level2) }
 
 // WritesLevel3 reports whether entries may have fields that programs of level 2 do not know.
-func (n *Node) WritesLevel3() bool { return ring.Allows(n.Table(), ring.Level3) }
+//
+// A cluster that was created with level 3 need not wait until all members report their marks: a node
+// marks its store when it gets its first table, before it has any entry.
+func (n *Node) WritesLevel3() bool {
+	table := n.Table()
+	return ring.Allows(table, ring.Level3) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level3
+}
 
 // DiskFull reports whether the node's store should get no more data.
 func (n *Node) DiskFull() bool { return n.Cfg.DiskFull != nil && n.Cfg.DiskFull() }
