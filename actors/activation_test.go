@@ -362,7 +362,7 @@ func TestQueryAnswers(t *testing.T) {
 		return nil, actors.Reject("closed", "%s at %d", v.Actor(), v.Now().Unix())
 	}
 	effects, err := r.live.Query(r.input("Show", ""))
-	want := actors.Effects{Rejection: &messages.Rejection{Code: "closed", Message: "roster/room at 5"}}
+	want := actors.Effects{Rejection: &messages.Rejection{Code: "closed", Message: "roster/room at 5"}, DependsOnTime: true}
 	if diff := cmp.Diff(want, effects, protocmp.Transform()); diff != "" || err != nil {
 		t.Errorf("rejected query: %v (-want +got):\n%s", err, diff)
 	}
