@@ -209,7 +209,7 @@ var importRules = []importRule{
 	{"cmd/internal/checkout", []string{"cmd/scaffold"}},
 	{"cmd/internal/codegen", []string{"messages", "cmd/internal/exit", "cmd/internal/protochange", "cmd/internal/prototree", "cmd/protogo", "cmd/scaffold"}},
 	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine"}},
-	{"cmd/internal/gctune", nil},
+	{"cmd/internal/gctune", []string{"internal/follow"}},
 	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
 	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english"}},

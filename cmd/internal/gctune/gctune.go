@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+
+	"github.com/ringmaster/ringmaster/internal/follow"
 )
 
 const (
@@ -18,10 +20,10 @@ const (
 	// gcGarbage limits the garbage in bytes. The live heap has its own limits (see
 	// replica.Limits.ActivationBytes), so together they limit the memory of the process.
 	gcGarbage = 384 << 20
-	// goroutinesFew and goroutinesMany bound the range in which the percentage falls to
-	// gcPercentLeast. So many goroutines are open streams. Their stacks and buffers make little
-	// garbage, but would each reserve four times their size for it.
-	goroutinesFew, goroutinesMany = 2500, 5000
+	// followersFew and followersMany bound the range in which open live queries lower the percentage
+	// to gcPercentLeast. Their stacks and buffers make little garbage, but would each reserve four
+	// times their size for it.
+	followersFew, followersMany = 2500, 5000
 )
 
 // Start makes garbage collections rarer while the heap is small and few streams are open, until
@@ -35,7 +37,7 @@ func Start(ctx context.Context) {
 			return
 		}
 		metrics.Read(live)
-		if p := min(gcPercentFor(live[0].Value.Uint64()), gcPercentWith(runtime.NumGoroutine())); p != percent {
+		if p := min(gcPercentFor(live[0].Value.Uint64()), gcPercentWith(int(follow.Followers.Load()))); p != percent {
 			percent = p
 			debug.SetGCPercent(percent)
 		}
@@ -56,8 +58,8 @@ func gcPercentFor(live uint64) int {
 	return int(min(max(percent, gcPercentLeast), gcPercentMost)) / 10 * 10
 }
 
-// gcPercentWith returns the highest GC percentage for a number of goroutines, in steps of 10.
-func gcPercentWith(goroutines int) int {
-	above := min(max(goroutines, goroutinesFew), goroutinesMany) - goroutinesFew
-	return (gcPercentMost - (gcPercentMost-gcPercentLeast)*above/(goroutinesMany-goroutinesFew)) / 10 * 10
+// gcPercentWith returns the highest GC percentage for a number of live queries, in steps of 10.
+func gcPercentWith(followers int) int {
+	above := min(max(followers, followersFew), followersMany) - followersFew
+	return (gcPercentMost - (gcPercentMost-gcPercentLeast)*above/(followersMany-followersFew)) / 10 * 10
 }

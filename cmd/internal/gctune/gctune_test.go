@@ -50,11 +50,10 @@ func TestGCPercent(t *testing.T) {
 	}
 }
 
-// A thousand HTTP callers have two goroutines each, and still get rare collections.
 func TestGCPercentFallsWithOpenStreams(t *testing.T) {
-	for goroutines, want := range map[int]int{100: 400, 2400: 400, 3750: 220, 5000: 50, 50_000: 50} {
-		if got := gcPercentWith(goroutines); got != want {
-			t.Errorf("with %d goroutines: %d, want %d", goroutines, got, want)
+	for followers, want := range map[int]int{0: 400, 2400: 400, 3750: 220, 5000: 50, 50_000: 50} {
+		if got := gcPercentWith(followers); got != want {
+			t.Errorf("with %d live queries: %d, want %d", followers, got, want)
 		}
 	}
 }

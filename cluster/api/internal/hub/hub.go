@@ -28,6 +28,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/follow"
 	"github.com/ringmaster/ringmaster/internal/netyield"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -119,6 +120,7 @@ func (h *Hub) admit(q query) (*topic, *actors.Error) {
 		ts.bytes += q.bytes()
 	}
 	ts.followers++
+	follow.Followers.Add(1)
 	h.engine.Metrics.followers.Inc()
 	return t, nil
 }
@@ -132,6 +134,7 @@ func (h *Hub) leave() {
 	h.topics.mu.Lock()
 	defer h.topics.mu.Unlock()
 	h.topics.followers--
+	follow.Followers.Add(-1)
 	h.engine.Metrics.followers.Dec()
 }
 
