@@ -71,6 +71,7 @@ free block is used. Ctrl-C stops the cluster.`,
 	allowOriginFlag(f, &d.allowOrigins)
 	f.BoolVar(&d.allowChaos, "allow-chaos", false, "let clients inject faults: stop, pause, isolate and slow down nodes")
 	f.StringVar(&d.accessFile, "access-file", "", "file with tokens and roles; default: every client may do everything")
+	settings.OnlyGiven(f, "access-file") // its variable is meant for real nodes
 	userLimitFlags(f, &d.limits)
 	traceFlags(f, &d.traces, 1)
 	logFlags(c, &d.log, "error")

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -39,6 +40,9 @@ type liveCall struct {
 func (l *liveCall) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&l.all, "live", false, "print the reply of a query again whenever it changes")
 	c.Flags().StringVar(&l.until, "until", "", "wait for a query's reply to meet a filter, such as 'value >= 3'")
+	// RINGMASTER_UNTIL is a time for 'events', and must not turn every call into a wait.
+	settings.OnlyGiven(c.Flags(), "live")
+	settings.OnlyGiven(c.Flags(), "until")
 }
 
 // wanted reports whether the flags ask for a live query.
