@@ -26,8 +26,8 @@ type TaskPolicy struct {
 	Concurrency int
 }
 
-// UnlimitedAttempts, as the MaxAttempts of a [TaskPolicy], retries a task until it succeeds, returns
-// a permanent error or is canceled.
+// UnlimitedAttempts is the MaxAttempts of a [TaskPolicy] that retries until the task succeeds,
+// returns a permanent error or is canceled.
 const UnlimitedAttempts = attempt.Unlimited
 
 // Codes of [Tx.Failure] for a task. A task that returns a rejection has that rejection's code.

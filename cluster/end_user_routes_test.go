@@ -86,7 +86,7 @@ func actorRequests(key string) map[string][]siteRequest {
 
 // oddRequests spell paths in ways that a guard and a handler could read differently.
 func oddRequests() (list []siteRequest) {
-	for _, path := range strings.Fields(`diary/alice/../bob diary/alice%2F..%2Fbob diary/alice/%2E%2E/bob diary/./bob diary//bob /diary/bob
+	for path := range strings.FieldsSeq(`diary/alice/../bob diary/alice%2F..%2Fbob diary/alice/%2E%2E/bob diary/./bob diary//bob /diary/bob
 		diary/%62ob %64iary/bob diary%2Fbob diary/alice%00 diary/alice;bob diary/alice/bob diary/alice/watch/bob diary/ diary diary/watch
 		diary/%77atch ring/table ringmaster-subscription/alice product/alice diar/alice`) {
 		for _, end := range []string{"", "/", "/Read", "/Read/live", "/watch", "/history", "?key=bob", "?prefix=b"} {

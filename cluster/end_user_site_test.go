@@ -200,7 +200,7 @@ func (s *site) open(token string, r siteRequest) *siteResponse {
 	for i := 0; i < len(r.headers); i += 2 {
 		request.Header.Set(r.headers[i], r.headers[i+1])
 	}
-	response, err := s.http.Do(request) //nolint:bodyclose // at the end of the test
+	response, err := s.http.Do(request)
 	s.must(err)
 	s.t.Cleanup(func() { response.Body.Close() })
 	return &siteResponse{response, bufio.NewReader(response.Body)}

@@ -152,7 +152,7 @@ func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 	}
 	submitCall(t, links[0], call(1))
 	got := fmt.Sprint(state(links[1], 1), state(links[1], 2), submitCall(t, links[0], call(2)).GetCode(), state(links[0], 1))
-	if want := "OUTCOME_STATE_FENCED OUTCOME_STATE_FENCED CODE_OK OUTCOME_STATE_COMMITTED"; got != want {
+	if want := "OUTCOME_STATE_FENCED OUTCOME_STATE_FENCED CODE_OK OUTCOME_STATE_COMMITTED"; got != want { //nolint:dupword // a list of values
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

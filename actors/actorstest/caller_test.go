@@ -44,7 +44,7 @@ func TestCallers(t *testing.T) {
 	if got, want := actorstest.State[text](w, actors.ActorID{Kind: "book", Key: "b"}).GetValue(), "[alice acme][bob ][ ][ ]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if got, err := who.Call(t.Context(), alice, "b", nil); got.GetValue() != "alice true true true" {
+	if got, err := who.Call(t.Context(), alice, "b", nil); got.GetValue() != "alice true true true" { //nolint:dupword // a list of values
 		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -118,11 +118,11 @@ func TestWaitingTasksMoveWithTheMastership(t *testing.T) {
 		o.do(orderCall(fmt.Sprint(i), "Charge"))
 	}
 	o.do(orderCall("m", "Mail"))
-	if o.wait(time.Second); o.listed() != "running running running waiting waiting waiting" || len(o.spawned) != 3 {
+	if o.wait(time.Second); o.listed() != "running running running waiting waiting waiting" || len(o.spawned) != 3 { //nolint:dupword // a list of values
 		t.Fatalf("tasks: %q, functions: %d; want two charges and the mail to run", o.listed(), len(o.spawned))
 	}
 	o.transfer("")
-	if o.wait(time.Second); o.listed() != "finishing finishing finishing running running waiting" {
+	if o.wait(time.Second); o.listed() != "finishing finishing finishing running running waiting" { //nolint:dupword // a list of values
 		t.Fatalf("tasks after the transfer: %q", o.listed())
 	}
 	for n := range 6 {

@@ -18,7 +18,7 @@ func TestSlotsAreSharedBetweenTasks(t *testing.T) {
 		}
 	}
 	// b3 leaves the queue. A second release does nothing.
-	for name := range strings.FieldsSeq("b3 b1 b1 b2 a1 c1 a2 a3 a4") {
+	for name := range strings.FieldsSeq("b3 b1 b1 b2 a1 c1 a2 a3 a4") { //nolint:dupword // a list of values
 		ss.Release(slots[name])
 	}
 	if got, want := strings.Join(granted, " "), "a1 a2 b1 b2 c1 a3 b4 c2 a4"; got != want || ss.held != 2 {

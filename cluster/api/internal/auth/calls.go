@@ -3,6 +3,7 @@ package auth
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -44,7 +45,7 @@ func scoped(scope []string, id []byte) []byte {
 		return nil
 	}
 	text := []byte("ringmaster end user")
-	for _, part := range append(scope[:len(scope):len(scope)], string(id)) {
+	for _, part := range append(slices.Clip(scope), string(id)) {
 		text = append(binary.BigEndian.AppendUint64(text, uint64(len(part))), part...)
 	}
 	sum := sha256.Sum256(text)
