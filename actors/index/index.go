@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -61,6 +62,8 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 	return x, nil
 }
 
+var errRepeated = errors.New("is a list or a map, which cannot be indexed or compared")
+
 // resolve finds a field by a path of proto or JSON names. The returned name has proto names.
 func resolve(message protoreflect.MessageDescriptor, path string) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
 	var names []string
@@ -75,7 +78,7 @@ func resolve(message protoreflect.MessageDescriptor, path string) (name string, 
 			return "", nil, nil, fmt.Errorf("%s has no field %.80q", message.FullName(), part)
 		}
 		if fd.Cardinality() == protoreflect.Repeated {
-			return "", nil, nil, fmt.Errorf("%s is a list or a map, which cannot be indexed or compared", fd.Name())
+			return "", nil, nil, fmt.Errorf("%s %w", fd.Name(), errRepeated)
 		}
 		names, numbers, message = append(names, string(fd.Name())), append(numbers, int32(fd.Number())), fd.Message()
 	}

@@ -2,6 +2,7 @@ package index
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -9,6 +10,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+// conditionsMax limits a Filter, which reads the message once for each condition.
+const conditionsMax = 32
 
 // Filter tests single messages instead of an index, so it can compare any fields, also with !=.
 // It is constant.
@@ -27,9 +31,15 @@ func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, 
 	if err != nil {
 		return nil, err
 	}
+	if len(conditions) > conditionsMax {
+		return nil, fmt.Errorf("the filter has %d conditions; the limit is %d", len(conditions), conditionsMax)
+	}
 	f := &Filter{}
 	for _, c := range conditions {
 		x, err := New(message, c.field)
+		if errors.Is(err, errRepeated) {
+			return nil, fmt.Errorf("%w; let the query return a single field for the condition, such as a count, or follow it and check each reply", err)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%w; the fields of %s are %s", err, message.FullName(), fieldNames(message))
 		}
