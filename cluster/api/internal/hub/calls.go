@@ -26,27 +26,42 @@ func (t *topic) advance(f *feed) {
 	switch {
 	case f.removed || f.reading || f.paused:
 	case len(f.followers) == 0:
-		if f.poll == nil && f.timer == nil {
-			t.after(f, linger, func() { t.remove(f) })
+		if f.timer == nil {
+			t.after(f, linger, func() { t.retire(f) })
 		}
 	case len(f.joiners) > 0 || f.stale:
 		t.read(f)
 	case f.awaited && f.poll == nil:
-		f.poll = t.newCall(f, f.cursor)
+		// The jitter spreads the polls of feeds that started together.
+		f.poll = t.newCall(f, f.cursor, t.engine.Wait-rand.N(t.engine.Wait/4+1))
 		t.submit(f, f.poll, t.polled)
 	}
 }
 
-// read asks for the current value, for all followers that have joined so far.
-func (t *topic) read(f *feed) {
-	f.beginRead()
-	t.submit(f, t.newCall(f, follow.Cursor{}), t.wasRead)
+// retire removes a feed without followers. One with a poll in flight stays for the next follower,
+// but frees its value, which no limit counts.
+func (t *topic) retire(f *feed) {
+	if f.poll == nil {
+		t.remove(f)
+		return
+	}
+	f.value, f.stale = nil, true
 }
 
-func (t *topic) newCall(f *feed, from follow.Cursor) *messages.Call {
+// read asks for the current value, for all followers that have joined so far. If the feed has that
+// value, the master neither runs the handler nor sends the reply again.
+func (t *topic) read(f *feed) {
+	from := f.cursor
+	if f.stale {
+		from = follow.Cursor{}
+	}
+	f.beginRead()
+	t.submit(f, t.newCall(f, from, 0), t.wasRead)
+}
+
+func (t *topic) newCall(f *feed, from follow.Cursor, wait time.Duration) *messages.Call {
 	call := t.query.call(f.caller)
-	// The jitter spreads the polls of feeds that started together.
-	from.Prepare(call, t.engine.Wait-rand.N(t.engine.Wait/4+1))
+	from.Prepare(call, wait)
 	call.TimeoutMs = uint32((t.engine.Timeout + follow.Wait(call)).Milliseconds())
 	call.Elsewhere = true // Go clients must learn early that this node finds no master
 	return call
@@ -93,7 +108,8 @@ func (t *topic) polled(f *feed, call *messages.Call, r *messages.Reply) {
 		// The read brings a value that is not older than all others so far.
 	case isTemporary(r):
 		t.retry(f, r)
-	case follow.IsValue(r) && len(r.GetDigest()) == 0:
+	case follow.IsValue(r) && (len(r.GetDigest()) == 0 || r.GetIndex() < call.GetMinIndex()):
+		// The master is of an earlier release, or its log is shorter after a recovery.
 		t.pause(f, follow.Pause)
 	case follow.IsValue(r) && r.GetIndex() < f.cursor.Index:
 		// A read has overtaken it.

@@ -28,7 +28,7 @@ type feed struct {
 	// failures counts the temporary errors in a row, and failure is the last of them.
 	failures int
 	failure  *messages.Reply
-	// timer ends a pause if paused is set. Otherwise it removes a feed without followers.
+	// timer ends a pause if paused is set. Otherwise it retires a feed without followers.
 	timer           *time.Timer
 	paused, removed bool
 }
@@ -87,7 +87,7 @@ func (f *feed) confirm() []*Follower {
 
 // update takes a reply that is a value, and reports whether the value has changed.
 func (f *feed) update(r *messages.Reply) (changed bool) {
-	if changed = f.cursor.Advance(r); changed {
+	if changed = f.cursor.Advance(r) || f.value == nil; changed {
 		f.value, f.awaited = &Value{Reply: r, forms: &forms{}}, false
 	} else {
 		same := *f.value // followers read the old one without the lock

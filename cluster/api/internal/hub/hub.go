@@ -39,6 +39,9 @@ const (
 	topicBytesMax = 256 << 20
 	// topicBytes is about what a topic costs besides its request.
 	topicBytes = 2 << 10
+	// userRequestBytesMax limits the request that an end user follows. Polls cannot be canceled, so
+	// at the default rate one user can leave about 850 of them at a master.
+	userRequestBytesMax = 4 << 10
 )
 
 // Config configures a Hub. All fields are required.
@@ -87,6 +90,10 @@ func (h *Hub) Follow(call *messages.Call) (*Follower, *actors.Error) {
 
 // join admits a follower, and lets add put it into the feed of its caller.
 func (h *Hub) join(call *messages.Call, fl *Follower, add func(*feed, *Follower)) (*Follower, *actors.Error) {
+	if size := len(call.GetPayload()); size > userRequestBytesMax && call.GetClaims().GetEndUser() {
+		return nil, &actors.Error{Code: actors.CodeInvalid, Message: fmt.Sprintf(
+			"the request has %d bytes; end users can follow or wait for requests of at most %d", size, userRequestBytesMax)}
+	}
 	fl.caller = callerOf(call)
 	q := query{call.GetKind(), call.GetKey(), call.GetMethod(), string(call.GetPayload())}
 	for {

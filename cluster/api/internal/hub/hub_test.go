@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"sync"
@@ -314,5 +315,82 @@ func TestLimitAndCleanup(t *testing.T) {
 		last := b.follow("ann")
 		b.Close()
 		b.has("unavailable", last)
+	})
+}
+
+// An abandoned poll stays at its master until its wait ends, so the limit of streams does not bound
+// what an end user's requests occupy there.
+func TestEndUserCannotFollowLargeRequests(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		c := callOf("ann")
+		c.Payload, c.Claims = make([]byte, userRequestBytesMax+1), &messages.CallerClaims{EndUser: true}
+		if _, err := b.Follow(c); err == nil || err.Code != actors.CodeInvalid {
+			t.Errorf("a stream: %v", err)
+		}
+		var reply *messages.Reply
+		if b.Poll(c, func(r *messages.Reply) { reply = r }); reply.GetCode() != messages.Code_CODE_INVALID {
+			t.Errorf("a poll: %v", reply)
+		}
+		b.expect()
+		for _, c := range []*messages.Call{{Payload: c.GetPayload()}, {Payload: c.GetPayload()[1:], Claims: c.GetClaims()}} {
+			if _, err := b.Follow(c); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+func TestAbandonedFeedFreesItsValue(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		ann, poll := b.started("ann")
+		f := ann.feed
+		ann.Close()
+		pass(linger)
+		if b.expect(); f.value != nil {
+			t.Error("the value stays until the poll ends")
+		}
+		bob := b.follow("bob")
+		read := b.one("read ann")
+		if len(read.GetFollow().GetDigest()) > 0 {
+			t.Error("the read does not ask for the value")
+		}
+		read.answer(value("1", 2))
+		b.has("1", bob)
+		b.has("", bob)
+		b.expect() // the poll stays
+		poll.answer(value("3", 3))
+		b.has("3", bob)
+	})
+}
+
+// Each wait of a Go client ends with a read. A master that runs the handler for it never passivates
+// the actor.
+func TestReadOnlyConfirmsAKnownValue(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		ann, _ := b.started("ann")
+		bob := b.follow("bob")
+		read, known := b.one("read ann"), value("1", 1).GetDigest()
+		if !bytes.Equal(read.GetFollow().GetDigest(), known) {
+			t.Fatalf("the read is %v", read.Call)
+		}
+		read.answer(&messages.Reply{Code: messages.Code_CODE_OK, Unchanged: true, Digest: known, Index: 2})
+		b.has("1", bob)
+		b.has("", ann, bob)
+		b.expect()
+	})
+}
+
+// After a recovery from a replica that was behind, the master's indexes are lower than before.
+func TestFeedFollowsAMasterWithAShorterLog(t *testing.T) {
+	run(t, func(_ *testing.T, b *bench) {
+		ann, poll := b.started("ann")
+		poll.answer(value("9", 9))
+		b.has("9", ann)
+		b.has("", ann)
+		b.one("poll ann").answer(value("5", 5))
+		b.has("", ann)
+		pass(follow.Pause)
+		b.one("read ann").answer(value("5", 5))
+		b.has("5", ann)
 	})
 }
