@@ -3,6 +3,8 @@ package hub
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/internal/follow"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -93,6 +95,9 @@ func (f *feed) update(r *messages.Reply) (changed bool) {
 		same := *f.value // followers read the old one without the lock
 		if f.value = &same; !r.GetUnchanged() {
 			f.value.Reply = r
+		} else if r.GetTerm() != same.Reply.GetTerm() { // clients learn the master from a reply
+			same.Reply = proto.CloneOf(same.Reply)
+			same.Reply.Term, same.Reply.MasterNode = r.GetTerm(), r.GetMasterNode()
 		}
 	}
 	f.value.Digest, f.value.Index = follow.Content(f.cursor.Digest), f.cursor.Index

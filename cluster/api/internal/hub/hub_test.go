@@ -373,8 +373,10 @@ func TestReadOnlyConfirmsAKnownValue(t *testing.T) {
 		if !bytes.Equal(read.GetFollow().GetDigest(), known) {
 			t.Fatalf("the read is %v", read.Call)
 		}
-		read.answer(&messages.Reply{Code: messages.Code_CODE_OK, Unchanged: true, Digest: known, Index: 2})
-		b.has("1", bob)
+		read.answer(&messages.Reply{Code: messages.Code_CODE_OK, Unchanged: true, Digest: known, Index: 2, Term: 2, MasterNode: "n2"})
+		if v, _ := bob.Take(func() {}); string(v.Reply.GetPayload()) != "1" || v.Reply.GetMasterNode() != "n2" {
+			t.Errorf("after a failover: %v", v.Reply)
+		}
 		b.has("", ann, bob)
 		b.expect()
 	})
