@@ -1,13 +1,17 @@
 package api_test
 
 import (
+	"crypto/rand"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,5 +46,39 @@ func TestKindsOfOtherNodes(t *testing.T) {
 	p := n.problem(n.do(http.MethodPost, "/v1/actors/coupon/a/Redeem", `{}`))
 	if want := "send the request to n2 or n3"; p.Code != "not_found" || !strings.Contains(p.Message, want) {
 		t.Errorf("JSON: %+v, want %q", p, want)
+	}
+}
+
+// endlessStream is another node whose response never ends. The channel is closed with the response.
+type endlessStream chan struct{}
+
+func (s endlessStream) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusOK, ContentLength: -1, Body: struct {
+		io.Reader
+		io.Closer
+	}{rand.Reader, s}}, nil
+}
+
+func (s endlessStream) Close() error {
+	close(s)
+	return nil
+}
+
+// Only the other node counts a forwarded stream, and it forgets one that is not read.
+func TestForwardedStreamEndsIfItsClientDoesNotRead(t *testing.T) {
+	for _, path := range []string{"/v1/actors/coupon/a/Look/live", "/v1/actors/coupon/a/watch"} {
+		ended := make(endlessStream)
+		n := start(t, func(c *api.Config) { c.Forward, c.Limits.WriteTimeout = ended, 100*time.Millisecond })
+		n.engine.elsewhere = map[string][]string{"coupon": {"n2"}}
+		resp, err := http.Get("http://" + n.addr + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		select {
+		case <-ended:
+		case <-time.NewTimer(20 * time.Second).C:
+			t.Errorf("%s is still open", path)
+		}
+		resp.Body.Close()
 	}
 }

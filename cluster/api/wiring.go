@@ -139,7 +139,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	parser := calls.Parser{Timeouts: p.timeouts, IdempotencyKeyBytes: cfg.Limits.IdempotencyKeyBytes}
 	forwarder := &calls.Forwarder{
 		Transport: cfg.Forward, Secure: cfg.TLS != nil, Engine: cfg.Engine, Kinds: p.kinds, Callers: p.callers,
-		Names: p.names, Logger: cfg.Logger, Life: life,
+		Names: p.names, Logger: cfg.Logger, Watches: p.watches, Life: life,
 	}
 	followers := &calls.Followers{Hub: p.hub, Callers: p.callers}
 	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}

@@ -32,6 +32,7 @@ type Forwarder struct {
 	Callers   auth.Callers
 	Names     *respond.Names
 	Logger    *slog.Logger
+	Watches   *streams.Watches
 	// Life ends when the server shuts down, and with it the forwarded streams and waits.
 	Life context.Context
 }
@@ -88,7 +89,11 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	if routing.OpensStream(r) || waits(r) {
 		defer context.AfterFunc(f.Life, func() { cancel(streams.ErrShutdown) })()
 	}
-	proxy.ServeHTTP(w, r.WithContext(ctx))
+	var h http.Handler = proxy
+	if routing.OpensStream(r) {
+		h = f.Watches.Streaming(proxy) // the context does not end a write that the client blocks
+	}
+	h.ServeHTTP(w, r.WithContext(ctx))
 }
 
 // notForwarded is the problem of a forwarded request that got no answer; it says whether
