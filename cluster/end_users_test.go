@@ -188,6 +188,8 @@ func TestTicketsOverHTTP(t *testing.T) {
 	s.expect("backend", issue(`,"lifetime":"2d"`), http.StatusBadRequest, "24h")
 	s.expect("backend", issue(`,"method":"Who"`), http.StatusBadRequest, "unknown field")
 	s.expect("", httpRequest("GET /v1/access?ticket=backend", ""), http.StatusBadRequest, "not a ticket")
+	s.expect("admin", httpRequest("POST "+diaries+"alice/Who?ticket=42", `""`), http.StatusOK, "admin")
+	s.expect("", httpRequest("POST "+diaries+"alice/Who?ticket=admin", `""`), http.StatusUnauthorized, "")
 	s.expect("admin", httpRequest("GET /v1/access?ticket="+issued.Ticket, ""), http.StatusBadRequest, "only one")
 	s.reload(access.AddToken(s.file, access.Token{Name: "web", Hash: access.HashOf("web"), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
 	s.expect("web", issue(""), http.StatusForbidden, "--tickets")

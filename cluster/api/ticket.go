@@ -39,6 +39,9 @@ func withTicketInHeader(r *http.Request) (*http.Request, *respond.Problem) {
 	}
 	ticket, _ := url.QueryUnescape(found[0])
 	if _, isTicket := tickets.KeyOf(ticket); !isTicket {
+		if r.Method != http.MethodGet && len(found) == 1 {
+			return r, nil // calls ignore unknown parameters, and an application may have its own tickets
+		}
 		return r, respond.Invalid("the parameter ticket is not a ticket; send other tokens in the header Authorization, because proxies log URLs")
 	}
 	if len(found) > 1 || r.Header["Authorization"] != nil {
