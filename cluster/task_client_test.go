@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -150,5 +153,25 @@ func TestFailuresBeforeLevel3(t *testing.T) {
 	wantErrand(t, n, errandAsk, ended, "0")
 	if _, err := errandStop.Call(t.Context(), n.Client(), "e", nil); err == nil || !strings.Contains(err.Error(), "ringmaster upgrade finalize") {
 		t.Errorf("a cancellation: %v", err)
+	}
+}
+
+func TestTaskPanicIsLoggedWithItsStack(t *testing.T) {
+	t.Parallel()
+	ended, cfg := make(chan string, 1), testConfig(t)
+	path := filepath.Join(t.TempDir(), "log")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { file.Close() })
+	cfg.Logger = slog.New(slog.NewTextHandler(file, nil))
+	cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(context.Context) error { panic("boom") }))
+	n := startNode(t, cfg)
+	await(t, "the node to be ready", n.Ready())
+	wantErrand(t, n, errandRun, ended, "2 panic task errand.Task panicked: boom")
+	text, err := os.ReadFile(path)
+	if stacks := regexp.MustCompile(`msg="task panicked".* actor=errand/e .*task_client_test.go`).FindAll(text, -1); err != nil || len(stacks) != 1 {
+		t.Errorf("two panics logged %d stacks, want 1: %v\n%s", len(stacks), err, text)
 	}
 }

@@ -46,6 +46,8 @@ type Error struct {
 	// Permanent rules out a retry.
 	Permanent bool
 	Err       error
+	// Stack is that of a panic. It is logged, and never stored.
+	Stack []byte
 }
 
 // Error returns the text of the cause.

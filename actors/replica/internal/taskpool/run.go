@@ -16,6 +16,10 @@ import (
 // concurrent callers, or callers that give up, queue several.
 const reportsMax = 64
 
+// stackInterval is the least time between two logged stacks of one task name, since a bug makes every
+// attempt panic.
+const stackInterval = time.Minute
+
 var errTooManyReports = fmt.Errorf("actors.Report: %d earlier reports of this task are not committed yet; wait for each report", reportsMax)
 
 // run is an attempt on this node.
@@ -63,6 +67,7 @@ type reported struct {
 type returned struct {
 	run *run
 	end event
+	err error
 }
 
 // Start runs an attempt in a held slot, which then belongs to the pool. master is the poll of this
@@ -99,7 +104,7 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 		if span != nil {
 			span.End()
 		}
-		root.Send(inbox, &returned{r, r.end(result, err)})
+		root.Send(inbox, &returned{r, r.end(result, err), err})
 	}
 	if cfg.Work == nil {
 		finish(nil, actors.Permanent(fmt.Errorf("this node does not run tasks of kind %q", row.GetKind())))
@@ -131,10 +136,25 @@ func (p *Pool) onReturn(m *returned) {
 		p.Stop() // the closing of the node may have caused the outcome
 	}
 	p.functions--
+	p.logPanic(r, m.err)
 	p.Release(r.slot)
 	p.node.ReachedIf(r.movedAt != 0, "a task ended after its mastership")
 	if r.endedAt == 0 {
 		p.add(r, m.end)
+	}
+}
+
+// logPanic logs the stack of an attempt that panicked. The stored failure has only the panic's value.
+func (p *Pool) logPanic(r *run, err error) {
+	e, ok := errors.AsType[*attempt.Error](err)
+	q, logger, w := r.slot.queue, p.node.Cfg.Logger, r.attempt.Work
+	if !ok || e.Stack == nil || logger == nil {
+		return
+	}
+	if now := p.node.Cfg.Steady(); q.nextStackAt == 0 || now >= q.nextStackAt {
+		q.nextStackAt = now + int64(stackInterval)
+		logger.Error("task panicked", "actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "attempt", r.id.GetNumber(),
+			"error", attempt.Failure(err).GetMessage(), "stack", string(e.Stack))
 	}
 }
 

@@ -26,6 +26,8 @@ type queue struct {
 	waiting list.List
 	// listed is set while the queue is in Slots.backlog.
 	listed bool
+	// nextStackAt is the steady time from which the stack of a panic is logged again; 0: at once.
+	nextStackAt int64
 }
 
 // Slots enforces the node's limit of attempts, and the limit of each task. Attempts of one task get
