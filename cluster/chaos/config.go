@@ -66,6 +66,9 @@ func (c Config) withDefaults() (Config, error) {
 	if c.allowsSubscriptions() {
 		possible = append(possible, subscriptionsWorkload)
 	}
+	if len(possible) == 0 {
+		return c, noWorkload(c.Behaviors)
+	}
 	if len(c.Workloads) == 0 {
 		c.Workloads, c.allKinds = possible, true
 	}

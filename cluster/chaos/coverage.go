@@ -2,9 +2,11 @@ package chaos
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 )
@@ -45,4 +47,14 @@ func (r *recorder) cover(op *consistency.Op, err error) {
 	default:
 		m.Fail(err.Error())
 	}
+}
+
+// noWorkload returns the error of a run in which no kind can be checked.
+func noWorkload(behaviors []*actors.Behavior) error {
+	unchecked := expectedCoverage(Config{Behaviors: behaviors, allKinds: true}).Unchecked
+	var reasons []string
+	for _, b := range behaviors {
+		reasons = append(reasons, b.Kind()+": "+unchecked[b.Kind()])
+	}
+	return fmt.Errorf("no workload can check the kinds of this program (%s); test them with 'ringmaster sim'", strings.Join(reasons, "; "))
 }

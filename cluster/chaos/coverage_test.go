@@ -3,6 +3,7 @@ package chaos
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
@@ -18,5 +19,12 @@ func TestSkippedKindsMakeARunIncomplete(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in:\n%s", want, got)
 		}
+	}
+}
+
+func TestRunWithoutWorkloadsIsRefused(t *testing.T) {
+	_, err := Run(t.Context(), Config{Target: &Processes{}, Behaviors: []*actors.Behavior{limiter.Behavior()}, Duration: time.Second})
+	if err == nil || !strings.Contains(err.Error(), "no workload can check") || !strings.Contains(err.Error(), "limiter: ") {
+		t.Errorf("got %v", err)
 	}
 }
