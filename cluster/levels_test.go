@@ -134,6 +134,12 @@ func TestUpgradeToLevel3(t *testing.T) {
 			}
 		}
 		restart(nil, "n1", "n2")
+		waitFor(t, "a mixed cluster", func() bool {
+			return strings.Contains(httpText(t, http.MethodGet, l.Node("n2"), api.UpgradePath), api.UpgradeMixed)
+		})
+		if got := httpText(t, http.MethodPost, l.Node("n2"), api.FinalizePath); !strings.Contains(got, "old_program") {
+			t.Errorf("finalizing while n3 has the old program: %s", got)
+		}
 		restart(&old, "n1")
 		restart(nil, "n1", "n3")
 		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level3 })

@@ -91,6 +91,9 @@ func runUpgrade(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.O
 	if err != nil {
 		return err
 	}
+	if finalize && view.State == api.UpgradeMixed { // nodes of earlier releases answer with a success
+		return exit.Errorf(exit.Failed, "%s", view.Message)
+	}
 	return env.Print(out, view, func(p *term.Page) { upgradeText(p, &view) }, func() []string { return []string{view.State} })
 }
 

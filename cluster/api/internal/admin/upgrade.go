@@ -40,7 +40,9 @@ func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	table, p := newestTable(ctx, u.Engine, u.Names)
 	if p == nil && r.Method == http.MethodPost {
-		if _, err := u.Finalize(ctx, &messages.FinalizeUpgradeRequest{Reason: "an operator finalized it"}); err != nil {
+		// Without a level, the request would succeed without effect while a member has the old program.
+		request := &messages.FinalizeUpgradeRequest{Level: views.UpgradeOf(table).NewestLevel, Reason: "an operator finalized it"}
+		if _, err := u.Finalize(ctx, request); err != nil {
 			p = respond.ProblemOf(err, u.Names)
 		} else {
 			table, p = newestTable(ctx, u.Engine, u.Names)
