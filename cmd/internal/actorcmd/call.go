@@ -44,8 +44,8 @@ while the master is unreachable.
 
 With --live, a query's reply is printed again whenever it changes, until
 interrupted; -o jsonl omits the times. --until waits for a reply that meets a
-filter, without a time limit unless --timeout is set. If the node goes down,
-both continue at the next address of --addr.`,
+filter. Neither has a time limit unless --timeout is set. If the node goes
+down, both continue at the next address of --addr.`,
 		Example: `  ringmaster call counter/alice Add '{"delta":1}'
   ringmaster call counter/alice Get --max-lag 500ms -r
   ringmaster call counter/alice Get --live

@@ -58,12 +58,12 @@ func (l *liveCall) run(c *cobra.Command, r nodeapi.Remote, path, request string)
 	ctx, query, limit := c.Context(), url.Values{"request": {request}}, r.Timeout
 	if c.Flags().Changed("until") {
 		query.Set("until", l.until)
-		if c.Flags().Changed("timeout") {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, limit)
-			defer cancel()
-			r.Timeout = min(limit, cli.CallTimeout) // one silent node must not use up a long wait
-		}
+	}
+	if c.Flags().Changed("timeout") {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+		r.Timeout = min(limit, cli.CallTimeout) // one silent node must not use up a long wait
 	}
 	if n := len(query.Encode()); n > liveURLBytesMax {
 		return exit.Errorf(exit.Usage, "the request has %d bytes in a URL, and a live query takes at most %d", n, liveURLBytesMax)
@@ -75,8 +75,12 @@ func (l *liveCall) run(c *cobra.Command, r nodeapi.Remote, path, request string)
 	defer nodes.Close()
 	stream := &nodeapi.Stream{Client: nodes, Path: path + "/live", Query: query, Live: true, Handle: l.handle, Say: l.env.Say}
 	switch err := errors.Join(stream.Run(ctx), l.failure); {
-	case err != nil || l.met || !query.Has("until"):
+	case err != nil || l.met:
 		return err
+	case !query.Has("until") && l.last == "" && c.Context().Err() == nil:
+		return exit.Errorf(exit.Unavailable, "no reply within %v (--timeout)", limit)
+	case !query.Has("until"):
+		return nil
 	case c.Context().Err() != nil:
 		return context.Cause(ctx) // a script must not take an interrupted wait for a success
 	}
