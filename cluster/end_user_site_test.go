@@ -37,6 +37,7 @@ var (
 	diaryRead  = actors.NewQuery[diaryText, diaryText]("diary", "Read")
 	diaryWho   = actors.NewQuery[diaryText, diaryText]("diary", "Who")
 	diaryFail  = actors.NewQuery[diaryText, diaryText]("diary", "Fail")
+	diaryLock  = actors.NewInternalCommand[diaryText, diaryText]("diary", "Lock")
 )
 
 // diary appends texts, and shows them in its replies, events and errors.
@@ -47,6 +48,7 @@ func diary() *actors.Behavior {
 			tx.Emit(m)
 			return tx.State, nil
 		}),
+		actors.On(diaryLock, func(_ *actors.Tx[diaryText], m diaryText) (diaryText, error) { return m, nil }),
 		actors.Read(diaryRead, func(v actors.View[diaryText], _ diaryText) (diaryText, error) { return v.State, nil }),
 		actors.Read(diaryWho, func(v actors.View[diaryText], _ diaryText) (diaryText, error) {
 			return wrapperspb.String(fmt.Sprint(v.Caller())), nil

@@ -185,6 +185,7 @@ func TestTicketsOverHTTP(t *testing.T) {
 	s.expect("backend", issue(`,"kind":"cart"`), http.StatusForbidden, `the kind \"cart\"`)
 	s.expect("backend", issue(`,"read_state":true`), http.StatusForbidden, "read_state")
 	s.expect("backend", issue(`,"methods":["Wo"]`), http.StatusNotFound, `Did you mean \"Who\"`)
+	s.expect("backend", issue(`,"methods":["Lock"]`), http.StatusBadRequest, "diary.Lock is internal")
 	s.expect("backend", issue(`,"lifetime":"2d"`), http.StatusBadRequest, "24h")
 	s.expect("backend", issue(`,"method":"Who"`), http.StatusBadRequest, "unknown field")
 	s.expect("", httpRequest("GET /v1/access?ticket=backend", ""), http.StatusBadRequest, "not a ticket")

@@ -89,8 +89,11 @@ func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *
 		if !c.Allows(access.Call, t.Actor.Kind, method) {
 			return nil, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.Call, t.Actor.Kind, method)))
 		}
-		if _, unknown := ts.Kinds.Callable(t.Actor.Kind, method, false); unknown != nil && method != dispatch.DeletionName {
+		switch m, unknown := ts.Kinds.Callable(t.Actor.Kind, method, false); {
+		case unknown != nil && method != dispatch.DeletionName:
 			return nil, respond.NotFound(unknown)
+		case m != nil && m.Internal:
+			return nil, respond.Invalid("%s.%s is internal, so no ticket can allow it", t.Actor.Kind, method)
 		}
 	}
 	text, expires, err := tickets.Sign(c.Credentials.Token, *t, time.Now())
