@@ -90,7 +90,7 @@ func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) st
 	switch {
 	case !i.EndUser():
 	case p&^(Call|ReadState) != 0 || id.Key == "":
-		return "more than the rights of an end user, who may only use single actors, as in POST /v1/actors/{kind}/{key}/{method}"
+		return "a role beyond that of an end user, who may only use single actors, as in POST /v1/actors/{kind}/{key}/{method}"
 	case !i.Has(p) || !slices.Contains(i.Kinds, id.Kind):
 	case !i.allowsKey(id.Key):
 		return fmt.Sprintf("access to the key %.80q; %s", id.Key, i.keysText())

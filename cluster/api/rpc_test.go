@@ -164,7 +164,7 @@ func TestReady(t *testing.T) {
 		"ready":       {func(*api.Status) {}, ""},
 		"not formed":  {func(s *api.Status) { s.ClusterID = "" }, "not in a cluster"},
 		"no table":    {func(s *api.Status) { s.Epoch = 0 }, "table"},
-		"draining":    {func(s *api.Status) { s.Draining = true }, "draining"},
+		"draining":    {func(s *api.Status) { s.Draining = true }, "draining: the node is stopping or drained; to end a drain, run"},
 		"no master":   {func(s *api.Status) { s.Partitions[3].Master = "" }, "no master known for 1 of its partitions: 3"},
 		"not ours":    {func(s *api.Status) { s.Partitions[3].Master, s.Partitions[3].Role = "", api.RoleNone }, ""},
 		"stopped":     {func(s *api.Status) { s.Partitions[3].Role = api.RoleStopped }, "partitions 3"},

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
@@ -93,7 +94,11 @@ and those with a token. Restart running nodes one by one.`,
 			if err != nil {
 				return err
 			}
-			env.Say("created %s; nodes use it after a restart with the same --certs-dir\nnext: ringmaster access token NAME --role ROLE", path.name())
+			flag, value := "--certs-dir", path.certsDir
+			if path.file != "" {
+				flag, value = "--access-file", path.file
+			}
+			env.Say("created %s; nodes use it after a restart with the same %s\nnext: ringmaster access token NAME --role ROLE %[2]s %s", path.name(), flag, ring.Quoted(value))
 			return nil
 		},
 	}

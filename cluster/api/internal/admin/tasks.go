@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -104,6 +105,9 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 		if problems[i] == nil {
 			addTasks(view, lists[i])
 			continue
+		}
+		if ring.NewestLevel(m) < ring.Level3 {
+			problems[i] = errors.New("it runs an earlier release, which cannot list tasks")
 		}
 		view.Unanswered = append(view.Unanswered, m.GetName())
 		view.Problem = cmp.Or(view.Problem, fmt.Sprintf("%s: %v", m.GetName(), problems[i]))

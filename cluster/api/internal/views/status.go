@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
 )
 
 // Status is one node's view of itself and its cluster, the response of GET /v1/status.
@@ -112,7 +114,7 @@ func (s *Status) Unready() []string {
 		add("%s", s.Lacks)
 	}
 	if s.Draining {
-		add("draining: transferring masterships to other nodes")
+		add("draining: the node is stopping or drained; to end a drain, run 'ringmaster node undrain %s'", ring.Quoted(s.Name))
 	}
 	var masterless, stopped []string
 	for _, p := range s.Partitions {
