@@ -385,6 +385,9 @@ type MembersView = views.MembersView
 // KindView describes a kind in the response of GET /v1/kinds.
 type KindView = views.KindView
 
+// ScheduleView describes a declared schedule.
+type ScheduleView = views.ScheduleView
+
 // MethodView describes a method.
 type MethodView = views.MethodView
 

@@ -64,7 +64,7 @@ var table = []Route{
 	{"GET /", Describe, "", "Lists the node's kinds and paths."},
 	{"GET /v1/access", Describe, "", "Shows the caller's name, roles and permissions."},
 	{"POST /v1/tickets", Describe, "", "Issues a ticket, within the rights of the caller's token, which must have a ticket key."},
-	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods."},
+	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods, tasks and declared schedules."},
 	{"GET /v1/schema", Describe, "", "Describes the methods and message types of one kind."},
 	{"GET /openapi.json", Describe, "", "Describes the methods of all behaviors in OpenAPI."},
 	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to gRPC tools."},

@@ -99,7 +99,7 @@ var importRules = []importRule{
 	// The parts of the API. Calls, admin and links build on the others, and don't import each other.
 	{"cluster/api/internal/catalog", []string{"messages", "actors"}},
 	{"cluster/api/internal/headers", nil},
-	{"cluster/api/internal/views", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/client/directory", "internal/english"}},
+	{"cluster/api/internal/views", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/client/directory", "internal/english", "internal/declared"}},
 	{"cluster/api/internal/respond", []string{"messages", "actors", "cluster/api/internal/catalog", "cluster/api/internal/headers", "cluster/api/internal/views", "cluster/client/directory"}},
 	{"cluster/api/internal/parse", []string{"actors", "cluster/api/internal/headers", "cluster/api/internal/respond", "cluster/client/directory"}},
 	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
@@ -193,7 +193,7 @@ var importRules = []importRule{
 	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep"}},
 	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
-	{"cmd/internal/securitycmd", []string{"actors", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/securitycmd", []string{"actors", "actors/ring", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	// What the commands share.
 	{"cmd/internal/cli", []string{"actors", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/exit", []string{"messages", "actors", "cluster/api", "cluster/client"}},

@@ -99,9 +99,9 @@ func turnRow(p *term.Page, t *api.TurnView) []string {
 	}
 	result := t.Result
 	if t.Message != "" {
-		result += ": " + t.Message
+		result += ": " + valueCell(t.Message)
 	}
-	row := []string{t.Time.Local().Format("2006-01-02 15:04:05.000"), cmp.Or(t.Method, t.Cause), cmp.Or(by, t.Cause), result, duration, version}
+	row := []string{t.Time.Local().Format("2006-01-02 15:04:05.000"), cmp.Or(t.Method, t.Cause), valueCell(cmp.Or(by, t.Cause)), result, duration, version}
 	if p.Wide {
 		row = append(row, strconv.FormatUint(t.Index, 10), strconv.FormatUint(t.Term, 10), string(t.Reply))
 	}

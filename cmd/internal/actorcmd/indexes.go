@@ -41,7 +41,7 @@ actors.Index. 'ringmaster actors KIND --where' uses those that are ready.`,
 	return c
 }
 
-// valueCell quotes an indexed value that a terminal would interpret or hide.
+// valueCell quotes a user's text that a terminal would interpret or hide.
 func valueCell(value string) string {
 	if text := strconv.Quote(value); text != `"`+strings.TrimSpace(value)+`"` {
 		return text

@@ -1,6 +1,7 @@
 package actorcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -86,6 +87,9 @@ func kindsText(p *term.Page, kinds []api.KindView) {
 func describeText(p *term.Page, k *api.KindView) {
 	p.Linef("%s, version %d", k.Kind, k.Version)
 	p.Linef("  state  %s", k.State)
+	if len(k.Tasks) > 0 {
+		p.Linef("  tasks  %s", strings.Join(k.Tasks, " "))
+	}
 	var rows [][]string
 	for _, m := range k.Methods {
 		sort := "command"
@@ -99,6 +103,14 @@ func describeText(p *term.Page, k *api.KindView) {
 	}
 	p.Linef("")
 	p.Table([]string{"METHOD", "TYPE", "REQUEST", "REPLY"}, rows)
+	if len(k.Schedules) > 0 {
+		rows = nil
+		for _, s := range k.Schedules {
+			rows = append(rows, []string{s.Name, valueCell(k.Kind + "/" + s.Key), s.Method, cmp.Or(s.Every, s.Cron+" ("+s.Zone+")")})
+		}
+		p.Linef("")
+		p.Table([]string{"SCHEDULE", "ACTOR", "METHOD", "EVERY"}, rows)
+	}
 	p.Linef("")
 	p.Linef("64-bit integers are strings in JSON replies; requests may use numbers.")
 }

@@ -1,6 +1,14 @@
 package views
 
-import "github.com/ringmaster/ringmaster/actors"
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/declared"
+)
 
 // KindsView is the response of GET /v1/kinds.
 type KindsView struct {
@@ -14,6 +22,22 @@ type KindView struct {
 	Version uint64       `json:"version"`
 	State   string       `json:"state"`
 	Methods []MethodView `json:"methods"`
+	// Tasks has the names of the kind's tasks.
+	Tasks []string `json:"tasks,omitempty"`
+	// Schedules are those that this node's program declares, by key and name.
+	Schedules []ScheduleView `json:"schedules,omitempty"`
+}
+
+// ScheduleView describes a declared schedule.
+type ScheduleView struct {
+	// Key is that of the schedule's actor.
+	Key    string `json:"key"`
+	Name   string `json:"name"`
+	Method string `json:"method"`
+	// Every is the interval. It is empty if the schedule has Cron and Zone.
+	Every string `json:"every,omitempty"`
+	Cron  string `json:"cron,omitempty"`
+	Zone  string `json:"zone,omitempty"`
 }
 
 // MethodView describes a method.
@@ -35,6 +59,20 @@ func DescribeKind(b *actors.Behavior) KindView {
 			Name: m.Name, Query: m.Query, Internal: m.Internal,
 			Request: actors.Describe(m), Reply: actors.DescribeMessage(m.Reply.Descriptor()),
 		})
+	}
+	for _, w := range b.Works() {
+		view.Tasks = append(view.Tasks, w.Name)
+	}
+	schedules := b.Schedules(time.Now())
+	for _, key := range slices.Sorted(maps.Keys(schedules)) {
+		for _, change := range schedules[key] {
+			t := change.GetTimer()
+			s := ScheduleView{Key: key, Name: strings.TrimPrefix(change.GetName(), declared.Prefix), Method: t.GetMethod(), Cron: t.GetCron(), Zone: t.GetZone()}
+			if s.Cron == "" {
+				s.Every = time.Duration(t.GetEvery()).String()
+			}
+			view.Schedules = append(view.Schedules, s)
+		}
 	}
 	return view
 }
