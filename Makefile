@@ -34,20 +34,24 @@ RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
 
+# The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
+# .goreleaser.yaml has the same flags.
+PGO = -pgo=cmd/ringmaster/work.pgo -gcflags=github.com/cockroachdb/pebble/v2/internal/cache=-d=pgoinline=0
+
 all: checkgenerate lint test slow ## run all checks that a change must pass
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build bin/ringmaster with profile-guided optimization
-	$(GO) build -trimpath -pgo=cmd/ringmaster/work.pgo -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
+	$(GO) build -trimpath $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
 	$(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0 release --snapshot --clean
 
 image: ## build the image ringmaster:latest with podman or docker
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir "$$dir/data" && \
-	  CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath -pgo=cmd/ringmaster/work.pgo -ldflags '-s -w -X $(MODULE)/cmd.commit=$(COMMIT)' -o "$$dir/ringmaster" $(PROGRAM) && \
+	  CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath $(PGO) -ldflags '-s -w -X $(MODULE)/cmd.commit=$(COMMIT)' -o "$$dir/ringmaster" $(PROGRAM) && \
 	  cp /etc/ssl/certs/ca-certificates.crt "$$dir" && \
 	  $(CONTAINERS) build $(if $(findstring podman,$(CONTAINERS)),--format docker) -t ringmaster:latest -f deploy/image/Containerfile "$$dir"
 
@@ -63,10 +67,11 @@ protoactor: ## compare the grain in examples/protoactor with its behavior
 package: ## build Debian and RPM packages of VERSION from bin/ringmaster
 	for format in deb rpm; do VERSION=$(VERSION) GOARCH=$$($(GO) env GOARCH) $(NFPM) package -f deploy/systemd/nfpm.yaml -p $$format -t $(TMP)/ || exit 1; done
 
-profile: ## update that profile
+profile: ## update the profile of 'make build', and check that the program still builds
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && \
 	  $(GO) test -c -trimpath -o $$dir/cluster.test ./cluster && cd cluster && \
 	  $$dir/cluster.test -test.run '^$$' -test.bench 'Writes|Client' -test.benchtime 5s -test.cpuprofile ../cmd/ringmaster/work.pgo
+	$(MAKE) build
 
 # The documentation's tests start first, because they take long and mostly wait.
 test: ## run the tests
