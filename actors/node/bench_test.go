@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -29,7 +31,8 @@ func benchmarkEngine(b *testing.B, flying int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	sequences, lows := make([]uint64, 65), make([]uint64, 65)
+	// open has the unanswered numbers of each partition, in order.
+	sequences, open := make([]uint64, 65), make([][]uint64, 65)
 	started, done := 0, 0
 	var next func()
 	next = func() {
@@ -40,13 +43,14 @@ func benchmarkEngine(b *testing.B, flying int) {
 		key := fmt.Sprintf("k%d", started%10000)
 		p := ring.Partition("counter", key, 64)
 		sequences[p]++
-		lows[p] = max(1, sequences[p]-min(sequences[p], 64))
-		id := &messages.RequestID{Client: []byte("0123456789abcdef"), Sequence: sequences[p], LowWater: lows[p]}
-		at := w.nodes["N1"].node.Route().GetMasters()[p]
+		open[p] = append(open[p], sequences[p])
+		id := &messages.RequestID{Client: []byte("0123456789abcdef"), Sequence: sequences[p], LowWater: open[p][0]}
+		at := cmp.Or(w.nodes["N1"].node.Route().GetMasters()[p], "N1") // none is known during a transfer
 		w.nodes[at].node.Submit(&messages.Call{Kind: "counter", Key: key, Method: "Add", Payload: payload, Request: id}, func(r *messages.Reply) {
 			if r.GetCode() != messages.Code_CODE_OK {
 				b.Errorf("reply %v", r)
 			}
+			open[p] = slices.DeleteFunc(open[p], func(n uint64) bool { return n == id.GetSequence() })
 			done++
 			next()
 		})
