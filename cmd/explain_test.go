@@ -42,9 +42,8 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
 	see("index", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
 	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
-	see("wait", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDConditionNotMet}}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
-	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden} {
+	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden, api.CodeConditionNotMet} {
 		see(code, errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Code: code}}, ExitFailed))
 	}
 	for _, e := range api.ErrorCatalog() {
