@@ -313,7 +313,7 @@ func TestOutcomeAfterTheNodeClosedIsIgnored(t *testing.T) {
 	for _, moved := range []bool{false, true} {
 		o := threeNodes(t, actors.TaskPolicy{})
 		ctx, cancel := context.WithCancel(t.Context())
-		o.nodes[o.masterNode()].host.node.Cfg.TaskContext = ctx
+		o.nodes[o.masterNode()].host.node.Cfg.TaskContext = ctx //nolint:fatcontext // each round has a cluster and a context of its own
 		o.do(orderCall("a", "Charge"))
 		first := o.attempt(1)
 		if moved {
