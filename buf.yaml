@@ -15,8 +15,9 @@ lint:
     # Methods of actors often return their state.
     RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor]
     RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor]
-    # A service that was written for Proto.Actor keeps its names.
-    RPC_REQUEST_STANDARD_NAME: [examples/protoactor]
+    # A service that was written for Proto.Actor keeps its names, and a live query takes the
+    # request of its query.
+    RPC_REQUEST_STANDARD_NAME: [examples/protoactor, examples/shop]
     SERVICE_SUFFIX: [examples/protoactor]
 breaking:
   # What was written stays readable: logs on disk and nodes of the version before
