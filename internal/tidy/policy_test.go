@@ -19,6 +19,7 @@ type importRule struct {
 var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
+	{"messages/runpb", nil},
 
 	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "internal/declared"}},
 	// The rules for attempts of tasks, which the engine and actorstest share.
