@@ -13,8 +13,8 @@ lint:
     - PACKAGE_VERSION_SUFFIX
   ignore_only:
     # Methods of actors often return their state.
-    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor]
-    RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor]
+    RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
+    RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
     # A service that was written for Proto.Actor keeps its names, and a live query takes the
     # request of its query.
     RPC_REQUEST_STANDARD_NAME: [examples/protoactor, examples/shop]
