@@ -45,7 +45,8 @@ const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/sche
 	/v1/failing /v1/failing/retry /v1/failing/discard /v1/backup/hold /v1/backup/release /v1/backup/rows /v1/restore /v1/restore/chunk
 	/v1/restore/state /v1/access/file /v1/certificates /v1/join-tokens /v1/join-tokens/revoke /v1/subscriptions /v1/subscriptions/show
 	/v1/subscriptions/create /v1/subscriptions/update /v1/subscriptions/pause /v1/subscriptions/resume /v1/subscriptions/delete
-	/v1/subscriptions/skip /v1/subscriptions/resend /v1/keyring /v1/keyring/add /v1/keyring/use /v1/keyring/remove /v1/keyring/node`
+	/v1/subscriptions/skip /v1/subscriptions/resend /v1/keyring /v1/keyring/add /v1/keyring/use /v1/keyring/remove /v1/keyring/node
+	/v1/workflows /v1/workflows/{kind} /ringmaster.workflow.WorkflowService/ListRuns`
 
 // harmlessRoutes answer end users, but concern no actor.
 var harmlessRoutes = []string{
@@ -196,6 +197,8 @@ func (w *walk) route(route string) bool {
 		if status := w.try(r); status != http.StatusForbidden {
 			w.t.Errorf("%s: status %d", r.line, status)
 		}
+	case runRequests("")[route] != nil:
+		w.runRoute(route)
 	case route == access.RouteKnown:
 		for _, r := range oddRequests() {
 			w.try(r)
@@ -307,7 +310,7 @@ func TestEndUsersOnEveryRoute(t *testing.T) {
 		w.site, w.link = s, s.dial(w.token)
 		for _, rule := range access.Rules() {
 			if !w.route(rule.Route) {
-				t.Errorf("this test does not know the route %q; add it to closedPaths, or its requests to actorRequests", rule.Route)
+				t.Errorf("this test does not know the route %q; add it to closedPaths, or its requests to actorRequests or runRequests", rule.Route)
 			}
 		}
 	}

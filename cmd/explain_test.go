@@ -43,7 +43,7 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	see("index", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
 	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
-	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden, api.CodeConditionNotMet} {
+	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden, api.CodeConditionNotMet, api.CodeRunFailed} {
 		see(code, errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Code: code}}, ExitFailed))
 	}
 	for _, e := range api.ErrorCatalog() {

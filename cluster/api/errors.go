@@ -48,6 +48,8 @@ const (
 	ErrorIDReplyMissing      = catalog.ErrorIDReplyMissing
 	// ErrorIDConditionNotMet is the ID of a wait that timed out.
 	ErrorIDConditionNotMet = catalog.ErrorIDConditionNotMet
+	// ErrorIDRunFailed is the ID of a run that has ended without a result.
+	ErrorIDRunFailed = catalog.ErrorIDRunFailed
 )
 
 // ErrorCatalog returns all errors, ordered by ID.
@@ -67,4 +69,6 @@ const (
 	CodeUnauthenticated  = catalog.CodeUnauthenticated
 	// CodeConditionNotMet is the code of a wait that timed out.
 	CodeConditionNotMet = catalog.CodeConditionNotMet
+	// CodeRunFailed is the code of a run that has ended without a result.
+	CodeRunFailed = catalog.CodeRunFailed
 )

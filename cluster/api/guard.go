@@ -56,6 +56,11 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 		g.deny(w, r, p)
 		return
 	}
+	if m.OperatorRoute != "" {
+		if other, _ := access.RuleOf(m.OperatorRoute); c.Allows(other.Needs, on.Kind, on.Method) {
+			rule = other
+		}
+	}
 	if !g.admits(r, c.Identity, rule, on) {
 		lacks := c.LacksActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
 		g.reject(r, c, m.Route, on, "lacks "+lacks)

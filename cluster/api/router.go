@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 )
 
@@ -25,10 +26,11 @@ type router struct {
 	// paths are the sorted paths of endpoints, for suggestions.
 	paths []string
 	// These serve the paths with variable parts.
-	actors   *calls.Actors
-	outcomes *calls.Outcomes
-	members  *admin.Members
-	chaos    *admin.Chaos
+	actors    *calls.Actors
+	workflows *workflows.HTTP
+	outcomes  *calls.Outcomes
+	members   *admin.Members
+	chaos     *admin.Chaos
 
 	rpcErrors *connect.ErrorWriter
 }
@@ -38,6 +40,9 @@ func (rt *router) match(r *http.Request) routing.Match {
 	path := r.URL.EscapedPath()
 	if rest, ok := cutPath(path, routing.ActorsPath); ok {
 		return rt.actors.Match(r, rest)
+	}
+	if rest, ok := strings.CutPrefix(path, routing.WorkflowsPath); ok {
+		return rt.workflows.Match(r, rest)
 	}
 	if rest, ok := cutPath(path, routing.OutcomePath); ok {
 		return rt.outcomes.Match(r, rest)

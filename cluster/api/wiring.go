@@ -24,6 +24,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 )
@@ -166,7 +167,27 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	}
 	methods, names := services.Endpoints(p.rpcOptions)
 	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))
-	return append(names, calls.ActorServiceName)
+	return slices.Concat(names, []string{calls.ActorServiceName}, s.wireWorkflows(p, s.router.actors))
+}
+
+// wireWorkflows adds the requests for runs. It returns the name of their gRPC service, if the
+// program has a workflow.
+func (s *Server) wireWorkflows(p *parts, actors *calls.Actors) []string {
+	known := workflows.NewRegistry(p.kinds)
+	runs := &workflows.Runs{
+		Dispatcher: p.dispatcher, Followers: actors.Followers, Callers: p.callers, Names: p.names, WaitMax: s.cfg.Limits.WaitTimeoutMax,
+	}
+	lists := &workflows.Lists{Reader: p.reader, Callers: p.callers}
+	s.router.workflows = &workflows.HTTP{
+		Registry: known, Runs: runs, Lists: lists, Parser: actors.Parser, Forwarder: actors.Forwarder, Live: actors.ServeLive,
+		Names: p.names, BodyBytes: s.cfg.Limits.BodyBytes,
+	}
+	service := &workflows.Service{Registry: known, Runs: runs, Lists: lists, Parser: actors.Parser, Watches: p.watches, Callers: p.callers}
+	s.add(s.router.workflows.Endpoints(), service.Endpoints(p.rpcOptions))
+	if known.Empty() {
+		return nil
+	}
+	return []string{workflows.ServiceName}
 }
 
 // wireAdmin adds the requests of operators. It returns the source of the node's status.

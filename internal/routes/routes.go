@@ -31,6 +31,13 @@ const (
 	Debug        = "debug"
 )
 
+// Routes that admit operators to the HTTP requests for a run, which otherwise need Call.
+const (
+	InspectRun        = "inspect run"
+	OperatorCancelRun = "cancel run"
+	OperatorRetryRun  = "retry run"
+)
+
 // Deletion stands for the deletion of an actor in a list of methods.
 const Deletion = "(delete)"
 
@@ -51,7 +58,7 @@ type Route struct {
 func All() []Route { return slices.Clone(table) }
 
 // A client may be limited to some kinds and methods. That applies to the routes with {kind} or
-// {service}, to the methods of ActorService, and to links.
+// {service}, to the methods of ActorService and WorkflowService, and to links.
 var table = []Route{
 	{"GET /healthz", Open, "", "Liveness probe: fails only if this node's engine has stopped."},
 	{"GET /readyz", Open, "", "Readiness probe: succeeds if this node can serve."},
@@ -110,6 +117,27 @@ var table = []Route{
 	{"POST /ringmaster.ActorService/Find", ReadState, "", "Lists or counts the actors whose state matches a filter."},
 	{"POST /ringmaster.ActorService/Read", ReadState, "", "Returns the committed state of an actor."},
 	{"POST /ringmaster.ActorService/Watch", ReadState, "", "Streams the events of an actor or a kind."},
+
+	{"GET /v1/workflows", View, "", "Lists the workflows with their signals, and counts their runs."},
+	{"GET /v1/workflows/{kind}", View, "", "Lists the runs of a workflow, newest first; their failures and steps need read_state."},
+	{"POST /v1/workflows/{kind}/{id}", Call, "", "Starts a run (the method Start). With `wait`, waits for its end (Status)."},
+	{"GET /v1/workflows/{kind}/{id}", Call, "", "Shows the status of a run (Status). With `wait`, waits for its end."},
+	{"GET /v1/workflows/{kind}/{id}/live", Call, "", "Streams the status of a run until its end (Status)."},
+	{"GET /v1/workflows/{kind}/{id}/timeline", Call, "", "Lists the steps of a run with their messages (Timeline)."},
+	{"POST /v1/workflows/{kind}/{id}/signal/{name}", Call, "", "Sends a signal to a run (the method with the signal's name)."},
+	{"POST /v1/workflows/{kind}/{id}/cancel", Call, "", "Cancels a run (Cancel)."},
+	{"POST /v1/workflows/{kind}/{id}/retry", Call, "", "Retries a parked run, a task or a compensation now (Retry)."},
+	{InspectRun, ReadState, "", "A GET for one run, from a client that may read states. It needs no permission to call."},
+	{OperatorCancelRun, Operate, "cancel run", "The POST that cancels a run, from an operator. It needs no permission to call."},
+	{OperatorRetryRun, Operate, "retry run", "The POST that retries a run, from an operator. It needs no permission to call."},
+	{"POST /ringmaster.workflow.WorkflowService/ListRuns", View, "", "Lists the runs of a workflow, newest first; their failures and steps need read_state."},
+	{"POST /ringmaster.workflow.WorkflowService/StartRun", Call, "", "Starts a run (Start), and may wait for its end (Status)."},
+	{"POST /ringmaster.workflow.WorkflowService/GetRun", Call, "", "Returns the status of a run, and may wait for its end (Status)."},
+	{"POST /ringmaster.workflow.WorkflowService/FollowRun", Call, "", "Streams the status of a run until its end (Status)."},
+	{"POST /ringmaster.workflow.WorkflowService/GetTimeline", Call, "", "Lists the steps of a run with their messages (Timeline)."},
+	{"POST /ringmaster.workflow.WorkflowService/SignalRun", Call, "", "Sends a signal to a run (the method with the signal's name)."},
+	{"POST /ringmaster.workflow.WorkflowService/CancelRun", Call, "", "Cancels a run (Cancel)."},
+	{"POST /ringmaster.workflow.WorkflowService/RetryRun", Call, "", "Retries a parked run, a task or a compensation now (Retry)."},
 
 	// Each request on a link is checked again.
 	{"GET /v1/link", Describe, "", "Upgrades the connection to the link of a Go client."},

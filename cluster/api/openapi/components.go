@@ -61,7 +61,7 @@ func commonSchemas() schemas {
 		problemSchema: record(object{
 			"code": text, "message": text, "explain": text, "rejection": rejection, "did_you_mean": text, "known": arrayOf(text),
 			"partition": integer, "master": text, "missing": arrayOf(text), "retry_after_ms": integer, "committed": typed("boolean"),
-			"last_reply": object{},
+			"last_reply": object{}, "run": typed("object"),
 		}, "code", "message", "explain"),
 		serviceErrorSchema: record(object{"code": text, "message": text, "details": arrayOf(typed("object"))}, "code"),
 		outcomeSchema: record(object{

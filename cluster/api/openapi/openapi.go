@@ -1,5 +1,6 @@
 // Package openapi is part of the engine: it describes the methods of behaviors as an OpenAPI 3.1
-// document. Methods of a service appear under its paths, all others below /v1/actors/.
+// document. Methods of a service appear under its paths, workflows below /v1/workflows/, and all
+// others below /v1/actors/.
 package openapi
 
 import (
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 type object = map[string]any
@@ -19,6 +21,10 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 	var versions []string
 	for _, b := range behaviors {
 		versions = append(versions, fmt.Sprintf("%s %d", b.Kind(), b.Version()))
+		if runlist.IsWorkflow(b) {
+			addWorkflow(paths, b, types)
+			continue
+		}
 		for _, m := range b.Methods() {
 			if !m.Internal {
 				path, op := operation(b.Service(), m, types)

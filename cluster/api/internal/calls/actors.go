@@ -2,7 +2,6 @@ package calls
 
 import (
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -43,12 +42,8 @@ type Actors struct {
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/actors/.
 func (a *Actors) Match(r *http.Request, rest string) routing.Match {
-	if kind, _, _ := strings.Cut(rest, "/"); a.Kinds.Get(kind) == nil {
-		if node := a.Forwarder.nodeFor(r, kind); node != "" {
-			return routing.To(access.RouteForward, routing.Target{}, func(w http.ResponseWriter, r *http.Request) {
-				a.Forwarder.forward(w, r, kind, node)
-			})
-		}
+	if match, ok := a.Forwarder.Match(r, rest); ok {
+		return match
 	}
 	path, p := parsePath(a.Kinds, rest)
 	if p != nil && path != nil {

@@ -66,7 +66,7 @@ func (a *Actors) parseCall(r *http.Request, path *actorPath) (*dispatch.Method, 
 	if _, given := r.Header[headers.Outcome]; given { // ignoring it would run the command
 		return nil, nil, respond.Invalid("only services accept the header %s; use POST %s{kind}/{key}", headers.Outcome, routing.OutcomePath)
 	}
-	return m, call, a.Parser.callHeaders(r.Header, m, call)
+	return m, call, a.Parser.CallHeaders(r.Header, m, call)
 }
 
 // readPayload reads the body and turns it into a request message.
@@ -146,14 +146,15 @@ func (a *Actors) serveDelete(w http.ResponseWriter, r *http.Request, path *actor
 func receipt(
 	w http.ResponseWriter, names *respond.Names, reply *messages.Reply, partition uint64, stale bool,
 ) *respond.Problem {
-	receiptHeaders(w.Header(), names, reply, partition, stale)
+	ReceiptHeaders(w.Header(), names, reply, partition, stale)
 	if reply.GetCode() == messages.Code_CODE_OK {
 		return nil
 	}
 	return respond.PartitionProblem(respond.ErrorOf(reply), partition, names)
 }
 
-func receiptHeaders(h http.Header, names *respond.Names, reply *messages.Reply, partition uint64, stale bool) {
+// ReceiptHeaders sets the response headers of a call; see receipt.
+func ReceiptHeaders(h http.Header, names *respond.Names, reply *messages.Reply, partition uint64, stale bool) {
 	h.Set(headers.Partition, strconv.FormatUint(partition, 10))
 	ok := reply.GetCode() == messages.Code_CODE_OK || reply.GetReplyDropped()
 	if ok || reply.GetCode() == messages.Code_CODE_REJECTED {

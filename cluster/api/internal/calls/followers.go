@@ -19,16 +19,16 @@ type Followers struct {
 	Callers auth.Callers
 }
 
-// follower is a live query that ends with its client's credentials.
-type follower struct {
+// Follower is a live query that ends with its client's credentials.
+type Follower struct {
 	*hub.Follower
 	caller  *access.Identity
 	release func()
 }
 
-// open follows a query as the client of a request, whose permissions are checked. The follower
+// Open follows a query as the client of a request, whose permissions are checked. The follower
 // outlives the request, so its owner must close it.
-func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*follower, *actors.Error) {
+func (fs *Followers) Open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*Follower, *actors.Error) {
 	if !m.Query {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: notAQuery(m)}
 	}
@@ -50,7 +50,7 @@ func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *message
 			}
 		})
 	}
-	return &follower{fl, caller, release}, nil
+	return &Follower{fl, caller, release}, nil
 }
 
 func notAQuery(m *dispatch.Method) string {
@@ -58,25 +58,25 @@ func notAQuery(m *dispatch.Method) string {
 }
 
 // Take is [hub.Follower.Take] with the error that the client may see.
-func (f *follower) Take(wake func()) (*hub.Value, *actors.Error) {
+func (f *Follower) Take(wake func()) (*hub.Value, *actors.Error) {
 	v, err := f.Follower.Take(wake)
 	return v, auth.RedactError(f.caller, err)
 }
 
 // Next is [hub.Follower.Next] with the error that the client may see.
-func (f *follower) Next(ctx context.Context) (*hub.Value, *actors.Error) {
+func (f *Follower) Next(ctx context.Context) (*hub.Value, *actors.Error) {
 	v, err := f.Follower.Next(ctx)
 	return v, auth.RedactError(f.caller, err)
 }
 
 // Close ends the live query.
-func (f *follower) Close() {
+func (f *Follower) Close() {
 	f.Follower.Close()
 	f.release()
 }
 
-// first waits for the first value.
-func (f *follower) first(ctx context.Context, timeout time.Duration) (*hub.Value, *actors.Error) {
+// First waits for the first value.
+func (f *Follower) First(ctx context.Context, timeout time.Duration) (*hub.Value, *actors.Error) {
 	v, err := f.within(ctx, timeout)
 	if v == nil && err == nil {
 		err = f.Timeout()
@@ -85,7 +85,7 @@ func (f *follower) first(ctx context.Context, timeout time.Duration) (*hub.Value
 }
 
 // within waits for the next value. It returns nothing if the time or the context ends first.
-func (f *follower) within(ctx context.Context, d time.Duration) (*hub.Value, *actors.Error) {
+func (f *Follower) within(ctx context.Context, d time.Duration) (*hub.Value, *actors.Error) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	return f.Next(ctx)

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -40,6 +41,19 @@ type Forwarder struct {
 // mayForward reports whether a request may go to another node. None is forwarded twice.
 func (f *Forwarder) mayForward(r *http.Request) bool {
 	return f.Transport != nil && r.Header.Get(headers.Forwarded) == ""
+}
+
+// Match reports whether a request is for a kind that only other nodes serve. rest is the part of
+// its path that starts with the kind.
+func (f *Forwarder) Match(r *http.Request, rest string) (routing.Match, bool) {
+	if kind, _, _ := strings.Cut(rest, "/"); f.Kinds.Get(kind) == nil {
+		if node := f.nodeFor(r, kind); node != "" {
+			return routing.To(access.RouteForward, routing.Target{}, func(w http.ResponseWriter, r *http.Request) {
+				f.forward(w, r, kind, node)
+			}), true
+		}
+	}
+	return routing.Match{}, false
 }
 
 // nodeFor returns the node that answers a request for a kind that this node does not serve:
@@ -86,7 +100,7 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
 	defer f.Callers.FollowRights(ctx, cancel)()
-	if routing.OpensStream(r) || waits(r) {
+	if routing.OpensStream(r) || waits(r) || routing.AwaitsRun(r) {
 		defer context.AfterFunc(f.Life, func() { cancel(streams.ErrShutdown) })()
 	}
 	var h http.Handler = proxy

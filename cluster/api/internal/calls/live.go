@@ -25,18 +25,28 @@ func (a *Actors) serveLive(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
+	a.push(w, r, events, call)
+}
+
+// ServeLive answers with the replies of a query as server-sent events, until one meets a condition.
+func (a *Actors) ServeLive(w http.ResponseWriter, r *http.Request, m *dispatch.Method, call *messages.Call, until *index.Filter) {
+	a.push(w, r, &liveEvents{method: m, until: until, names: a.Names}, call)
+}
+
+// push gives events their follower, and sends them.
+func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents, call *messages.Call) {
 	timeout, p := a.Parser.Timeouts.OfHeader(r.Header)
 	if p != nil {
 		p.Write(w)
 		return
 	}
 	var err *actors.Error
-	if events.follower, err = a.Followers.open(r.Context(), events.method, call); err != nil {
+	if events.follower, err = a.Followers.Open(r.Context(), events.method, call); err != nil {
 		respond.Error(w, err, a.Names)
 		return
 	}
 	// The status waits for the first value, so that a query that fails gets an ordinary error.
-	if events.first, err = events.follower.first(r.Context(), timeout); err != nil {
+	if events.first, err = events.follower.First(r.Context(), timeout); err != nil {
 		events.Close()
 		respond.Error(w, err, a.Names)
 		return
@@ -90,7 +100,7 @@ func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *respond.
 
 // liveEvents turns the values of a live query into server-sent events.
 type liveEvents struct {
-	follower *follower
+	follower *Follower
 	method   *dispatch.Method
 	names    *respond.Names
 	// until, if set, ends the stream at a reply that matches.

@@ -30,12 +30,12 @@ func (s *ActorService) live(
 	if err := actors.ValidateKey(in.GetKey()); err != nil {
 		return respond.RPCError(actors.ToReply(err))
 	}
-	f, err := s.Followers.open(ctx, m, &messages.Call{Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload()})
+	f, err := s.Followers.Open(ctx, m, &messages.Call{Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload()})
 	if err != nil {
 		return respond.RPCError(actors.ToReply(err))
 	}
 	defer f.Close()
-	v, err := f.first(ctx, s.Parser.Timeouts.Default)
+	v, err := f.First(ctx, s.Parser.Timeouts.Default)
 	for err == nil && ctx.Err() == nil {
 		out := &messages.LiveResponse{KeepAlive: true}
 		if v != nil {
@@ -68,12 +68,12 @@ func (s *Services) follow(ctx context.Context, m *dispatch.Method, r *service.Re
 	if err := s.Followers.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: m.Kind, Key: r.Key}, m.Name); err != nil {
 		return err
 	}
-	f, failure := s.Followers.open(ctx, m, &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Payload: r.Payload})
+	f, failure := s.Followers.Open(ctx, m, &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Payload: r.Payload})
 	if failure != nil {
 		return failure
 	}
 	defer f.Close()
-	v, failure := f.first(ctx, s.Parser.Timeouts.Default)
+	v, failure := f.First(ctx, s.Parser.Timeouts.Default)
 	for ; v != nil; v, failure = f.Next(ctx) {
 		reply, err := v.Reply.GetPayload(), actors.FromReply(v.Reply)
 		if err == nil && json {

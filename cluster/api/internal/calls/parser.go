@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"time"
@@ -21,8 +22,8 @@ type Parser struct {
 	IdempotencyKeyBytes int
 }
 
-// callHeaders reads all headers that apply to the call of a method.
-func (ps Parser) callHeaders(h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
+// CallHeaders reads all headers that apply to the call of a method.
+func (ps Parser) CallHeaders(h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
 	read, p := parse.Freshness(h)
 	switch {
 	case p != nil:
@@ -32,6 +33,33 @@ func (ps Parser) callHeaders(h http.Header, m *dispatch.Method, call *messages.C
 	}
 	call.MaxLagMs, call.MinIndex = read.MaxLagMillis, read.MinIndex
 	return ps.requestHeaders(h, call)
+}
+
+// RPCHeaders is CallHeaders for an RPC, which may have a deadline.
+func (ps Parser) RPCHeaders(ctx context.Context, h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
+	if p := ps.CallHeaders(h, m, call); p != nil {
+		return p
+	}
+	if left, ok := TimeLeft(ctx); ok {
+		if millis := ps.Timeouts.Millis(left); millis < call.TimeoutMs || h.Get(headers.RequestTimeout) == "" {
+			call.TimeoutMs = millis
+		}
+	}
+	return nil
+}
+
+// replyMargin is the most that a call ends before its caller's deadline. A client reports its own
+// timeout at the deadline, and would miss the answer that says whether the call ran.
+const replyMargin = 200 * time.Millisecond
+
+// TimeLeft returns how long an RPC may still take, if it has a deadline.
+func TimeLeft(ctx context.Context) (time.Duration, bool) {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return 0, false
+	}
+	left := time.Until(deadline)
+	return left - min(left/10, replyMargin), true
 }
 
 // requestHeaders reads the caller's timeout and the idempotency key of a command.

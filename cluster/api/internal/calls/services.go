@@ -22,10 +22,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// replyMargin is the most that a call ends before its caller's deadline. A client reports its own
-// timeout at the deadline, and would miss the answer that says whether the call ran.
-const replyMargin = 200 * time.Millisecond
-
 // Services serves the protobuf services that behaviors declare.
 type Services struct {
 	Kinds      *dispatch.Kinds
@@ -86,14 +82,8 @@ func serviceEndpoint(m *dispatch.Method, h http.Handler) routing.Endpoint {
 // call runs a call. Its headers mean the same as below /v1/actors/.
 func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Request) ([]byte, error) {
 	call := &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Query: m.Query, Payload: r.Payload}
-	if p := s.Parser.callHeaders(r.Header, m, call); p != nil {
+	if p := s.Parser.RPCHeaders(ctx, r.Header, m, call); p != nil {
 		return nil, invalidCall(p)
-	}
-	if deadline, ok := ctx.Deadline(); ok {
-		left := time.Until(deadline)
-		if millis := s.Parser.Timeouts.Millis(left - min(left/10, replyMargin)); millis < call.TimeoutMs || r.Header.Get(headers.RequestTimeout) == "" {
-			call.TimeoutMs = millis
-		}
 	}
 	if _, given := r.Header[headers.Outcome]; given {
 		return s.outcome(ctx, m, call, r)
@@ -101,7 +91,7 @@ func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Requ
 	call.Trace = s.Dispatcher.TraceOf(r.Header)
 	reply := s.Dispatcher.Call(ctx, m, call)
 	s.Dispatcher.ReportTrace(call, r.ResponseHeader)
-	receiptHeaders(r.ResponseHeader, s.Names, reply, s.Dispatcher.PartitionOf(call), call.GetMaxLagMs() > 0)
+	ReceiptHeaders(r.ResponseHeader, s.Names, reply, s.Dispatcher.PartitionOf(call), call.GetMaxLagMs() > 0)
 	return reply.GetPayload(), actors.FromReply(reply)
 }
 

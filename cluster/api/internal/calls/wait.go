@@ -56,7 +56,7 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 		respond.Error(w, err, a.Names)
 		return
 	}
-	receiptHeaders(w.Header(), a.Names, v.Reply, v.Reply.GetPartition(), false)
+	ReceiptHeaders(w.Header(), a.Names, v.Reply, v.Reply.GetPartition(), false)
 	var body []byte
 	if v.Reply.GetCode() == messages.Code_CODE_OK {
 		var invalid error
@@ -81,7 +81,7 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 func (a *Actors) await(
 	ctx context.Context, m *dispatch.Method, call *messages.Call, until *index.Filter, timeout time.Duration,
 ) (last *hub.Value, met bool, err *actors.Error) {
-	f, err := a.Followers.open(ctx, m, call)
+	f, err := a.Followers.Open(ctx, m, call)
 	if err != nil {
 		return nil, false, err
 	}

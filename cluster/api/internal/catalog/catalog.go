@@ -60,6 +60,7 @@ const (
 	ErrorIDUnauthenticated   = "RM-0312"
 	ErrorIDReplyMissing      = "RM-0313"
 	ErrorIDConditionNotMet   = "RM-0390"
+	ErrorIDRunFailed         = "RM-0391"
 )
 
 // entries has all errors, ordered by ID.
@@ -376,6 +377,14 @@ var entries = []ErrorInfo{
 		[]string{
 			"compare the last reply, which the error includes, with the condition",
 			"wait again, or allow more time: --timeout 10m, or the header Request-Timeout",
+		},
+	},
+	{
+		ErrorIDRunFailed, "run did not complete",
+		"The run of a workflow failed, was canceled or timed out. Its compensations have ended. Starting it again returns the same error.",
+		[]string{
+			"read the failure in the run's status, and the steps in its timeline",
+			"to try again, start a run with a new ID",
 		},
 	},
 }

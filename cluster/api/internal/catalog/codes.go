@@ -17,6 +17,8 @@ const (
 	CodeUnauthenticated  = "unauthenticated"
 	// CodeConditionNotMet is the code of a wait that timed out.
 	CodeConditionNotMet = "condition_not_met"
+	// CodeRunFailed is the code of a run that has ended without a result.
+	CodeRunFailed = "run_failed"
 )
 
 // ErrorID returns the error ID for the code of a Problem. missing means that nodes are
@@ -29,6 +31,8 @@ func ErrorID(code string, missing bool) string {
 		return ErrorIDTooLarge
 	case CodeConditionNotMet:
 		return ErrorIDConditionNotMet
+	case CodeRunFailed:
+		return ErrorIDRunFailed
 	case CodeNotReady:
 		return ErrorIDNotReady
 	}

@@ -44,6 +44,11 @@ type Dispatcher struct {
 
 // Call runs one call and waits for its reply.
 func (d *Dispatcher) Call(ctx context.Context, m *Method, c *messages.Call) *messages.Reply {
+	return d.CallNeeding(ctx, access.Call, m, c)
+}
+
+// CallNeeding is Call for a request that needs another permission than that to call.
+func (d *Dispatcher) CallNeeding(ctx context.Context, needs access.Permission, m *Method, c *messages.Call) *messages.Reply {
 	if d.Engine.Route().GetPartitionCount() == 0 {
 		return NoCluster()
 	}
@@ -52,8 +57,8 @@ func (d *Dispatcher) Call(ctx context.Context, m *Method, c *messages.Call) *mes
 		caller = d.Callers.Of(ctx).Identity
 		// The guard cannot see a key that is in the request's message.
 		id, method := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}, MethodOf(c)
-		if !caller.AllowsActor(access.Call, id, method) {
-			return auth.ForbiddenReply(caller, access.Call, id, method)
+		if !caller.AllowsActor(needs, id, method) {
+			return auth.ForbiddenReply(caller, needs, id, method)
 		}
 		auth.SetCaller(c, caller)
 	}

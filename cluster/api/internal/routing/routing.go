@@ -15,6 +15,7 @@ import (
 const (
 	ActorsPath      = "/v1/actors/"
 	OutcomePath     = "/v1/outcome/"
+	WorkflowsPath   = "/v1/workflows/"
 	MembersPath     = "/v1/members/"
 	ChaosNodesPath  = "/v1/chaos/nodes"
 	ReadyPath       = "/readyz"
@@ -35,7 +36,18 @@ func OpensStream(r *http.Request) bool {
 	if rest, ok := strings.CutPrefix(path, ActorsPath); ok && strings.Count(rest, "/") == 3 {
 		return strings.HasSuffix(rest, "/"+LiveName)
 	}
+	if rest, ok := strings.CutPrefix(path, WorkflowsPath); ok {
+		return strings.Count(rest, "/") == 2 && strings.HasSuffix(rest, "/"+LiveName)
+	}
 	return strings.HasSuffix(r.URL.Path, "/"+WatchName)
+}
+
+// WaitName is the parameter with the time to wait for the end of a run.
+const WaitName = "wait"
+
+// AwaitsRun reports whether a request waits for the end of a run.
+func AwaitsRun(r *http.Request) bool {
+	return strings.HasPrefix(r.URL.Path, WorkflowsPath) && r.URL.Query().Has(WaitName)
 }
 
 // The routes with variable parts, as [access.RuleOf] knows them.
@@ -56,14 +68,28 @@ const (
 	FaultPreview    = "GET /v1/chaos/nodes/{name}/{fault}"
 )
 
+// The routes of runs.
+const (
+	ListRuns    = "GET /v1/workflows/{kind}"
+	StartRun    = "POST /v1/workflows/{kind}/{id}"
+	GetRun      = "GET /v1/workflows/{kind}/{id}"
+	GetTimeline = "GET /v1/workflows/{kind}/{id}/timeline"
+	FollowRun   = "GET /v1/workflows/{kind}/{id}/live"
+	SignalRun   = "POST /v1/workflows/{kind}/{id}/signal/{name}"
+	CancelRun   = "POST /v1/workflows/{kind}/{id}/cancel"
+	RetryRun    = "POST /v1/workflows/{kind}/{id}/retry"
+)
+
 // Decision returns the route that changes the state of a member, for a verb such as "drain".
 func Decision(verb string) string { return "POST " + MembersPath + "{name}/" + verb }
 
 // Match is a request's route, with the handler that answers if the client may use it.
 type Match struct {
-	Route   string
-	Target  Target
-	Handler http.Handler
+	Route string
+	// OperatorRoute, if set, replaces Route for a client that has its permissions and is not an end user.
+	OperatorRoute string
+	Target        Target
+	Handler       http.Handler
 }
 
 // Target is what a request concerns. Requests for actors have a Kind, those for one actor also

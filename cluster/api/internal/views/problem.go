@@ -4,7 +4,7 @@ import "encoding/json"
 
 // Problem is the body of every error response. Code is a messages.Code in lower case and without
 // its prefix, such as "rejected" or "outcome_unknown", or one of "method_not_allowed", "too_large",
-// "not_ready", "condition_not_met" and "internal".
+// "not_ready", "condition_not_met", "run_failed" and "internal".
 type Problem struct {
 	Code string `json:"code"`
 	// Message describes the failure, its subject and the next step.
@@ -29,6 +29,8 @@ type Problem struct {
 	RetryAfterMillis int64 `json:"retry_after_ms,omitempty"`
 	// LastReply is the newest reply of the query, with the code "condition_not_met".
 	LastReply json.RawMessage `json:"last_reply,omitempty"`
+	// Run is the JSON form of the run's runpb.Info, with the code "run_failed".
+	Run json.RawMessage `json:"run,omitempty"`
 }
 
 // RejectionProblem is the rejection of a command by its behavior.

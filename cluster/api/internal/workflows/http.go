@@ -1,0 +1,121 @@
+package workflows
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/internal/routes"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// HTTP serves /v1/workflows and the paths below it.
+type HTTP struct {
+	Registry  *Registry
+	Runs      *Runs
+	Lists     *Lists
+	Parser    calls.Parser
+	Forwarder *calls.Forwarder
+	// Live is [calls.Actors.ServeLive].
+	Live  func(http.ResponseWriter, *http.Request, *dispatch.Method, *messages.Call, *index.Filter)
+	Names *respond.Names
+	// BodyBytes limits the body of a request.
+	BodyBytes int
+}
+
+// Endpoints returns the list of workflows.
+func (h *HTTP) Endpoints() routing.Endpoints {
+	return routing.Endpoints{strings.TrimSuffix(routing.WorkflowsPath, "/"): routing.Get(h.serveWorkflows)}
+}
+
+// operation is a route for one run. serve is a method expression, which costs no allocation.
+type operation struct {
+	route, operatorRoute, httpMethod, method string
+	serve                                    func(*HTTP, http.ResponseWriter, *http.Request, *request) *respond.Problem
+}
+
+var (
+	start  = operation{routing.StartRun, "", http.MethodPost, startName, (*HTTP).serveStart}
+	status = operation{routing.GetRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveStatus}
+	// below has the operations by the part of their path after the run's ID.
+	below = map[string]operation{
+		"timeline":       {routing.GetTimeline, routes.InspectRun, http.MethodGet, timelineName, (*HTTP).serveTimeline},
+		routing.LiveName: {routing.FollowRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveLive},
+		"cancel":         {routing.CancelRun, routes.OperatorCancelRun, http.MethodPost, cancelName, (*HTTP).serveCommand},
+		"retry":          {routing.RetryRun, routes.OperatorRetryRun, http.MethodPost, retryName, (*HTTP).serveCommand},
+	}
+)
+
+// Match returns the route of a request; rest is its percent-encoded path after /v1/workflows/.
+func (h *HTTP) Match(r *http.Request, rest string) routing.Match {
+	if match, ok := h.Forwarder.Match(r, rest); ok {
+		return match
+	}
+	parts := strings.Split(rest, "/")
+	for i := range parts {
+		var err error
+		if parts[i], err = url.PathUnescape(parts[i]); err != nil {
+			return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+		}
+	}
+	wf, u := h.Registry.find(parts[0])
+	if u != nil {
+		return routing.Reject(respond.NotFound(u))
+	}
+	if len(parts) == 1 || len(parts) == 2 && parts[1] == "" {
+		if r.Method != http.MethodGet && r.Method != http.MethodHead {
+			p := respond.NotAllowed(r.Method, r.URL.Path, http.MethodGet)
+			p.Message += ", or start a run with POST " + routing.WorkflowsPath + wf.kind + "/{id}"
+			return routing.Reject(p)
+		}
+		return routing.To(routing.ListRuns, routing.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) { h.serveRuns(w, r, wf) })
+	}
+	op, p := operationOf(r, wf, parts[2:])
+	if p != nil {
+		return routing.Reject(p)
+	}
+	q, err := newRequest(wf, parts[1], wf.methods[op.method])
+	if err != nil {
+		return routing.Reject(respond.ProblemOf(err, h.Names))
+	}
+	on := routing.Target{Kind: wf.kind, Key: parts[1], Method: op.method, Name: wf.kind + "/" + parts[1]}
+	match := routing.To(op.route, on, func(w http.ResponseWriter, r *http.Request) {
+		if p := op.serve(h, w, r, q); p != nil {
+			p.Write(w)
+		}
+	})
+	match.OperatorRoute = op.operatorRoute
+	return match
+}
+
+// operationOf returns the operation of a request; rest are the parts of its path after the run's ID.
+func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p *respond.Problem) {
+	allow := "GET, POST"
+	switch {
+	case len(rest) == 0 && r.Method == http.MethodPost:
+		op = start
+	case len(rest) == 0:
+		op = status
+	case len(rest) == 1 && below[rest[0]].route != "":
+		op = below[rest[0]]
+		allow = op.httpMethod
+	case len(rest) == 2 && rest[0] == "signal":
+		if _, u := wf.signal(rest[1]); u != nil {
+			return op, respond.NotFound(u)
+		}
+		op, allow = operation{routing.SignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
+	default:
+		u := respond.Unknown("operation", strings.Join(rest, "/"), "a run has", []string{"cancel", routing.LiveName, "retry", "signal/{name}", "timeline"})
+		u.Message = "a / within an ID is written %2F, and " + u.Message
+		return op, respond.NotFound(u)
+	}
+	if r.Method != op.httpMethod && (r.Method != http.MethodHead || op.route != routing.GetRun && op.route != routing.GetTimeline) {
+		return op, respond.NotAllowed(r.Method, r.URL.Path, allow)
+	}
+	return op, nil
+}

@@ -1,0 +1,110 @@
+package workflows
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+)
+
+// serveWorkflows answers GET /v1/workflows.
+func (h *HTTP) serveWorkflows(w http.ResponseWriter, r *http.Request) {
+	view, p := h.workflows(r)
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, view)
+}
+
+func (h *HTTP) workflows(r *http.Request) (*views.WorkflowsView, *respond.Problem) {
+	values, invalid := parse.Query(r, "kind", "count", "status")
+	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
+	if p = cmp.Or(invalid, p); p != nil {
+		return nil, p
+	}
+	count, err := strconv.ParseBool(cmp.Or(values.Get("count"), "false"))
+	if err != nil {
+		return nil, respond.Invalid("count=%.20q is neither true nor false", values.Get("count"))
+	}
+	statuses, err := runlist.Statuses(statusesOf(values))
+	if err != nil {
+		return nil, respond.ProblemOf(err, h.Names)
+	}
+	kinds := h.Registry.names
+	if kind := values.Get("kind"); kind != "" {
+		kinds = []string{kind}
+	}
+	view := &views.WorkflowsView{Node: h.Names.Self(), Workflows: []views.WorkflowView{}}
+	for _, kind := range kinds {
+		wf, u := h.Registry.find(kind)
+		if u != nil {
+			return nil, respond.NotFound(u)
+		}
+		if h.Lists.Callers.Of(r.Context()).Allows(access.View, kind, "") {
+			view.Workflows = append(view.Workflows, wf.view())
+		}
+	}
+	if count {
+		// In parallel, so that an unavailable partition costs one timeout and not one per workflow.
+		_ = each(len(view.Workflows), func(i int) error {
+			h.Lists.addCounts(r.Context(), &view.Workflows[i], statuses, timeout)
+			return nil
+		})
+	}
+	return view, nil
+}
+
+// serveRuns answers GET /v1/workflows/{kind}.
+func (h *HTTP) serveRuns(w http.ResponseWriter, r *http.Request, wf *workflow) {
+	q, limit, invalid := parseList(r, wf)
+	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
+	if p = cmp.Or(invalid, p); p != nil {
+		p.Write(w)
+		return
+	}
+	page, err := h.Lists.page(r.Context(), q, limit, timeout)
+	if err != nil {
+		respond.Error(w, err, h.Names)
+		return
+	}
+	view := views.RunsView{Kind: wf.kind, Runs: make([]json.RawMessage, len(page.GetRuns())), Next: page.GetNext()}
+	for i, info := range page.GetRuns() {
+		if view.Runs[i], err = jsonOf(info); err != nil {
+			noJSON(err).Write(w)
+			return
+		}
+	}
+	respond.JSON(w, http.StatusOK, view)
+}
+
+func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *respond.Problem) {
+	values, p := parse.Query(r, "status", "since", "before", "limit", "after")
+	if p != nil {
+		return q, 0, p
+	}
+	q = runlist.Query{Kind: wf.kind, Statuses: statusesOf(values), After: values.Get("after")}
+	if q.Since, p = parse.TimeParameter(values, "since"); p != nil {
+		return q, 0, p
+	}
+	if q.Before, p = parse.TimeParameter(values, "before"); p != nil {
+		return q, 0, p
+	}
+	limit, err := strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault)))
+	if err != nil {
+		return q, 0, respond.Invalid("limit=%.20q is not a number", values.Get("limit"))
+	}
+	return q, limit, nil
+}
+
+func statusesOf(values url.Values) []string {
+	return strings.FieldsFunc(values.Get("status"), func(c rune) bool { return c == ',' || c == ' ' })
+}

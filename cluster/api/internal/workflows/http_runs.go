@@ -1,0 +1,175 @@
+package workflows
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// serveStart answers POST /v1/workflows/{kind}/{id}.
+func (h *HTTP) serveStart(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	if _, p := parseWait(r, q); p != nil {
+		return p
+	}
+	if p := h.readPayload(w, r, q); p != nil {
+		return p
+	}
+	return h.answerOutcome(w, r, q)
+}
+
+// serveStatus answers GET /v1/workflows/{kind}/{id}.
+func (h *HTTP) serveStatus(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	switch waits, p := parseWait(r, q); {
+	case p != nil:
+		return p
+	case waits:
+		return h.answerOutcome(w, r, q)
+	}
+	return h.answer(w, r, q, &runpb.Info{})
+}
+
+// serveCommand answers a signal, a cancellation or a retry.
+func (h *HTTP) serveCommand(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	if _, p := parse.Query(r); p != nil {
+		return p
+	}
+	if p := h.readPayload(w, r, q); p != nil {
+		return p
+	}
+	return h.answer(w, r, q, &runpb.Info{})
+}
+
+// serveTimeline answers GET /v1/workflows/{kind}/{id}/timeline.
+func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	values, p := parse.Query(r, "offset")
+	if p != nil {
+		return p
+	}
+	if text := values.Get("offset"); text != "" {
+		offset, err := strconv.ParseUint(text, 10, 32)
+		if err != nil {
+			return respond.Invalid("offset=%.20q is not a number of steps; use the nextOffset of the previous page", text)
+		}
+		q.call.Payload, _ = proto.Marshal(&runpb.TimelineRequest{Offset: uint32(offset)}) // a number always encodes
+	}
+	return h.answer(w, r, q, &runpb.Timeline{})
+}
+
+// serveLive answers GET /v1/workflows/{kind}/{id}/live.
+func (h *HTTP) serveLive(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	if _, p := parse.Query(r); p != nil {
+		return p
+	}
+	ended, err := index.NewFilter(q.method.Reply.Descriptor(), "ended = true")
+	if err != nil {
+		return respond.ProblemOf(err, h.Names)
+	}
+	h.Live(w, r, q.method, q.call, ended)
+	return nil
+}
+
+// parseWait reads the parameter wait, and reports whether it is present.
+func parseWait(r *http.Request, q *request) (given bool, p *respond.Problem) {
+	values, p := parse.Query(r, routing.WaitName)
+	if p != nil || !values.Has(routing.WaitName) {
+		return false, p
+	}
+	var err error
+	if q.wait, err = parse.Duration(values.Get(routing.WaitName)); err != nil {
+		return true, respond.Invalid("%s=%.20q: %v", routing.WaitName, values.Get(routing.WaitName), err)
+	}
+	return true, nil
+}
+
+// readPayload reads the body of a command. Only those of Cancel and Retry are optional: a run
+// cannot take back an input or a signal that was empty by mistake.
+func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	if _, given := r.Header[headers.Outcome]; given { // ignoring it would run the command
+		return respond.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}", headers.Outcome, routing.OutcomePath)
+	}
+	body, p := parse.Body(w, r, h.BodyBytes)
+	if p == nil {
+		body, p = parse.JSONText(body)
+	}
+	if p != nil {
+		return p
+	}
+	m := q.method
+	if len(bytes.TrimSpace(body)) == 0 && m.Name != cancelName && m.Name != retryName && m.Request.Descriptor().Fields().Len() > 0 {
+		return respond.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s", actors.Describe(m.Method))
+	}
+	var err error
+	if q.call.Payload, err = m.DecodeJSON(body); err != nil {
+		return respond.ProblemOf(err, h.Names)
+	}
+	return nil
+}
+
+// answer sends the reply of a request.
+func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) *respond.Problem {
+	body, p := h.call(w, r, q, reply)
+	if p == nil {
+		respond.Body(w, http.StatusOK, "application/json", append(body, '\n'))
+	}
+	return p
+}
+
+// answerOutcome sends a run's status with an HTTP status for its outcome, so that a client that
+// checks only for errors does not take a failed run for a success.
+func (h *HTTP) answerOutcome(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+	info := &runpb.Info{}
+	body, p := h.call(w, r, q, info)
+	switch {
+	case p != nil:
+	case !info.GetEnded():
+		respond.Body(w, http.StatusAccepted, "application/json", append(body, '\n'))
+	case info.GetStatus() == "completed":
+		respond.Body(w, http.StatusOK, "application/json", append(body, '\n'))
+	default:
+		p = respond.NewProblem(http.StatusUnprocessableEntity, catalog.CodeRunFailed, failureText(q.workflow.kind, info))
+		p.Run = body
+	}
+	return p
+}
+
+func failureText(kind string, info *runpb.Info) string {
+	text, failure := fmt.Sprintf("the run %s/%s has ended with the status %s", kind, info.GetId(), info.GetStatus()), info.GetFailure()
+	if failure.GetStep() != "" {
+		text += fmt.Sprintf(" at the step %q", failure.GetStep())
+	}
+	if failure.GetMessage() != "" {
+		text += ": " + failure.GetMessage()
+	}
+	return text
+}
+
+// call runs a request, and returns the JSON form of its reply.
+func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) ([]byte, *respond.Problem) {
+	if p := h.Parser.CallHeaders(r.Header, q.method, q.call); p != nil {
+		return nil, p
+	}
+	if err := h.Runs.do(r.Context(), q, r.Header, w.Header(), reply); err != nil {
+		return nil, respond.PartitionProblem(err, h.Runs.Dispatcher.PartitionOf(q.call), h.Names)
+	}
+	body, err := jsonOf(reply)
+	if err != nil {
+		return nil, noJSON(err)
+	}
+	return body, nil
+}
+
+func noJSON(err error) *respond.Problem {
+	return respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, "the request ran, but its reply has no JSON form: "+err.Error())
+}

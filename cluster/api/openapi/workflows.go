@@ -1,0 +1,66 @@
+package openapi
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// addWorkflow describes a workflow below /v1/workflows/.
+func addWorkflow(paths object, b *actors.Behavior, types schemas) {
+	kind, runs := b.Kind(), "/v1/workflows/"+b.Kind()
+	info := types.message((*runpb.Info)(nil).ProtoReflect().Descriptor())
+	id, wait := required("path", "id", "The run's ID."), optional("query", "wait", "How long to wait for the run's end, such as `30s`.")
+	op := func(name, summary string, reply object, parameters ...object) object {
+		return object{
+			"operationId": kind + "." + name, "summary": summary, "tags": []string{kind},
+			"parameters": append(parameters, ref("parameters", "Request-Timeout")),
+			"responses":  object{"200": object{"description": "Success.", "content": jsonContent(reply)}, "default": ref("responses", "Problem")},
+		}
+	}
+	command := func(m *actors.Method, summary string, needsBody bool, parameter object) object {
+		o := op(m.Name, summary, info, id, parameter)
+		o["requestBody"] = object{"required": needsBody, "content": jsonContent(types.message(m.Request.Descriptor()))}
+		return o
+	}
+	withOutcomes := func(o object, success string) object {
+		o["responses"] = object{
+			"200":     object{"description": success, "content": jsonContent(info)},
+			"202":     object{"description": "The run is still open.", "content": jsonContent(info)},
+			"422":     object{"description": "The code `run_failed`: the run has ended without a result. Or a rejection.", "content": jsonContent(ref("schemas", problemSchema))},
+			"default": ref("responses", "Problem"),
+		}
+		return o
+	}
+	run, key := runs+"/{id}", ref("parameters", "Idempotency-Key")
+	paths[runs] = object{"get": op("list", "List the runs of "+kind+", newest first",
+		object{"type": "object", "properties": object{"kind": typed("string"), "runs": arrayOf(info), "next": typed("string")}},
+		optional("query", "status", "Statuses, separated by commas. `open` selects the runs that have not ended."),
+		optional("query", "since", "The earliest start: an age such as `1h`, or a time in RFC 3339."),
+		optional("query", "before", "Selects runs that started before this age or time."),
+		optional("query", "limit", "The most runs on the page, from 1 to 1000; 100 by default."),
+		optional("query", "after", "The `next` of the previous page."))}
+	for _, m := range b.Methods() {
+		switch m.Name {
+		case "Start":
+			paths[run] = object{
+				"post": withOutcomes(command(m, "Start a run of "+kind+"; a repeated start has no effect", true, wait), "The run has completed."),
+				"get":  withOutcomes(op("Status", "Show the status of a run", info, id, wait), "The run's status. With `wait`, the run has completed."),
+			}
+		case "Cancel":
+			paths[run+"/cancel"] = object{"post": command(m, "Cancel a run", false, key)}
+		case "Retry":
+			paths[run+"/retry"] = object{"post": command(m, "Retry a parked run, a task or a compensation now", false, key)}
+		case "Timeline":
+			paths[run+"/timeline"] = object{"get": op(m.Name, "List the steps of a run", types.message(m.Reply.Descriptor()),
+				id, optional("query", "offset", "The `nextOffset` of the previous page."))}
+		case "Status":
+			live := liveOperation(m, types)
+			live["summary"], live["parameters"] = "Stream the status of a run until its end", []object{id}
+			paths[run+"/live"] = object{"get": live}
+		}
+	}
+	for _, m := range runlist.Signals(b) {
+		paths[run+"/signal/"+m.Name] = object{"post": command(m, "Send the signal "+m.Name+" to a run", true, key)}
+	}
+}
