@@ -60,6 +60,8 @@ type Activation struct {
 	caller     string
 	claims     *messages.CallerClaims
 	callerRead bool
+	// cache belongs to a library; see [library.Turn].
+	cache any
 }
 
 // Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their

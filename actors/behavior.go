@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 )
 
 const (
@@ -135,6 +136,9 @@ func Define(kind string, options ...Option) *Behavior {
 	for i, o := range options {
 		if o == nil {
 			programmerError(kind, "option %d is nil", i+1)
+		}
+		if _, foreign := o.(library.Option); foreign {
+			programmerError(kind, "option %d is for workflow.Define", i+1)
 		}
 		o.apply(b)
 	}

@@ -16,7 +16,7 @@ type bucketReader struct {
 	ended bool
 	// timeRead is set once a query has read the time.
 	timeRead bool
-	// err is the error that ended a query's reads.
+	// err is the error that ended the reads.
 	err error
 }
 
@@ -34,11 +34,11 @@ func readerOf(from Reader) *bucketReader {
 
 // fail ends the handler and fails the turn or query, because an entry cannot be read.
 func (r *bucketReader) fail(format string, args ...any) {
-	if r.turn != nil {
-		r.turn.fail(format, args...)
-	}
 	if r.err == nil {
 		r.err = fmt.Errorf(format, args...)
+	}
+	if r.turn != nil {
+		r.turn.fail("%w", r.err)
 	}
 	panic(abort{r.err})
 }

@@ -32,6 +32,12 @@ func NewTask[Req, Rep proto.Message](kind, name string) Task[Req, Rep] {
 	return Task[Req, Rep]{kind: kind, name: name}
 }
 
+// Kind is the kind of the actors that have the task.
+func (task Task[Req, Rep]) Kind() string { return task.kind }
+
+// Name is the task's name.
+func (task Task[Req, Rep]) Name() string { return task.name }
+
 // String returns kind.Name.
 func (task Task[Req, Rep]) String() string { return task.kind + "." + task.name }
 

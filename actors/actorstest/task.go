@@ -1,6 +1,7 @@
 package actorstest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -37,7 +38,7 @@ type Task struct {
 
 // info describes the task and its newest attempt to handlers.
 func (t *Task) info() *actors.TaskInfo {
-	return &actors.TaskInfo{ID: attempt.NewID("actorstest", 0, t.ID, 0), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
+	return &actors.TaskInfo{ID: cmp.Or(t.row.GetUid(), attempt.NewID("actorstest", 0, t.ID, 0)), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
 }
 
 // Decode reads the request.

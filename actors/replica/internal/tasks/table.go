@@ -232,7 +232,7 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work) {
 	tb.lastID[pt.Number]++
 	w.Id = tb.lastID[pt.Number]
-	if tb.Env.WritesLevel3() {
+	if tb.Env.WritesLevel3() && w.GetUid() == "" { // a workflow's task has the ID of its step
 		w.Uid = attempt.NewID(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
 	}
 	t := tb.add(pt, apply.TaskOf(id, w))

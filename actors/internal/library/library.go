@@ -1,0 +1,29 @@
+// Package library defines what package actors offers to Ringmaster's own libraries, such as
+// workflows, but not to users.
+package library
+
+import "google.golang.org/protobuf/proto"
+
+// Turn is a library's access to a turn in progress.
+type Turn interface {
+	// Try calls f. If f requests an impossible effect, Try returns that error, and the caller must
+	// Revert. Failed reads and effects that the engine refuses for now still end the turn.
+	Try(f func()) error
+	// Failed reports whether a panic in progress is the engine's.
+	Failed() bool
+	// Revert discards the effects so far, and reads the state from before the turn into state.
+	Revert(state proto.Message)
+	// Cache is a value that lives as long as the activation. It is not reverted if a turn fails.
+	Cache() *any
+	// RequireTaskOptions refuses the turn unless the cluster's feature level allows labeled tasks.
+	RequireTaskOptions()
+	// RequireOwnCommand fails the turn unless its own behavior has this command.
+	RequireOwnCommand(kind, name string)
+	// CheckSend returns the error with which a send of this command would fail the turn, or nil.
+	CheckSend(kind, key, name string) error
+	// SetTaskID sets the public ID of the task that the turn has just started.
+	SetTaskID(id string)
+}
+
+// Option marks an option that only a library's own Define takes.
+type Option interface{ LibraryOption() }

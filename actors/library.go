@@ -1,0 +1,54 @@
+package actors
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/internal/library"
+)
+
+// ForLibrary gives package workflow access to a turn. It is for the engine.
+func ForLibrary(tx Turn) library.Turn { return libraryTurn{inTurn(tx, "ForLibrary")} }
+
+// libraryTurn implements [library.Turn].
+type libraryTurn struct{ t *turn }
+
+func (l libraryTurn) Try(f func()) (err error) {
+	defer func() {
+		if t := l.t; t.failed() && t.effects.refused == nil && t.read.err == nil && recover() != nil {
+			err = t.effects.err
+		}
+	}()
+	f()
+	return nil
+}
+
+func (l libraryTurn) Failed() bool { return l.t.failed() }
+
+func (l libraryTurn) Revert(state proto.Message) {
+	l.t.effects = nil
+	if err := decodePartial(l.t.activation.last, state); err != nil {
+		l.t.fail("the state does not decode any more: %s", plainText(err))
+	}
+}
+
+func (l libraryTurn) Cache() *any { return &l.t.activation.cache }
+
+func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }
+
+func (l libraryTurn) SetTaskID(id string) {
+	tasks := l.t.effects.tasks
+	tasks[len(tasks)-1].Uid = id
+}
+
+func (l libraryTurn) RequireOwnCommand(kind, name string) {
+	if own := l.t.actor.Kind; kind != own {
+		l.t.fail("the answer goes to the sender, a %s, and %s.%s is a command of another kind", own, kind, name)
+	}
+	if err := l.t.checkMethod(method{kind, name, false}); err != nil {
+		l.t.fail("%w", err)
+	}
+}
+
+func (l libraryTurn) CheckSend(kind, key, name string) error {
+	return l.t.checkSend(method{kind, name, false}, key, &sendSpec{})
+}
