@@ -12,6 +12,8 @@ lint:
     - PACKAGE_DIRECTORY_MATCH
     - PACKAGE_VERSION_SUFFIX
   ignore_only:
+    # Users import both files as ringmaster/NAME.proto.
+    DIRECTORY_SAME_PACKAGE: [messages/ringmaster]
     # Methods of actors often return their state.
     RPC_REQUEST_RESPONSE_UNIQUE: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]
     RPC_RESPONSE_STANDARD_NAME: [examples/shop, examples/protoactor, messages/ringmaster/workflow_service.proto]

@@ -21,7 +21,11 @@ var importRules = []importRule{
 	{"messages/actorpb", nil},
 	{"messages/runpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "internal/declared"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared"}},
+	{"actors/internal/library", nil},
+	// A library on turns, sends, timers and tasks. The engine does not know it.
+	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/..."}},
+	{"actors/workflow/internal/journal", []string{"messages/runpb", "actors"}},
 	// The rules for attempts of tasks, which the engine and actorstest share.
 	{"actors/internal/attempt", []string{"messages"}},
 	// Index entries and filters, as pure functions.

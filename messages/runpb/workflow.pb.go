@@ -384,7 +384,9 @@ type Step struct {
 	// Set once a child has been told to cancel.
 	CancelSent bool `protobuf:"varint,18,opt,name=cancel_sent,json=cancelSent,proto3" json:"cancel_sent,omitempty"`
 	// Set if the method of a call is a query.
-	Query         bool `protobuf:"varint,19,opt,name=query,proto3" json:"query,omitempty"`
+	Query bool `protobuf:"varint,19,opt,name=query,proto3" json:"query,omitempty"`
+	// The type URL of the result of an open step.
+	ResultType    string `protobuf:"bytes,20,opt,name=result_type,json=resultType,proto3" json:"result_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -552,13 +554,22 @@ func (x *Step) GetQuery() bool {
 	return false
 }
 
+func (x *Step) GetResultType() string {
+	if x != nil {
+		return x.ResultType
+	}
+	return ""
+}
+
 // Action is a compensation that has not started: a task, or a command if it has a kind.
 type Action struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	Method        string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
-	Request       *anypb.Any             `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Kind    string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key     string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Method  string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
+	Request *anypb.Any             `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`
+	// The type URL of its result.
+	ResultType    string `protobuf:"bytes,5,opt,name=result_type,json=resultType,proto3" json:"result_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -619,6 +630,13 @@ func (x *Action) GetRequest() *anypb.Any {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *Action) GetResultType() string {
+	if x != nil {
+		return x.ResultType
+	}
+	return ""
 }
 
 // Signal is a signal that no step has received yet.
@@ -1010,7 +1028,9 @@ type Run struct {
 	// When the run's only timer is due, in nanoseconds since 1970.
 	Wake int64 `protobuf:"varint,14,opt,name=wake,proto3" json:"wake,omitempty"`
 	// The actors that get the run's Info at its end.
-	Watchers      []*Watcher `protobuf:"bytes,15,rep,name=watchers,proto3" json:"watchers,omitempty"`
+	Watchers []*Watcher `protobuf:"bytes,15,rep,name=watchers,proto3" json:"watchers,omitempty"`
+	// The stack of the panic that has parked the run.
+	Stack         string `protobuf:"bytes,16,opt,name=stack,proto3" json:"stack,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1148,6 +1168,13 @@ func (x *Run) GetWatchers() []*Watcher {
 		return x.Watchers
 	}
 	return nil
+}
+
+func (x *Run) GetStack() string {
+	if x != nil {
+		return x.Stack
+	}
+	return ""
 }
 
 // Watcher is an actor that waits for a run's end.
@@ -1325,7 +1352,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x129\n" +
 	"\n" +
 	"retry_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x12\x14\n" +
-	"\x05stack\x18\x06 \x01(\tR\x05stack\"\x91\x05\n" +
+	"\x05stack\x18\x06 \x01(\tR\x05stack\"\xb2\x05\n" +
 	"\x04Step\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -1348,12 +1375,16 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x02id\x18\x11 \x01(\tR\x02id\x12\x1f\n" +
 	"\vcancel_sent\x18\x12 \x01(\bR\n" +
 	"cancelSent\x12\x14\n" +
-	"\x05query\x18\x13 \x01(\bR\x05query\"v\n" +
+	"\x05query\x18\x13 \x01(\bR\x05query\x12\x1f\n" +
+	"\vresult_type\x18\x14 \x01(\tR\n" +
+	"resultType\"\x97\x01\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12.\n" +
-	"\arequest\x18\x04 \x01(\v2\x14.google.protobuf.AnyR\arequest\"|\n" +
+	"\arequest\x18\x04 \x01(\v2\x14.google.protobuf.AnyR\arequest\x12\x1f\n" +
+	"\vresult_type\x18\x05 \x01(\tR\n" +
+	"resultType\"|\n" +
 	"\x06Signal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
 	"\amessage\x18\x02 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12.\n" +
@@ -1377,7 +1408,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xa3\x04\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\xb9\x04\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -1395,7 +1426,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x0efunction_ended\x18\f \x01(\bR\rfunctionEnded\x12\x16\n" +
 	"\x06forced\x18\r \x01(\bR\x06forced\x12\x12\n" +
 	"\x04wake\x18\x0e \x01(\x03R\x04wake\x128\n" +
-	"\bwatchers\x18\x0f \x03(\v2\x1c.ringmaster.workflow.WatcherR\bwatchers\"`\n" +
+	"\bwatchers\x18\x0f \x03(\v2\x1c.ringmaster.workflow.WatcherR\bwatchers\x12\x14\n" +
+	"\x05stack\x18\x10 \x01(\tR\x05stack\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +

@@ -1,0 +1,168 @@
+package workflow
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// definition is a workflow's code and settings. It is immutable after Define.
+type definition struct {
+	methods       methods
+	inURL, outURL string
+	// functions are the versions of the function. New runs and rounds use version.
+	functions           map[uint32]function
+	version             uint32
+	deadline, retention time.Duration
+	signals             []string
+	// options are for actors.Define.
+	options  []actors.Option
+	behavior *actors.Behavior
+}
+
+// function is a version of a workflow's function, without its types.
+type function func(r *Run, input *anypb.Any) (proto.Message, error)
+
+func untyped[In, Out proto.Message](f func(*Run, In) (Out, error)) function {
+	return func(r *Run, input *anypb.Any) (proto.Message, error) {
+		return f(r, decode[In](r, "", input))
+	}
+}
+
+// setting is an option of this package. It embeds an Option only to be one, so that Define takes
+// both kinds in one list.
+type setting struct {
+	actors.Option
+	set func(d *definition)
+}
+
+// LibraryOption makes actors.Define refuse the option.
+func (setting) LibraryOption() {}
+
+// Define returns the behavior that runs a workflow. It takes the options of this package, and those
+// of [actors.Define], such as [actors.DoWith] for the workflow's tasks. It panics on programming
+// errors.
+func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) (Out, error), options ...actors.Option) *actors.Behavior {
+	d := &definition{
+		methods: w.methods, inURL: typeURL[In](), outURL: typeURL[Out](),
+		functions: map[uint32]function{}, version: 1, retention: DefaultRetention,
+	}
+	d.options = append(handlers{d}.options(),
+		actors.On(w.start(), func(tx journal.Tx, in In) (*runpb.Info, error) { return handlers{d}.start(tx, in) }),
+		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter), actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
+	for i, o := range options {
+		switch o := o.(type) {
+		case nil:
+			d.fail("option %d is nil", i+1)
+		case setting:
+			o.set(d)
+		default:
+			d.options = append(d.options, o)
+		}
+	}
+	switch {
+	case run == nil:
+		d.fail("the function is nil")
+	case d.functions[d.version] != nil:
+		d.fail("KeepVersion(%d) has the version of the main function; give that one its own with workflow.Version", d.version)
+	}
+	d.functions[d.version] = untyped(run)
+	d.behavior = actors.Define(w.Kind(), d.options...)
+	if d.behavior.Version() != 1 {
+		d.fail("actors.Version would prevent rollbacks; use workflow.Version")
+	}
+	return d.behavior
+}
+
+// fail panics because a workflow is defined incorrectly.
+func (d *definition) fail(format string, args ...any) {
+	panic(fmt.Sprintf("workflow.Define(%q): ", d.methods) + fmt.Sprintf(format, args...))
+}
+
+// Version sets the version of the function given to [Define]; the default is 1. A run keeps the
+// version that it started with until it ends or continues with a new round. Raise it when you add,
+// remove, rename or reorder steps, and give the previous function to [KeepVersion].
+func Version(n uint32) actors.Option {
+	return setting{set: func(d *definition) {
+		if d.version = n; n == 0 {
+			d.fail("versions start at 1")
+		}
+	}}
+}
+
+// KeepVersion adds the function of another version, for the open runs that have it. No run starts
+// with it. It may be newer than [Version]: a release that only keeps the next version makes the one
+// after it safe to roll back.
+func KeepVersion[In, Out proto.Message](n uint32, run func(r *Run, in In) (Out, error)) actors.Option {
+	return setting{set: func(d *definition) {
+		switch {
+		case n == 0 || run == nil || d.functions[n] != nil:
+			d.fail("KeepVersion(%d): each version from 1 on can have one function", n)
+		case typeURL[In]() != d.inURL || typeURL[Out]() != d.outURL:
+			d.fail("KeepVersion(%d): the function's input or result is not that of the workflow", n)
+		}
+		d.functions[n] = untyped(run)
+	}}
+}
+
+// Deadline limits the time from a run's start to its result, over all its rounds. After it, the run
+// compensates and ends with [StatusTimedOut]. Open runs keep the deadline that they started with. By
+// default, there is none.
+func Deadline(d time.Duration) actors.Option {
+	return setting{set: func(def *definition) {
+		if def.deadline = d; d <= 0 {
+			def.fail("Deadline(%v) is not a positive duration", d)
+		}
+	}}
+}
+
+// Retention sets how long a run is kept after its end; the default is [DefaultRetention]. Then it is
+// deleted, and its ID starts a new run. Keep runs for longer than callers repeat a start.
+func Retention(d time.Duration) actors.Option {
+	return setting{set: func(def *definition) {
+		if def.retention = d; d < time.Minute {
+			def.fail("Retention(%v) is less than a minute; callers that wait could miss the result", d)
+		}
+	}}
+}
+
+// Accept makes the workflow take a signal, as a command with the signal's name.
+func Accept[M proto.Message](s Signal[M]) actors.Option {
+	return setting{set: func(d *definition) {
+		if slices.Contains(d.signals, s.Name()) {
+			d.fail("signal %s is accepted twice", s.Name())
+		}
+		d.signals = append(d.signals, s.Name())
+		d.options = append(d.options, actors.On(s.Command, func(tx journal.Tx, m M) (*runpb.Info, error) {
+			return handlers{d}.signal(tx, s.Name(), m)
+		}))
+	}}
+}
+
+// Schedule starts a run with this input at each due time, exactly once in the cluster. It takes the
+// options of [actors.Schedule]. A run's ID is the name and the time, such as
+// nightly-2029-07-02T03:00:00Z. A run starts even if the previous one is still open.
+//
+//	workflow.Schedule("nightly", &pb.ReportRequest{}, actors.Cron("0 3 * * *", "UTC"))
+func Schedule[In proto.Message](name string, in In, options ...actors.SendOption) actors.Option {
+	return setting{set: func(d *definition) {
+		input, err := pack(in)
+		switch {
+		case err != nil:
+			d.fail("Schedule(%q): the input does not encode: %v", name, err)
+		case input.GetTypeUrl() != d.inURL:
+			d.fail("Schedule(%q): the input is a %s, which is not that of the workflow", name, input.MessageName())
+		case len(input.GetValue()) > MessageBytesMax:
+			d.fail("Schedule(%q): %s", name, tooLarge("the input", len(input.GetValue())))
+		}
+		tick := &runpb.Launch{Input: input.GetValue(), Schedule: name}
+		d.options = append(d.options, actors.Schedule(d.methods.tick(), "schedule:"+name, tick, append(slices.Clip(options), actors.Named(name))...))
+	}}
+}

@@ -1,0 +1,190 @@
+package workflow
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// steps starts, ends and cancels steps. A step's row and its effect are part of the same turn, so
+// neither exists without the other.
+type steps struct {
+	tx      journal.Tx
+	methods methods
+	journal *journal.Journal
+	now     *timestamppb.Timestamp
+	// starting is the name of the step whose effect is being requested.
+	starting string
+}
+
+// ending is what a task, call or child reports at its end.
+type ending struct {
+	result   []byte
+	failure  *runpb.Failure
+	attempts uint32
+	// canceled is set for a child that was canceled.
+	canceled bool
+}
+
+// isWork reports whether a step does something outside the run, and so ends by itself.
+func isWork(s *runpb.Step) bool {
+	return s.GetType() == journal.Task || s.GetType() == journal.Call || s.GetType() == journal.Child
+}
+
+// start adds a step to the journal, requests its effect and returns its position.
+func (st *steps) start(s *runpb.Step) int {
+	s.Status, s.StartTime = journal.Open, st.now
+	position := st.journal.Add(st.tx.State, s)
+	st.launch(s)
+	return position
+}
+
+// restart starts a task or a failed compensation again, with the same ID.
+func (st *steps) restart(position int) {
+	s := st.journal.Steps[position]
+	s.DueTime = nil
+	st.journal.Changed(position)
+	st.launch(s)
+}
+
+func (st *steps) launch(s *runpb.Step) {
+	st.starting = s.GetName()
+	ended := st.methods.stepEnded()
+	switch s.GetType() {
+	case journal.Task:
+		st.task(s).Go(st.tx, rawOf(s.GetRequest()), ended, actors.Labeled(s.GetName()), actors.IfFailed(ended, nil))
+		actors.ForLibrary(st.tx).SetTaskID(s.GetId())
+	case journal.Call:
+		send := actors.NewCommand[raw, raw](s.GetKind(), s.GetMethod()).Send
+		if s.GetQuery() {
+			send = actors.NewQuery[raw, raw](s.GetKind(), s.GetMethod()).Send
+		}
+		send(st.tx, s.GetKey(), rawOf(s.GetRequest()), actors.ReplyTo(ended), actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
+	case journal.Child:
+		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
+		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
+	}
+	st.starting = ""
+}
+
+func (st *steps) task(s *runpb.Step) actors.Task[raw, raw] {
+	return actors.NewTask[raw, raw](string(st.methods), s.GetMethod())
+}
+
+// end closes a step.
+func (st *steps) end(position int, status string, at *timestamppb.Timestamp, result *anypb.Any) {
+	s := st.journal.Steps[position]
+	if before(at, s.GetStartTime()) {
+		at = s.GetStartTime()
+	}
+	s.Status, s.EndTime, s.Result, s.ResultType = status, at, result, ""
+	st.journal.Bytes += len(result.GetValue())
+	st.journal.Changed(position)
+}
+
+// finish stores the end of a task, call or child. A compensation that has failed stays open, and
+// gets the time of its next attempt.
+func (st *steps) finish(position int, e ending) {
+	s := st.journal.Steps[position]
+	compensation := s.GetCompensates() != ""
+	if s.GetType() == journal.Task || compensation {
+		s.Attempts += e.attempts
+	}
+	s.Failure = e.failure
+	switch oversized := st.checkResult(len(e.result)); {
+	case e.failure != nil && compensation:
+		s.DueTime = stamp(st.tx.Now().Add(min(retryMin<<min(s.GetAttempts()-1, 10), undoRetryMax)))
+		st.journal.Changed(position)
+	case e.canceled && s.GetCancelSent() && st.tx.State.GetOutcome() != "":
+		st.end(position, journal.Interrupted, st.now, nil)
+	case e.canceled && s.GetCancelSent():
+		st.end(position, journal.Canceled, st.now, nil)
+	case e.failure != nil:
+		st.end(position, journal.Failed, st.now, nil)
+	case oversized != nil:
+		// The step has had its effect, so it is done as far as compensations are concerned. The
+		// function gets the failure.
+		s.Failure = oversized
+		st.end(position, journal.Done, st.now, nil)
+	default:
+		st.end(position, journal.Done, st.now, &anypb.Any{TypeUrl: s.GetResultType(), Value: e.result})
+	}
+}
+
+// checkResult returns the failure for a result of this size, or nil if the journal takes it.
+func (st *steps) checkResult(size int) *runpb.Failure {
+	switch {
+	case size > MessageBytesMax:
+		return &runpb.Failure{Code: CodeTooLarge, Message: tooLarge("the result", size)}
+	case size > 0 && st.journal.Bytes+size > resultsBytesMax:
+		return &runpb.Failure{Code: CodeTooLarge, Message: fmt.Sprintf("with this result, the journal would have more than %d bytes; return less, or use child workflows", resultsBytesMax)}
+	}
+	return nil
+}
+
+// cancel ends an open step with a status. A call cannot be canceled, and a child only gets the
+// request: both stay open until they answer. An operator can give them up all the same.
+func (st *steps) cancel(position int, status string) {
+	s := st.journal.Steps[position]
+	switch s.GetType() {
+	case journal.Task:
+		st.task(s).Cancel(st.tx, s.GetName())
+	case journal.Call:
+		if status != journal.Skipped {
+			return
+		}
+	case journal.Child:
+		if !s.GetCancelSent() {
+			s.CancelSent = true
+			st.journal.Changed(position)
+			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), nil, actors.CorrelationID(s.GetId()))
+		}
+		if !st.tx.State.GetForced() {
+			return
+		}
+	}
+	st.end(position, status, st.now, nil)
+}
+
+// interrupt cancels the function's open steps, and reports whether all have ended. A race stays
+// open while the function may still learn its winner.
+func (st *steps) interrupt() (ended bool) {
+	ended = true
+	for position, s := range st.journal.Steps {
+		if s.GetStatus() != journal.Open || s.GetCompensates() != "" || s.GetType() == journal.First && !st.tx.State.GetFunctionEnded() {
+			continue
+		}
+		st.cancel(position, journal.Interrupted)
+		ended = ended && s.GetStatus() != journal.Open
+	}
+	return ended
+}
+
+// closeRound cancels the steps that a function leaves open when it returns, and reports whether all
+// have ended. Work that the function never waited for is not a loser of a race, so it may finish.
+func (st *steps) closeRound(awaited []bool) (ended bool) {
+	ended = true
+	for position, s := range st.journal.Steps {
+		if s.GetStatus() == journal.Open && (awaited[position] || !isWork(s)) {
+			st.cancel(position, journal.Canceled)
+		}
+		ended = ended && s.GetStatus() != journal.Open
+	}
+	return ended
+}
+
+// lostWork reports whether work was interrupted that closeRound would have let finish. The
+// function's result is then void.
+func (st *steps) lostWork(awaited []bool) bool {
+	for position, s := range st.journal.Steps {
+		if s.GetStatus() == journal.Interrupted && isWork(s) && !awaited[position] {
+			return true
+		}
+	}
+	return false
+}

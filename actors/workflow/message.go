@@ -1,0 +1,43 @@
+package workflow
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/emptypb"
+)
+
+// typeURL returns the name of a message type in an Any.
+func typeURL[M proto.Message]() string {
+	var zero M
+	return urlOf(zero)
+}
+
+func urlOf(m proto.Message) string {
+	return "type.googleapis.com/" + string(m.ProtoReflect().Descriptor().FullName())
+}
+
+// pack encodes a message for the journal. A nil pointer means the empty message.
+func pack(m proto.Message) (*anypb.Any, error) {
+	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	return &anypb.Any{TypeUrl: urlOf(m), Value: data}, err
+}
+
+// unpack decodes a message. It ignores the stored name of the type, so that programs can rename
+// messages.
+func unpack[M proto.Message](a *anypb.Any) (M, error) {
+	var zero M
+	m := zero.ProtoReflect().Type().New().Interface()
+	return m.(M), proto.Unmarshal(a.GetValue(), m)
+}
+
+// raw is a message of any type: an Empty keeps what it decodes as unknown fields, and encodes them
+// again. With it, a run starts steps from stored requests, and one command takes all their results.
+type raw = *emptypb.Empty
+
+func rawOf(a *anypb.Any) raw {
+	m := &emptypb.Empty{}
+	m.ProtoReflect().SetUnknown(a.GetValue())
+	return m
+}
+
+func bytesOf(m raw) []byte { return m.ProtoReflect().GetUnknown() }

@@ -1,0 +1,90 @@
+package workflow
+
+import (
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+const (
+	// pageBytes is the size from which a page of a timeline takes no further step.
+	pageBytes = 512 << 10
+	// replyBytesMax leaves room for a page with one step, the input and the result, all of the
+	// largest size.
+	replyBytesMax = pageBytes + 6*MessageBytesMax
+	queuedShown   = 20
+)
+
+// queries has the queries of a run.
+type queries struct{ *definition }
+
+type view = actors.View[*runpb.Run]
+
+// info returns a run's status. If a release has renamed the result's message, it gets the new name.
+func (q queries) info(state *runpb.Run) *runpb.Info {
+	info := state.GetInfo()
+	if result := info.GetResult(); result != nil && result.GetTypeUrl() != q.outURL {
+		info = proto.CloneOf(info)
+		info.Result.TypeUrl = q.outURL
+	}
+	return info
+}
+
+func (q queries) status(v view, m *runpb.StatusRequest) (*runpb.Info, error) {
+	switch info := v.State.GetInfo(); {
+	case info == nil:
+		return nil, noRun(v.Actor())
+	case m.GetEndedOnly() && !info.GetEnded():
+		return nil, nil
+	}
+	return q.info(v.State), nil
+}
+
+func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, error) {
+	state := v.State
+	if state.GetInfo() == nil {
+		return nil, noRun(v.Actor())
+	}
+	page := &runpb.Timeline{
+		Info:        proto.CloneOf(q.info(state)),
+		Input:       readable(&anypb.Any{TypeUrl: q.inURL, Value: state.GetInput().GetValue()}),
+		QueuedCount: state.GetSignalsQueued(), Signals: q.signals,
+	}
+	page.Info.Result = readable(page.GetInfo().GetResult())
+	if p := page.GetInfo().GetParked(); p != nil {
+		p.Stack = state.GetStack()
+	}
+	for _, s := range journal.Queued(v) {
+		s.Message = nil
+		if page.Queued = append(page.Queued, s); len(page.GetQueued()) == queuedShown {
+			break
+		}
+	}
+	size := 0
+	for _, s := range journal.Read(v, m.GetOffset()) {
+		if size >= pageBytes {
+			page.NextOffset = m.GetOffset() + uint32(len(page.GetSteps()))
+			break
+		}
+		s.Request, s.Result = readable(s.GetRequest()), readable(s.GetResult())
+		if s.GetUndo() != nil {
+			s.Undo.Request = readable(s.GetUndo().GetRequest())
+		}
+		page.Steps, size = append(page.Steps, s), size+proto.Size(s)
+	}
+	return page, nil
+}
+
+// readable returns a message as bytes if it has no JSON form in this program. One such message would
+// otherwise hide the whole timeline, typically that of a parked run.
+func readable(a *anypb.Any) *anypb.Any {
+	if _, err := protojson.Marshal(a); a != nil && err != nil {
+		a, _ = pack(wrapperspb.Bytes(a.GetValue())) // bytes always encode
+	}
+	return a
+}

@@ -1,0 +1,112 @@
+package workflow
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"time"
+
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// Run is a function's access to its run. It is valid until the function returns or waits, and only
+// the function's goroutine may use it.
+//
+// Each step has a name of 1 to 120 bytes, which is unique within the round.
+type Run struct {
+	cursor cursor
+	// rand is created on first use.
+	rand *rand.Rand
+}
+
+func (r *Run) state() *runpb.Run {
+	r.cursor.check()
+	return r.cursor.t.state
+}
+
+// ID is the ID that the run was started with.
+func (r *Run) ID() string { return r.state().GetInfo().GetId() }
+
+// Round is 1, and one more after each [Workflow.Continue].
+func (r *Run) Round() int { return int(r.state().GetInfo().GetRound()) }
+
+// Now is the time at which the latest step that the function has waited for ended, or else the start
+// of the round, in UTC. It is the same in every replay.
+func (r *Run) Now() time.Time {
+	r.cursor.check()
+	return r.cursor.now.AsTime()
+}
+
+// Rand is the round's source of random numbers. They are the same in every replay. Do not use them
+// for secrets.
+func (r *Run) Rand() *rand.Rand {
+	if s := r.state(); r.rand == nil {
+		r.rand = rand.New(rand.NewPCG(binary.BigEndian.Uint64(s.GetNonce()), s.GetInfo().GetRound()))
+	}
+	return r.rand
+}
+
+// Timer starts a step that ends after d. It is for [First]; to wait, use [Run.Sleep].
+func (r *Run) Timer(name string, d time.Duration) *Future[*emptypb.Empty] {
+	r.cursor.check()
+	return r.timer(name, r.cursor.t.tx.Now().Add(d))
+}
+
+func (r *Run) timer(name string, due time.Time) *Future[*emptypb.Empty] {
+	c := &r.cursor
+	return newFuture[*emptypb.Empty](r, c.step(target{name: name, typ: journal.Sleep}, func(s *runpb.Step) {
+		if s.DueTime = stamp(due); due.Before(c.t.tx.Now()) {
+			s.DueTime = c.t.now
+		}
+	}))
+}
+
+// Sleep waits for d. A sleeping run is only rows on disk.
+func (r *Run) Sleep(name string, d time.Duration) { r.Timer(name, d).wait() }
+
+// SleepUntil waits until t. With a time in the past, it returns at once.
+func (r *Run) SleepUntil(name string, t time.Time) { r.timer(name, t).wait() }
+
+// Compensate registers a compensation as a step of its own. It is for one that needs the result of
+// a step; give any other to its step, as an option.
+func (r *Run) Compensate(name string, undo Compensation) {
+	r.mark(target{name: name, typ: journal.Compensate}, func(s *runpb.Step) { undo.apply(&r.cursor, s) })
+}
+
+// Commit marks a point of no return, such as a shipment: the compensations of all earlier steps will
+// not run.
+func (r *Run) Commit(name string) {
+	r.mark(target{name: name, typ: journal.Commit}, func(*runpb.Step) {})
+}
+
+// mark adds a step that is done at once.
+func (r *Run) mark(want target, fill func(s *runpb.Step)) {
+	position := r.cursor.step(want, fill)
+	if t := r.cursor.t; t.journal.Steps[position].GetStatus() == journal.Open {
+		t.steps.end(position, journal.Done, t.now, nil)
+	}
+}
+
+// Continue ends the round, and starts the function again with a new input and an empty journal, so
+// a run can loop forever. The function must return what Continue returns:
+//
+//	return Subscription.Continue(r, next)
+//
+// The new round has the program's current [Version]. The run keeps its ID, its deadline and the
+// signals that no step has received. The round's compensations will not run.
+func (w Workflow[In, Out]) Continue(r *Run, in In) (Out, error) {
+	c := &r.cursor
+	if c.check(); w.methods != c.t.def.methods {
+		c.park(parkedInvalid, c.lastName(), "a run of %s cannot continue as %s; start that workflow with workflow.Child", c.t.def.methods, w)
+	}
+	var none Out
+	return none, &continueError{c.encode(c.lastName(), "the input of the next round", in)}
+}
+
+// continueError carries the input of the next round out of the function.
+type continueError struct{ input *anypb.Any }
+
+func (*continueError) Error() string { return "workflow: the run continues with a new round" }
