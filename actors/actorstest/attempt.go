@@ -21,6 +21,12 @@ type run struct {
 	deadline time.Time
 }
 
+// result is how an attempt has ended.
+type result struct {
+	reply []byte
+	err   error
+}
+
 // errInterrupted ends an attempt for InterruptTask.
 var errInterrupted = errors.New("the attempt's node crashed")
 
@@ -32,10 +38,15 @@ var errInterrupted = errors.New("the attempt's node crashed")
 // once. A fake that calls [World.Advance] takes that long, and can run past its timeout.
 func (w *World) RunTask(k *Task) {
 	w.t.Helper()
-	if w.begin(k) {
-		if reply, err := w.runFunction(k, -1); slices.Contains(w.tasks, k) {
-			w.attemptEnded(k, reply, err)
-		}
+	if !w.begin(k) {
+		return
+	}
+	r := k.late
+	if k.late = nil; r == nil {
+		r = w.attemptWithFault(k)
+	}
+	if r != nil && slices.Contains(w.tasks, k) {
+		w.attemptEnded(k, r.reply, r.err)
 	}
 }
 
@@ -87,14 +98,16 @@ func (w *World) begin(k *Task) bool {
 	if !slices.Contains(w.tasks, k) {
 		return false
 	}
-	k.Attempts, k.RetryAt = k.Attempts+1, time.Time{}
+	if k.RetryAt = (time.Time{}); k.late == nil {
+		k.Attempts++
+	}
 	return true
 }
 
 // runFunction runs a task's function. If reports is not negative, the report after that many
 // interrupts it.
 func (w *World) runFunction(k *Task, reports int) ([]byte, error) {
-	method, ok := w.behaviors[k.Actor.Kind].Work(k.Name)
+	method, ok := w.taskMethod(k.Actor.Kind, k.Name)
 	if !ok {
 		return nil, fmt.Errorf("%s has no task %q", k.Actor.Kind, k.Name)
 	}

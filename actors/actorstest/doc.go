@@ -16,7 +16,14 @@
 // While [actors.Query.WaitUntil] or [actors.Query.Live] waits, the World works as a cluster would,
 // one step at a time: it delivers a send, or else runs a task, or else lets time pass until the next
 // timer or retry. It stops as soon as the reply changes. If nothing is left to do, the wait ends with
-// an error.
+// an error. [World.After] lets a test act during the wait.
+//
+// # Workflows
+//
+// A workflow's Execute and Wait are such waits, so a run of 30 days ends in one call. A wait for a run
+// that is parked, or that nothing can end, fails the test with the step and the reason. [Fake] replaces
+// a task's function, [World.Deploy] changes the code under open runs, and [Explore] repeats a scenario
+// with each fault at each step.
 //
 // # What is the same as on a cluster
 //
@@ -36,8 +43,8 @@
 //
 // # What is missing
 //
-// Nothing fails on its own: there are no network errors, no failovers and no calls with an
-// unknown outcome. Package cluster/sim runs the same behaviors on whole simulated clusters for
+// Outside of Explore, nothing fails on its own. There are no network errors, no failovers and no calls
+// with an unknown outcome. Package cluster/sim runs the same behaviors on whole simulated clusters for
 // that. Turns never overlap and are never slow, so time limits, idle times and back-off do not
 // apply.
 //

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -33,6 +34,8 @@ type Send struct {
 	replyTo string
 	// rejection is set if this is the command of IfRejected.
 	rejection *messages.Rejection
+	// heldUntil is zero unless Explore delays the send.
+	heldUntil time.Time
 	world     *World
 }
 
@@ -97,7 +100,7 @@ func (w *World) nextSend() *Send {
 			continue
 		}
 		behind[p] = true
-		if next == nil || s.Failures < next.Failures {
+		if !s.heldUntil.After(w.now) && (next == nil || s.Failures < next.Failures) {
 			next = s
 		}
 	}
@@ -142,6 +145,7 @@ func (w *World) rejected(s *Send, why *messages.Rejection) {
 // answer sends a command back to the sender.
 func (w *World) answer(s *Send, method string, payload []byte, rejection *messages.Rejection) {
 	w.sends = append(w.sends, &Send{From: s.To, To: s.From, Method: method, Payload: payload, CorrelationID: s.CorrelationID, rejection: rejection, world: w})
+	w.injectFaults()
 }
 
 func (w *World) remove(s *Send) {

@@ -51,6 +51,14 @@ func (b *memoryBuckets) write(writes []*messages.BucketWrite) {
 	}
 }
 
+func (b *memoryBuckets) clone() memoryBuckets {
+	buckets := map[string]map[string][]byte{}
+	for name, entries := range b.buckets {
+		buckets[name] = maps.Clone(entries)
+	}
+	return memoryBuckets{buckets}
+}
+
 // sizes counts the entries of each bucket, without empty ones.
 func (b *memoryBuckets) sizes() []*messages.BucketSize {
 	var sizes []*messages.BucketSize

@@ -34,6 +34,9 @@ type Task struct {
 	failures uint32
 	// running is nil unless the task's function runs.
 	running *run
+	// fault is what Explore does to the next attempt, and late a result that it delays until RetryAt.
+	fault fault
+	late  *result
 }
 
 // info describes the task and its newest attempt to handlers.

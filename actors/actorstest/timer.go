@@ -48,6 +48,19 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 func (w *World) Advance(d time.Duration) {
 	w.t.Helper()
 	end := w.now.Add(d)
+	for w.callbackDue(end) {
+		w.advanceTo(w.callbacks[0].due)
+		w.runCallback()
+		if w.now.After(end) { // the callback has let time pass
+			end = w.now
+		}
+	}
+	w.advanceTo(end)
+}
+
+// advanceTo lets time pass until then, and fires the timers on the way.
+func (w *World) advanceTo(end time.Time) {
+	w.t.Helper()
 	w.fireUntil(end, true)
 	w.now = end
 	w.expireAttempts()
@@ -60,6 +73,9 @@ func (w *World) Downtime(d time.Duration) {
 	w.now = w.now.Add(d)
 	w.fireUntil(w.now, false)
 	w.expireAttempts()
+	for w.callbackDue(w.now) {
+		w.runCallback()
+	}
 }
 
 // fireUntil fires the timers that are due by then, the earliest first: each at its own time
@@ -86,9 +102,9 @@ func (w *World) fireUntil(end time.Time, onTime bool) {
 func (w *World) earliest() (*actorRecord, *messages.TimerChange) {
 	var of *actorRecord
 	var next *messages.TimerChange
-	for _, s := range w.sorted() {
+	for _, s := range w.subjects {
 		for _, c := range s.stored.Timers {
-			if next == nil || c.GetTimer().GetDue() < next.GetTimer().GetDue() {
+			if next == nil || cmp.Or(cmp.Compare(c.GetTimer().GetDue(), next.GetTimer().GetDue()), compareActors(s, of)) < 0 {
 				of, next = s, c
 			}
 		}

@@ -104,11 +104,19 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if err != nil {
 		return actors.ToReply(err)
 	}
+	explored := w.trial != nil && s.isWorkflow() && (in.Method == nil || !in.Method.Query)
+	if explored {
+		w.checkReplay(s, in, effects)
+	}
 	w.apply(s, effects)
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version, DependsOnTime: effects.DependsOnTime}
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
 	}
+	if explored {
+		w.trial.observe(s.id, w.timeline(s))
+	}
+	w.injectFaults()
 	return reply
 }
 
@@ -158,17 +166,22 @@ func handlerStack(stack string) string {
 	return stack
 }
 
-// apply applies the effects of a turn.
-func (w *World) apply(s *actorRecord, e actors.Effects) {
+// store applies the effects of a turn on its own actor.
+func (a *actorRecord) store(e actors.Effects) {
 	if e.Deleted {
-		s.stored, s.version, s.shelf = actors.Stored{Timers: s.stored.Timers}, 0, memoryBuckets{} // e.Timers has those that end
+		a.stored, a.version, a.shelf = actors.Stored{Timers: a.stored.Timers}, 0, memoryBuckets{} // e.Timers has those that end
 	}
 	if e.Changed {
-		s.stored.State, s.stored.Version = e.State, s.behavior.Version()
-		s.version++
+		a.stored.State, a.stored.Version = e.State, a.behavior.Version()
+		a.version++
 	}
-	s.shelf.write(e.Buckets)
-	s.setTimers(e.Timers)
+	a.shelf.write(e.Buckets)
+	a.setTimers(e.Timers)
+}
+
+// apply applies the effects of a turn.
+func (w *World) apply(s *actorRecord, e actors.Effects) {
+	s.store(e)
 	s.live.Taken()
 	for _, m := range e.Sends {
 		w.noteForeign(s.id, m.GetKind())

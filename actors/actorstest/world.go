@@ -2,6 +2,7 @@ package actorstest
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -38,6 +39,14 @@ type World struct {
 	lastTask uint64
 	// answers are the replies to commands with an idempotency key.
 	answers map[answerKey]answer
+	// fakes are the functions given to Fake, by the tasks' full names.
+	fakes map[string]func(ctx context.Context, payload []byte) ([]byte, error)
+	// callbacks are sorted by time.
+	callbacks []callback
+	// lastAction is when the test last began to wait, deployed code or ran a callback.
+	lastAction time.Time
+	// trial is nil unless the World belongs to Explore.
+	trial *trial
 }
 
 // actorRecord is one actor: its stored data, and its activation while it is in memory.
@@ -58,16 +67,9 @@ func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 	w := &World{
 		t: t, now: Start, behaviors: map[string]*actors.Behavior{},
 		subjects: map[actors.ActorID]*actorRecord{}, answers: map[answerKey]answer{}, foreign: map[string]bool{},
+		fakes: map[string]func(context.Context, []byte) ([]byte, error){},
 	}
-	for _, b := range behaviors {
-		if w.behaviors[b.Kind()] != nil {
-			t.Fatalf("actorstest.New: two behaviors have the kind %q", b.Kind())
-		}
-		w.behaviors[b.Kind()] = b
-		for key, timers := range b.Schedules(Start) {
-			w.record(actors.ActorID{Kind: b.Kind(), Key: key}).setTimers(timers)
-		}
-	}
+	w.install("New", behaviors)
 	w.Seed(1)
 	return w
 }
@@ -163,7 +165,9 @@ func (w *World) record(id actors.ActorID) *actorRecord {
 
 // sorted are all actors, by kind and key.
 func (w *World) sorted() []*actorRecord {
-	return slices.SortedFunc(maps.Values(w.subjects), func(a, b *actorRecord) int {
-		return cmp.Or(cmp.Compare(a.id.Kind, b.id.Kind), cmp.Compare(a.id.Key, b.id.Key))
-	})
+	return slices.SortedFunc(maps.Values(w.subjects), compareActors)
+}
+
+func compareActors(a, b *actorRecord) int {
+	return cmp.Or(cmp.Compare(a.id.Kind, b.id.Kind), cmp.Compare(a.id.Key, b.id.Key))
 }
