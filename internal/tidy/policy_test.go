@@ -24,7 +24,7 @@ var importRules = []importRule{
 	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared"}},
 	{"actors/internal/library", nil},
 	// A library on turns, sends, timers and tasks. The engine does not know it.
-	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/..."}},
+	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/...", "internal/runlist"}},
 	{"actors/workflow/internal/journal", []string{"messages/runpb", "actors"}},
 	// The rules for attempts of tasks, which the engine and actorstest share.
 	{"actors/internal/attempt", []string{"messages"}},
