@@ -33,7 +33,9 @@ func (h handlers) options() []actors.Option {
 }
 
 // reply is the answer of the commands that clients call.
-func (h handlers) reply(tx journal.Tx) (*runpb.Info, error) { return queries(h).info(tx.State), nil }
+func (h handlers) reply(tx journal.Tx) (*runpb.Info, error) {
+	return visibleInfo(tx, queries(h).info(tx.State)), nil
+}
 
 func (h handlers) start(tx journal.Tx, in proto.Message) (*runpb.Info, error) {
 	input, err := pack(in)

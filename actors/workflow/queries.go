@@ -42,7 +42,7 @@ func (q queries) status(v view, m *runpb.StatusRequest) (*runpb.Info, error) {
 	case m.GetEndedOnly() && !info.GetEnded():
 		return nil, nil
 	}
-	return q.info(v.State), nil
+	return visibleInfo(v, q.info(v.State)), nil
 }
 
 func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, error) {
@@ -77,6 +77,8 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 		}
 		page.Steps, size = append(page.Steps, s), size+proto.Size(s)
 	}
+	page.Info = visibleInfo(v, page.GetInfo())
+	redactSteps(v, page.GetSteps())
 	return page, nil
 }
 
