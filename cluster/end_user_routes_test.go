@@ -303,7 +303,7 @@ func TestEndUsersOnEveryRoute(t *testing.T) {
 		return text
 	}
 	for _, w := range []*walk{
-		{token: s.login("alice", map[string]any{"groups": "members"}), kinds: "diary cart"},
+		{token: s.login("alice", map[string]any{"groups": "members"}), kinds: "diary cart review"},
 		{token: ticketFor("diary", "Write", "Read", "(delete)"), kinds: "diary"},
 		{token: ticketFor("cart", "AddItem", "GetCart"), kinds: "cart"},
 	} {

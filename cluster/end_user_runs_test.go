@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/internal/routes"
 )
@@ -45,6 +48,16 @@ func (w *walk) runRoute(route string) {
 			if status := w.try(r); status != http.StatusForbidden {
 				w.t.Errorf("%s %q: status %d", r.line, r.body, status)
 			}
+		}
+	}
+	// The same requests reach her own run, which may reject them.
+	for _, r := range runRequests("alice")[route] {
+		_, err := review.Start(within(w.t, patience), w.Nodes()[0].Client(), "alice", wrapperspb.String("own"))
+		w.must(err)
+		status, text := w.do(w.token, r)
+		reached := status < http.StatusMultipleChoices || status == http.StatusUnprocessableEntity || strings.Contains(text, "failed_precondition")
+		if reached != strings.Contains(w.kinds, "review") || !reached && status != http.StatusForbidden {
+			w.t.Errorf("%s %q: status %d for her own run: %s", r.line, r.body, status, text)
 		}
 	}
 }

@@ -82,9 +82,9 @@ oidc:
     grants:
       - value: members
         role: user
-        kinds: [diary, cart]
+        kinds: [diary, cart, review]
         keys: ["{sub}", "{sub}/*"]
-        methods: [Write, Read, Who, Fail, AddItem, GetCart, (delete)]
+        methods: [Write, Read, Who, Fail, AddItem, GetCart, (delete), Start, Status, Timeline, Decide, Cancel, Retry]
         read_state: true
       - {role: user, kinds: [diary, cart], keys: ["{sub}", "{sub}/*", shared]}
 `
@@ -110,7 +110,7 @@ func startSite(t *testing.T, nodes int, change func(*Config)) *site {
 	rules := fmt.Sprintf(siteRules, access.HashOf("admin"), access.TicketKeyOf("admin"), access.HashOf("backend"), access.TicketKeyOf("backend"), s.issuer.URL)
 	s.must(os.WriteFile(s.file, []byte(rules), 0o600))
 	cfg := testConfig(t)
-	cfg.AccessFile, cfg.Behaviors, cfg.APILimits.UserRate = s.file, []*actors.Behavior{shop.Cart(), shop.Product(), diary()}, 1e6
+	cfg.AccessFile, cfg.Behaviors, cfg.APILimits.UserRate = s.file, []*actors.Behavior{shop.Cart(), shop.Product(), diary(), reviewBehavior()}, 1e6
 	if change != nil {
 		change(&cfg)
 	}
