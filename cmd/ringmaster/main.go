@@ -4,7 +4,10 @@ package main
 
 import (
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/examples/approval"
 	"github.com/ringmaster/ringmaster/examples/bank"
+	"github.com/ringmaster/ringmaster/examples/billing"
+	"github.com/ringmaster/ringmaster/examples/checkout"
 	"github.com/ringmaster/ringmaster/examples/checks"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/limiter"
@@ -18,6 +21,7 @@ import (
 
 func main() {
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
-		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock())
+		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
+		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)))
 	cmd.Main(kinds...)
 }
