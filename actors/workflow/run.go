@@ -49,6 +49,22 @@ func (r *Run) Rand() *rand.Rand {
 	return r.rand
 }
 
+// NextStepIs reports whether the run has started its next step before, under this name. It repairs a
+// change that was deployed without a new [Version], and has left two kinds of journals:
+//
+//	name := "charge"
+//	if r.NextStepIs("charge card") { // runs that the bad release started
+//		name = "charge card"
+//	}
+//
+// Start a step with this name only if the answer is true, or the next replay takes the other branch.
+func (r *Run) NextStepIs(name string) bool {
+	c := &r.cursor
+	c.check()
+	rows := c.t.journal.Steps
+	return c.position < len(rows) && rows[c.position].GetName() == name
+}
+
 // Timer starts a step that ends after d. It is for [First]; to wait, use [Run.Sleep].
 func (r *Run) Timer(name string, d time.Duration) *Future[*emptypb.Empty] {
 	r.cursor.check()
