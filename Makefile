@@ -122,7 +122,7 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 	$(BUF) lint
 	$(BUF) format --diff --exit-code
 
-ringvet: ## check the behaviors for violations of the turn rules
+ringvet: ## check behaviors and workflows for violations of their rules
 	$(GO) run ./cmd/ringvet -test=false ./...
 
 fix: ## format the code and apply automatic lint fixes

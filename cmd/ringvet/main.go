@@ -1,10 +1,11 @@
-// Ringvet checks behaviors for what a turn must not do. It runs by itself or under
-// go vet:
+// Ringvet checks behaviors for what a turn must not do, and workflows for what cannot be
+// replayed. It runs by itself or under go vet:
 //
 //	ringvet ./...
 //	go vet -vettool=$(which ringvet) ./...
 //
-// What it finds, and what to write instead, is in docs/guides/turn-rules.md.
+// What it finds, and what to write instead, is in docs/guides/turn-rules.md and
+// docs/guides/workflow-rules.md.
 package main
 
 import (

@@ -9,6 +9,10 @@
 // known functions of other modules. It does not follow calls through interfaces and function
 // values.
 //
+// A function belongs to a workflow if it takes a workflow.Run or a future. Workflows are replayed,
+// so most rules of turns apply to them. The analyzer also reports defer, repeated step names,
+// endless loops, and ignored results of steps and of Continue.
+//
 // The rules do not apply to tasks, the functions passed to actors.Do and DoWith. Test files are not
 // checked, because their behaviors signal and wait on purpose.
 package analyzer
@@ -27,12 +31,16 @@ import (
 // Analyzer is the check, for any driver of go/analysis.
 var Analyzer = &analysis.Analyzer{
 	Name: "ringvet",
-	Doc: `report code that must not run in a turn of a Ringmaster behavior
+	Doc: `report code that must not run in a Ringmaster behavior or workflow
 
 A turn is a transaction on one actor: it never waits, keeps only the actor's
 state, and gives the same result when it runs again. Ringvet reports
 goroutines, waiting, shared variables, network and files, clocks, randomness, map
 order, kept Tx values and changes made by queries, in handlers and in what they call.
+
+A workflow's function runs again from the top after each wait. Ringvet reports
+the same there, and also defer, recover, repeated step names, endless loops,
+and ignored futures and results of Continue.
 
 To allow a line, add "//ringmaster:allow REASON" at its end or on the line above.`,
 	URL:      pageURL,
@@ -69,6 +77,8 @@ type check struct {
 	// byFunc has the units of declared functions, and literals the nodes of the other units.
 	byFunc   map[*types.Func]*unit
 	literals map[ast.Node]bool
+	// flows has what each function body does with its run, once that is known.
+	flows map[*ast.BlockStmt]flow
 }
 
 type finding struct {
@@ -80,7 +90,7 @@ func run(pass *analysis.Pass) (any, error) {
 	if pass.Pkg.Path() == actorsPath {
 		return []analysis.Diagnostic(nil), nil // it implements turns
 	}
-	c := &check{Pass: pass, byFunc: map[*types.Func]*unit{}, literals: map[ast.Node]bool{}}
+	c := &check{Pass: pass, byFunc: map[*types.Func]*unit{}, literals: map[ast.Node]bool{}, flows: map[*ast.BlockStmt]flow{}}
 	if pass.Module != nil {
 		c.module = pass.Module.Path
 	}
@@ -92,22 +102,25 @@ func run(pass *analysis.Pass) (any, error) {
 	for _, u := range c.units {
 		c.examine(u)
 	}
+	for _, u := range c.units {
+		c.examineReplay(u)
+	}
 	c.propagate()
 	c.exportFacts()
 	return c.report(), nil
 }
 
 func (c *check) importsActors() bool {
-	return slices.ContainsFunc(c.Pkg.Imports(), func(p *types.Package) bool { return p.Path() == actorsPath })
+	return slices.ContainsFunc(c.Pkg.Imports(), func(p *types.Package) bool { return p.Path() == actorsPath || p.Path() == workflowPath })
 }
 
-// report returns the violations of the package's turns in source order, one for each position and
-// rule.
+// report returns the violations of the package's turns and workflows in source order, one for each
+// position and rule.
 func (c *check) report() []analysis.Diagnostic {
 	var found []analysis.Diagnostic
 	reported := map[finding]bool{}
 	for _, u := range c.units {
-		if u.turn {
+		if u.scope != nil {
 			found = append(found, c.findings(u)...)
 		}
 	}

@@ -30,7 +30,9 @@ func root(t *testing.T) string {
 
 func TestSamples(t *testing.T) {
 	slow.Test(t)
-	analysistest.Run(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers")
+	// One call loads the samples' dependencies once. Files with suggested edits have a .golden file.
+	analysistest.RunWithSuggestedFixes(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers",
+		samples+"workflows/...")
 }
 
 // The behaviors of this project follow the rules.
@@ -59,11 +61,16 @@ func TestOurOwnBehaviors(t *testing.T) {
 	}
 }
 
-var section = regexp.MustCompile(`docs/guides/turn-rules\.md#([a-z-]+)`)
-
-// Every message names an existing section of the page, and every section has a message.
+// Every message names an existing section of its page, and every section has a message.
 func TestMessagesNameSections(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root(t), "docs/guides/turn-rules.md"))
+	for page, messages := range analyzer.Messages() {
+		t.Run(filepath.Base(page), func(t *testing.T) { checkSections(t, page, messages) })
+	}
+}
+
+func checkSections(t *testing.T, page string, messages []string) {
+	section := regexp.MustCompile(regexp.QuoteMeta(page) + `#([a-z-]+)`)
+	text, err := os.ReadFile(filepath.Join(root(t), page))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +79,7 @@ func TestMessagesNameSections(t *testing.T) {
 		there[strings.ReplaceAll(strings.ToLower(h[1]), " ", "-")] = true
 	}
 	named := map[string]bool{}
-	for _, m := range analyzer.Messages() {
+	for _, m := range messages {
 		at := section.FindStringSubmatch(m)
 		if at == nil || !there[at[1]] {
 			t.Errorf("no section of the page for %q", m)

@@ -100,7 +100,7 @@ func (w *walker) mention(id *ast.Ident) {
 		for _, l := range w.around {
 			l.uses = append(l.uses, o)
 		}
-		if isActors(o, ordered...) && w.effect == "" {
+		if isOrdered(o) && w.effect == "" {
 			w.effect = effectName(o)
 		}
 	case *types.Var:
@@ -154,12 +154,12 @@ func (w *walker) call(n *ast.CallExpr) bool {
 	return true
 }
 
-func (w *walker) builtin(n *ast.CallExpr) (string, bool) {
+func (c *check) builtin(n *ast.CallExpr) (string, bool) {
 	id, ok := ast.Unparen(n.Fun).(*ast.Ident)
 	if !ok {
 		return "", false
 	}
-	b, ok := w.TypesInfo.Uses[id].(*types.Builtin)
+	b, ok := c.TypesInfo.Uses[id].(*types.Builtin)
 	if !ok {
 		return "", false
 	}
@@ -167,13 +167,13 @@ func (w *walker) builtin(n *ast.CallExpr) (string, bool) {
 }
 
 // arguments returns the arguments of a call by index, with the receiver at -1.
-func (w *walker) arguments(n *ast.CallExpr, fn *types.Func) map[int]ast.Expr {
+func (c *check) arguments(n *ast.CallExpr, fn *types.Func) map[int]ast.Expr {
 	args := map[int]ast.Expr{}
 	for i, a := range n.Args {
 		args[i] = a
 	}
 	sel, ok := ast.Unparen(n.Fun).(*ast.SelectorExpr)
-	if ok && fn.Signature().Recv() != nil && w.TypesInfo.Selections[sel] != nil {
+	if ok && fn.Signature().Recv() != nil && c.TypesInfo.Selections[sel] != nil {
 		args[-1] = sel.X
 	}
 	return args
@@ -239,7 +239,7 @@ func (c *check) change(u *unit, n analysis.Range, p place, how string) {
 
 // follows reports whether the analyzer reads a function's code, which it does within this module.
 func (c *check) follows(fn *types.Func) bool {
-	if fn.Pkg() == nil || fn.Pkg().Path() == actorsPath {
+	if fn.Pkg() == nil || fn.Pkg().Path() == actorsPath || fn.Pkg().Path() == workflowPath && fn.Pkg() != c.Pkg {
 		return false
 	}
 	return fn.Pkg() == c.Pkg || c.module != "" && (fn.Pkg().Path() == c.module || strings.HasPrefix(fn.Pkg().Path(), c.module+"/"))

@@ -1,10 +1,12 @@
 package analyzer
 
-// Messages returns one message for each rule.
-func Messages() []string {
-	var all []string
-	for name := range rules {
-		all = append(all, message(name, "something"))
+// Messages returns one message for each rule, by the page that documents it.
+func Messages() map[string][]string {
+	all := map[string][]string{page: {page + "#" + suppressionsSection}}
+	for _, s := range []*scope{inTurns, inWorkflows} {
+		for name := range s.rules {
+			all[s.page] = append(all[s.page], s.message(name, "something"))
+		}
 	}
-	return append(all, page+"#"+suppressionsSection)
+	return all
 }

@@ -17,12 +17,17 @@ type knownPackage struct {
 	names map[string]ruleName
 }
 
+// timestampPath is the package of protobuf's timestamps.
+const timestampPath = "google.golang.org/protobuf/types/known/timestamppb"
+
 // knownPackages are keyed by import path.
 var knownPackages = map[string]knownPackage{
 	"time": {names: map[string]ruleName{
 		"Now": clock, "Since": clock, "Until": clock, "Sleep": waiting,
 		"After": timers, "AfterFunc": timers, "NewTimer": timers, "NewTicker": timers, "Tick": timers,
 	}},
+
+	timestampPath: {names: map[string]ruleName{"Now": clock}},
 
 	"math/rand":    {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
 	"math/rand/v2": {rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"}},
@@ -78,6 +83,11 @@ var starters = []string{"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/syn
 // embeds turn, and Work is the former name of Task.
 var ordered = []string{"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand"}
 
+// isOrdered reports whether the effects of a function depend on the order of its calls.
+func isOrdered(fn *types.Func) bool {
+	return isActors(fn, ordered...) || isWorkflow(fn, "Workflow.Send", "Workflow.SendAndNotify", "Workflow.SendCancel")
+}
+
 // mutators maps functions to the index of the argument through which they change data; -1 is the
 // receiver.
 var mutators = map[string]int{
@@ -115,6 +125,9 @@ func forbidden(obj types.Object) (ruleName, bool) {
 	if obj.Pkg() == nil {
 		return "", false
 	}
+	if callsCluster(obj) {
+		return calls, true
+	}
 	f, known := knownPackages[obj.Pkg().Path()]
 	if !known {
 		return "", false
@@ -128,6 +141,19 @@ func forbidden(obj types.Object) (ruleName, bool) {
 		return "", false
 	}
 	return f.rule, true
+}
+
+// clientPath is the package of the Go client.
+const clientPath = "github.com/ringmaster/ringmaster/cluster/client"
+
+// callsCluster reports whether an object is a function of package workflow or of the Go client that
+// waits for the cluster. Those take a context.
+func callsCluster(obj types.Object) bool {
+	fn, ok := obj.(*types.Func)
+	if !ok || fn.Pkg().Path() != workflowPath && fn.Pkg().Path() != clientPath || fn.Signature().Params().Len() == 0 {
+		return false
+	}
+	return types.TypeString(fn.Signature().Params().At(0).Type(), nil) == "context.Context"
 }
 
 // localName names a function or variable within its package; a method as Type.Name.

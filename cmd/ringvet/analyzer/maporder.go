@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"slices"
 	"strings"
 )
 
@@ -57,11 +58,12 @@ func (w *walker) unordered(e ast.Expr, t types.Type) bool {
 		return true
 	}
 	call, ok := ast.Unparen(e).(*ast.CallExpr)
-	if !ok {
-		return false
-	}
-	fn := functionNamed(w.TypesInfo, call.Fun)
-	return fn != nil && fn.Pkg() != nil && fn.Pkg().Path() == "maps" && (fn.Name() == "All" || fn.Name() == "Keys" || fn.Name() == "Values")
+	return ok && listsMap(functionNamed(w.TypesInfo, call.Fun))
+}
+
+// listsMap reports whether a function returns the entries of a map in the map's order. fn may be nil.
+func listsMap(fn *types.Func) bool {
+	return fn != nil && slices.Contains([]string{"maps.All", "maps.Keys", "maps.Values"}, strings.TrimPrefix(fullName(fn), "golang.org/x/exp/"))
 }
 
 // appends describes an append in the loop to a field of a message, unless the field is sorted
@@ -80,7 +82,7 @@ func (w *walker) appends(n *ast.RangeStmt) string {
 			}
 			sel, isField := ast.Unparen(a.Lhs[i]).(*ast.SelectorExpr)
 			b, _ := w.builtin(call)
-			if b == "append" && isField && isMessage(w.TypesInfo.TypeOf(sel.X)) && !within(n, sel.X, w.TypesInfo) && !w.sortedAfter(n, sel) {
+			if b == "append" && isField && isMessage(w.TypesInfo.TypeOf(sel.X)) && !within(n, sel.X, w.TypesInfo) && !w.sortedAfter(w.unit, n, sel) {
 				found = "that appends to " + types.ExprString(sel)
 			}
 		}
@@ -116,23 +118,26 @@ func within(n *ast.RangeStmt, e ast.Expr, info *types.Info) bool {
 	}
 }
 
-// sortedAfter reports whether the target is sorted after the loop.
-func (w *walker) sortedAfter(n *ast.RangeStmt, target ast.Expr) bool {
+// sortedAfter reports whether the target is sorted after a node.
+func (c *check) sortedAfter(u *unit, n ast.Node, target ast.Expr) bool {
 	sorted, want := false, plain(target)
-	ast.Inspect(w.body, func(m ast.Node) bool {
+	ast.Inspect(u.body, func(m ast.Node) bool {
 		call, ok := m.(*ast.CallExpr)
 		if !ok || call.Pos() < n.End() || len(call.Args) == 0 {
 			return true
 		}
-		fn := functionNamed(w.TypesInfo, call.Fun)
-		if fn == nil || fn.Pkg() == nil {
-			return true
+		if sorts(functionNamed(c.TypesInfo, call.Fun)) {
+			// The argument may wrap the target, as in sort.Sort(byName(target)).
+			sorted = sorted || contains(call.Args[0], func(e ast.Expr) bool { return plain(e) == want })
 		}
-		sorts := fn.Pkg().Path() == "sort" || fn.Pkg().Path() == "slices" && strings.HasPrefix(fn.Name(), "Sort")
-		sorted = sorted || sorts && plain(call.Args[0]) == want
 		return true
 	})
 	return sorted
+}
+
+// sorts reports whether a function sorts its first argument, or a copy of it. fn may be nil.
+func sorts(fn *types.Func) bool {
+	return fn != nil && (strings.HasPrefix(fullName(fn), "sort.") || strings.HasPrefix(fullName(fn), "slices.Sort"))
 }
 
 // plain formats an expression with a field in place of its getter.

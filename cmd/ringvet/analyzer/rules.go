@@ -7,8 +7,14 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// ruleName is the category of a finding, and its section in the page.
+// ruleName identifies a rule. Rules that share a section differ after a slash.
 type ruleName string
+
+// section returns the category of a finding, which is also its section in the page.
+func (n ruleName) section() string {
+	section, _, _ := strings.Cut(string(n), "/")
+	return section
+}
 
 const (
 	goroutines      ruleName = "goroutines"
@@ -30,17 +36,28 @@ const (
 // JSON output.
 const suppressionsSection = "suppressions"
 
-// page documents every rule; pageURL is its address.
+// page documents the rules of turns; pageURL is its address, below sourceURL.
 const (
-	page    = "docs/guides/turn-rules.md"
-	pageURL = "https://github.com/ringmaster/ringmaster/blob/main/" + page
+	sourceURL = "https://github.com/ringmaster/ringmaster/blob/main/"
+	page      = "docs/guides/turn-rules.md"
+	pageURL   = sourceURL + page
 )
 
-// A rule explains why something is forbidden in a turn, and what to do instead.
+// A scope is a kind of code that has rules.
+type scope struct {
+	// noun names it in messages, and page documents its rules.
+	noun, page string
+	rules      map[ruleName]rule
+}
+
+// inTurns is the scope of handlers.
+var inTurns = &scope{"a turn", page, turnRules}
+
+// A rule explains why something is forbidden, and what to do instead.
 type rule struct{ why, instead string }
 
-// rules holds every rule.
-var rules = map[ruleName]rule{
+// turnRules holds the rules of turns.
+var turnRules = map[ruleName]rule{
 	goroutines: {
 		"it outlives the turn, and the engine cannot see when it ends or fails",
 		"start a task: Task.Go here, and actors.Do for its function",
@@ -93,12 +110,12 @@ var rules = map[ruleName]rule{
 
 // message says what was found, why it is wrong, what to write instead, and where to
 // read more.
-func message(name ruleName, what string) string {
-	r := rules[name]
-	return fmt.Sprintf("%s: %s; %s (%s#%s)", what, r.why, r.instead, page, name)
+func (s *scope) message(name ruleName, what string) string {
+	r := s.rules[name]
+	return fmt.Sprintf("%s: %s; %s (%s#%s)", what, r.why, r.instead, s.page, name.section())
 }
 
-// A violation is a breach of a rule, if its function runs in a turn.
+// A violation is a breach of a rule, if its function runs in a scope with that rule.
 type violation struct {
 	Rule ruleName
 	// What names the construct, such as "time.Now" or "a go statement".
@@ -110,18 +127,18 @@ type violation struct {
 }
 
 // sentence describes the finding and the call chain to it.
-func (v violation) sentence() string {
+func (v violation) sentence(in *scope) string {
 	if len(v.Via) == 0 {
-		return v.What + " in a turn"
+		return v.What + " in " + in.noun
 	}
-	return fmt.Sprintf("%s in a turn, by %s (%s)", v.What, strings.Join(v.Via, " -> "), v.At)
+	return fmt.Sprintf("%s in %s, by %s (%s)", v.What, in.noun, strings.Join(v.Via, " -> "), v.At)
 }
 
-func (v violation) diagnostic(s span) analysis.Diagnostic {
+func (v violation) diagnostic(in *scope, s span) analysis.Diagnostic {
 	return analysis.Diagnostic{
 		Pos: s.from, End: s.to,
-		Category: string(v.Rule),
-		Message:  message(v.Rule, v.sentence()),
-		URL:      pageURL + "#" + string(v.Rule),
+		Category: v.Rule.section(),
+		Message:  in.message(v.Rule, v.sentence(in)),
+		URL:      sourceURL + in.page + "#" + v.Rule.section(),
 	}
 }

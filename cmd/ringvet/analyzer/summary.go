@@ -14,15 +14,15 @@ import (
 type summary struct {
 	// Module is the module of the function's package.
 	Module string
-	// Turn is set if the function runs in a turn. Its violations are then reported in its body and
-	// not at its callers.
-	Turn bool
-	// Violations has at most one violation of each rule, from the function or its callees.
+	// Violations has at most one violation of each rule, from the function or its callees. It is
+	// empty for turns and workflows, whose violations are reported in their bodies.
 	Violations []violation
 	// Changes lists the parameters through which it changes data, by index.
 	Changes []change
 	// Effect names an order-dependent effect that it has, such as Command.Send.
 	Effect string
+	// Flow is what the function does with a workflow's run.
+	Flow flow
 }
 
 // A change is a write through a parameter.
@@ -65,11 +65,11 @@ func (c *check) summaryOf(fn *types.Func) *summary {
 }
 
 func (c *check) summaryOfUnit(u *unit) *summary {
-	sum := &summary{Module: c.module, Turn: u.turn, Effect: u.effect}
+	sum := &summary{Module: c.module, Effect: u.effect, Flow: c.flowOf(u)}
 	for _, i := range slices.Sorted(maps.Keys(u.changes)) {
 		sum.Changes = append(sum.Changes, change{i, u.changes[i]})
 	}
-	if u.turn {
+	if u.scope != nil {
 		return sum
 	}
 	added := map[ruleName]bool{}
@@ -79,8 +79,8 @@ func (c *check) summaryOfUnit(u *unit) *summary {
 			sum.Violations = append(sum.Violations, violation{Rule: s.rule, What: s.what, At: c.where(s.from)})
 		}
 	}
-	for r := range rules {
-		if v, ok := u.reach[r]; ok && !added[r] {
+	for r, v := range u.reach {
+		if !added[r] {
 			sum.Violations = append(sum.Violations, v)
 		}
 	}
@@ -101,7 +101,7 @@ func (c *check) inherit(u *unit) bool {
 			u.effect = sum.Effect
 		}
 		for _, v := range sum.Violations {
-			if _, known := u.reach[v.Rule]; !known && !c.suppressed.at(x.from) {
+			if _, known := u.reach[v.Rule]; !known && c.reaches(u, x, v) {
 				v.Via = append([]string{shownCallee(c.Pkg, x.fn)}, v.Via...)
 				u.reach[v.Rule] = v
 			}
@@ -121,6 +121,14 @@ func (c *check) inherit(u *unit) bool {
 	return before != len(u.reach)+len(u.changes)+len(u.own) || effect != u.effect
 }
 
+// reaches reports whether a callee's violation counts for its caller.
+func (c *check) reaches(u *unit, x use, v violation) bool {
+	if !u.obeys(v.Rule) || v.Rule == unsorted && c.orderIsIgnored(u, callAt(u.body, x.from)) {
+		return false
+	}
+	return !c.suppressed.at(x.from)
+}
+
 // shownCallee names a callee for messages, with its package if that is not the caller's.
 func shownCallee(from *types.Package, fn *types.Func) string {
 	if fn.Pkg() == from {
@@ -136,7 +144,7 @@ func (c *check) checkLoop(u *unit, l *loop) {
 		if what != "" {
 			break
 		}
-		if isActors(fn, ordered...) {
+		if isOrdered(fn) {
 			what = "that calls " + effectName(fn)
 		} else if sum := c.summaryOf(fn); sum != nil && sum.Effect != "" {
 			what = "that calls " + shownCallee(c.Pkg, fn) + ", and so " + sum.Effect
@@ -147,11 +155,16 @@ func (c *check) checkLoop(u *unit, l *loop) {
 	}
 }
 
-// findings returns the diagnostics of a turn. Violations of callees get the position of the call.
+// findings returns the diagnostics of a turn or workflow. Violations of callees get the position of
+// the call.
 func (c *check) findings(u *unit) []analysis.Diagnostic {
 	var found []analysis.Diagnostic
 	for _, s := range u.own {
-		found = append(found, violation{Rule: s.rule, What: s.what}.diagnostic(s.span))
+		d := violation{Rule: s.rule, What: s.what}.diagnostic(u.scope, s.span)
+		if u.scope == inWorkflows {
+			d.SuggestedFixes = c.fixes(u, s)
+		}
+		found = append(found, d)
 	}
 	for _, x := range u.uses {
 		sum := c.summaryOf(x.fn)
@@ -159,9 +172,9 @@ func (c *check) findings(u *unit) []analysis.Diagnostic {
 			continue
 		}
 		for _, v := range sum.Violations {
-			if !c.suppressed.at(x.from) {
+			if c.reaches(u, x, v) {
 				v.Via = append([]string{shownCallee(c.Pkg, x.fn)}, v.Via...)
-				found = append(found, v.diagnostic(x.span))
+				found = append(found, v.diagnostic(u.scope, x.span))
 			}
 		}
 	}
@@ -174,7 +187,7 @@ func (c *check) exportFacts() {
 		if u.fn == nil || c.inTest(u.node.Pos()) {
 			continue
 		}
-		if sum := c.summaryOfUnit(u); len(sum.Violations) > 0 || len(sum.Changes) > 0 || sum.Effect != "" {
+		if sum := c.summaryOfUnit(u); len(sum.Violations) > 0 || len(sum.Changes) > 0 || sum.Effect != "" || sum.Flow.matters() {
 			c.ExportObjectFact(u.fn, sum)
 		}
 	}

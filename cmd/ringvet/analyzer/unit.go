@@ -12,7 +12,7 @@ import (
 )
 
 // A unit is a function that is analyzed separately: a declared function, or a literal that runs in
-// a turn and is not nested in one. Other literals belong to the enclosing unit.
+// a turn or workflow and is not nested in one. Other literals belong to the enclosing unit.
 type unit struct {
 	// node is the *ast.FuncDecl or *ast.FuncLit; fn is nil for a literal.
 	node ast.Node
@@ -20,9 +20,11 @@ type unit struct {
 	fn   *types.Func
 	sig  *types.Signature
 
-	// turn is set if the function runs in a turn. handler is set if it was passed to the engine,
-	// which means that its receiver outlives the turn.
-	turn, handler bool
+	// scope is nil for an ordinary function, whose violations are reported at its callers.
+	scope *scope
+	// handler is set if the function was passed to the engine, which means that its receiver
+	// outlives the turn.
+	handler bool
 	// generated is set for generated code.
 	generated bool
 
@@ -43,6 +45,15 @@ type unit struct {
 	changes map[int]string
 	// effect names an order-dependent effect that it has, or is empty.
 	effect string
+}
+
+// obeys reports whether a rule applies to the unit. Any may apply to an ordinary function.
+func (u *unit) obeys(r ruleName) bool {
+	if u.scope == nil {
+		return true
+	}
+	_, ok := u.scope.rules[r]
+	return ok
 }
 
 // A span is a range of source code.
@@ -74,7 +85,7 @@ func (c *check) findUnits() {
 	handlers, declared := c.findHandlers()
 	for _, f := range c.Files {
 		generated := ast.IsGenerated(f)
-		inTurn := token.NoPos // the end of the turn that encloses the current node
+		inTurn := token.NoPos // the end of the turn or workflow that encloses the current node
 		ast.Inspect(f, func(n ast.Node) bool {
 			u := &unit{node: n, generated: generated}
 			switch n := n.(type) {
@@ -86,14 +97,14 @@ func (c *check) findUnits() {
 				u.body, u.fn, u.sig, u.handler = n.Body, fn, fn.Signature(), declared[fn]
 			case *ast.FuncLit:
 				sig, ok := c.TypesInfo.TypeOf(n).(*types.Signature)
-				if !ok || n.Pos() < inTurn || !handlers[n] && !takesTurn(sig) {
+				if !ok || n.Pos() < inTurn || !handlers[n] && !takesTurn(sig) && !c.takesRun(sig) {
 					return true
 				}
 				u.body, u.sig, u.handler = n.Body, sig, true
 			default:
 				return true
 			}
-			if c.addUnit(u); u.turn {
+			if c.addUnit(u); u.scope != nil {
 				inTurn = n.End()
 			}
 			return true
@@ -102,7 +113,12 @@ func (c *check) findUnits() {
 }
 
 func (c *check) addUnit(u *unit) {
-	u.turn = u.handler || takesTurn(u.sig)
+	switch {
+	case c.takesRun(u.sig):
+		u.scope = inWorkflows
+	case u.handler || takesTurn(u.sig):
+		u.scope = inTurns
+	}
 	u.reach, u.changes = map[ruleName]violation{}, map[int]string{}
 	c.units = append(c.units, u)
 	if u.fn != nil {
@@ -113,16 +129,18 @@ func (c *check) addUnit(u *unit) {
 }
 
 // findHandlers returns the literals and declared functions that are passed to the engine to run in
-// turns.
+// turns, or as workflows.
 func (c *check) findHandlers() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 	literals, declared := map[*ast.FuncLit]bool{}, map[*types.Func]bool{}
 	for _, f := range c.Files {
 		ast.Inspect(f, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
-			if ok {
-				c.addServiceHandlers(call, declared)
+			if !ok {
+				return true
 			}
-			if !ok || !isActors(calleeOf(c.TypesInfo, call), "On", "Read", "Upgrade", "OnActivate", "OnPassivate") {
+			c.addServiceHandlers(call, declared)
+			callee := calleeOf(c.TypesInfo, call)
+			if !isActors(callee, "On", "Read", "Upgrade", "OnActivate", "OnPassivate") && !isWorkflow(callee, "Define", "KeepVersion") {
 				return true
 			}
 			for _, arg := range call.Args {
@@ -217,7 +235,7 @@ func (c *check) add(u *unit, at analysis.Range, r ruleName, what string) {
 			return
 		}
 	}
-	if !c.suppressed.at(at.Pos()) {
+	if u.obeys(r) && !c.suppressed.at(at.Pos()) {
 		u.own = append(u.own, localViolation{span{at.Pos(), at.End()}, r, what})
 	}
 }
