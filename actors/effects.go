@@ -3,6 +3,7 @@ package actors
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -90,6 +91,8 @@ type Effects struct {
 	// Canceled identifies the tasks of earlier turns that end before Works start, each once. There
 	// may be no such task. Every task in Works with a label is listed, because it replaces its predecessor.
 	Canceled []CanceledTask
+	// Spans is nil except in turns of workflows that belong to a trace. It is for the engine.
+	Spans *spans.Effects
 }
 
 // CanceledTask identifies a task within its actor: see [TaskInfo].

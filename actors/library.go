@@ -4,6 +4,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/spans"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // ForLibrary gives package workflow access to a turn. It is for the engine.
@@ -51,4 +53,45 @@ func (l libraryTurn) RequireOwnCommand(kind, name string) {
 
 func (l libraryTurn) CheckSend(kind, key, name string) error {
 	return l.t.checkSend(method{kind, name, false}, key, &sendSpec{})
+}
+
+func (l libraryTurn) Tracing() library.Tracing { return libraryTracing(l) }
+
+// libraryTracing implements [library.Tracing].
+type libraryTracing struct{ t *turn }
+
+func (l libraryTracing) Span() *messages.TraceContext {
+	if span := l.t.activation.span; span != nil {
+		return span.Context()
+	}
+	return nil
+}
+
+func (l libraryTracing) TraceSend(parent *messages.TraceContext) {
+	sends := l.t.effects.sends
+	sends[len(sends)-1].Trace = parent
+}
+
+func (l libraryTracing) TraceTask(parent *messages.TraceContext) {
+	tasks := l.t.effects.tasks
+	tasks[len(tasks)-1].Trace = parent
+}
+
+func (l libraryTracing) UntraceTimers() {
+	if l.t.activation.span != nil {
+		l.spans().UntracedTimers = true
+	}
+}
+
+func (l libraryTracing) RecordSpan(s spans.Finished) {
+	e := l.spans()
+	e.Finished = append(e.Finished, s)
+}
+
+func (l libraryTracing) spans() *spans.Effects {
+	p := l.t.pending()
+	if p.spans == nil {
+		p.spans = &spans.Effects{}
+	}
+	return p.spans
 }

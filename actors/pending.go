@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,6 +41,8 @@ type pendingEffects struct {
 	timers map[string]*messages.Timer // nil for a canceled timer
 	// canceled are the tasks that the turn cancels or replaces.
 	canceled []CanceledTask
+	// spans is nil until a library changes the tracing of the turn.
+	spans *spans.Effects
 	// moreTimers is the number of timers that the turn adds, less those that it removes.
 	// lastName is the number in the last generated timer name.
 	moreTimers, lastName int
@@ -109,7 +112,7 @@ func (t *turn) checkEffects(m *Method) error {
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works, e.Canceled = p.sends, p.events, p.tasks, p.canceled
-	a.canceled = append(a.canceled, p.canceled...)
+	e.Spans, a.canceled = p.spans, append(a.canceled, p.canceled...)
 	if p.deleted {
 		return
 	}

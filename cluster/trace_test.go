@@ -34,6 +34,8 @@ type traceReceiver struct {
 	mu     sync.Mutex
 	spans  map[string]*otlp.Span
 	nodes  map[string]string
+	// repeated counts the spans that had arrived before.
+	repeated int
 }
 
 func receiveTraces(t *testing.T) *traceReceiver {
@@ -59,6 +61,9 @@ func receiveTraces(t *testing.T) *traceReceiver {
 			}
 			for _, scope := range from.GetScopeSpans() {
 				for _, s := range scope.GetSpans() {
+					if r.spans[string(s.GetSpanId())] != nil {
+						r.repeated++
+					}
 					r.spans[string(s.GetSpanId())], r.nodes[string(s.GetSpanId())] = s, name
 				}
 			}

@@ -69,6 +69,7 @@ func (st *steps) launch(s *runpb.Step) {
 		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
 	}
+	traceEffect(st.tx, s)
 	st.starting = ""
 }
 
@@ -85,6 +86,7 @@ func (st *steps) end(position int, status string, at *timestamppb.Timestamp, res
 	s.Status, s.EndTime, s.Result, s.ResultType = status, at, result, ""
 	st.journal.Bytes += len(result.GetValue())
 	st.journal.Changed(position)
+	traceEnd(st.tx, s)
 }
 
 // finish stores the end of a task, call or child. A compensation that has failed stays open, and
@@ -143,6 +145,7 @@ func (st *steps) cancel(position int, status string) {
 			s.CancelSent = true
 			st.journal.Changed(position)
 			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), nil, actors.CorrelationID(s.GetId()))
+			traceEffect(st.tx, s)
 		}
 		if !st.tx.State.GetForced() {
 			return

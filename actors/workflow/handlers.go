@@ -63,6 +63,7 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher)
 		s := t.state
 		s.Info = &runpb.Info{Id: tx.Actor().Key, Version: h.version, Round: 1, StartTime: t.now}
 		s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, digest[:16], nonce, t.now
+		s.Trace = traceOfStart(tx)
 		s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
 		if h.deadline > 0 {
 			s.Info.Deadline = stamp(tx.Now().Add(h.deadline))

@@ -170,6 +170,7 @@ func (t *turn) end(status string) {
 	info.Steps = uint32(len(t.journal.Steps))
 	for _, w := range t.state.GetWatchers() {
 		notify(t.tx, w, info)
+		traceNotification(t.tx)
 	}
 	t.state.FunctionEnded, t.state.Watchers = true, nil
 }
@@ -258,5 +259,6 @@ func (t *turn) setTimer(wake *timestamppb.Timestamp) {
 	default:
 		t.state.Wake = nanos
 		t.def.methods.wake().Schedule(t.tx, nil, actors.At(wake.AsTime()), actors.Named(timerName))
+		actors.ForLibrary(t.tx).Tracing().UntraceTimers() // the retention would extend a trace by days
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// attributePrefix starts the names of the engine's attributes.
+const attributePrefix = "ringmaster."
+
 // span implements [actors.TraceSpan].
 type span struct {
 	tracer *Tracer
@@ -83,6 +86,16 @@ func (s *span) Set(key string, value any) {
 		s.span.SetAttributes(k.Float64(v))
 	default:
 		s.span.SetAttributes(k.String(fmt.Sprint(v)))
+	}
+}
+
+// setAll adds attributes that alternate between names and values. The key of an actor is left out
+// unless the tracer allows it.
+func (s *span) setAll(attributes []any) {
+	for i := 0; i+1 < len(attributes); i += 2 {
+		if key, ok := attributes[i].(string); ok && (key != "key" || s.tracer.keys) {
+			s.Set(key, attributes[i+1])
+		}
 	}
 }
 

@@ -148,6 +148,7 @@ func Start(ctx context.Context, cfg Config) (*Tracer, error) {
 	t.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithResource(node),
 		sdktrace.WithSampler(choice),
+		sdktrace.WithIDGenerator(ids{}),
 		sdktrace.WithBatcher(t.exporter, batching...),
 	)
 	t.tracer = t.provider.Tracer("github.com/ringmaster/ringmaster")
@@ -235,16 +236,12 @@ func (t *Tracer) StartSpan(caller *messages.TraceContext, kind actors.SpanKind, 
 		}
 		ctx = context.WithValue(ctx, sampled{}, true)
 	}
-	s := &span{tracer: t, hops: caller.GetHops(), prefix: "ringmaster."}
+	s := &span{tracer: t, hops: caller.GetHops(), prefix: attributePrefix}
 	_, s.span = t.tracer.Start(ctx, name, trace.WithSpanKind(kinds[kind]))
 	if !s.span.IsRecording() {
 		return nil
 	}
-	for i := 0; i+1 < len(attributes); i += 2 {
-		if key, ok := attributes[i].(string); ok && (key != "key" || t.keys) {
-			s.Set(key, attributes[i+1])
-		}
-	}
+	s.setAll(attributes)
 	return s
 }
 

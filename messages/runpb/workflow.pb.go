@@ -1030,7 +1030,9 @@ type Run struct {
 	// The actors that get the run's Info at its end.
 	Watchers []*Watcher `protobuf:"bytes,15,rep,name=watchers,proto3" json:"watchers,omitempty"`
 	// The stack of the panic that has parked the run.
-	Stack         string `protobuf:"bytes,16,opt,name=stack,proto3" json:"stack,omitempty"`
+	Stack string `protobuf:"bytes,16,opt,name=stack,proto3" json:"stack,omitempty"`
+	// The span that started the run, as an encoded TraceContext; empty if the run is not traced.
+	Trace         []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1175,6 +1177,13 @@ func (x *Run) GetStack() string {
 		return x.Stack
 	}
 	return ""
+}
+
+func (x *Run) GetTrace() []byte {
+	if x != nil {
+		return x.Trace
+	}
+	return nil
 }
 
 // Watcher is an actor that waits for a run's end.
@@ -1408,7 +1417,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xb9\x04\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\xcf\x04\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -1427,7 +1436,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06forced\x18\r \x01(\bR\x06forced\x12\x12\n" +
 	"\x04wake\x18\x0e \x01(\x03R\x04wake\x128\n" +
 	"\bwatchers\x18\x0f \x03(\v2\x1c.ringmaster.workflow.WatcherR\bwatchers\x12\x14\n" +
-	"\x05stack\x18\x10 \x01(\tR\x05stack\"`\n" +
+	"\x05stack\x18\x10 \x01(\tR\x05stack\x12\x14\n" +
+	"\x05trace\x18\x1e \x01(\fR\x05trace\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +

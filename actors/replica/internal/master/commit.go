@@ -159,7 +159,8 @@ func (m *Master) sendReplies(b *batch) {
 		g.reply.Index = b.index
 		m.ledger.answer(g.req, g.reply)
 	}
-	b.replies, b.answers = nil, nil
+	m.env.RecordSpans(b.spans)
+	b.replies, b.answers, b.spans = nil, nil, nil
 	m.env.At("replica.answered")
 }
 

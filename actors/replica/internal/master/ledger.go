@@ -42,6 +42,8 @@ type turn struct {
 	read    *read           // for queries
 	took    time.Duration
 	slow    bool // it ran on a worker
+	// untracedTimers keeps its timers out of its trace.
+	untracedTimers bool
 }
 
 func newLedger(env *shared.Env, log Log, partitions []*apply.Partition) ledger {

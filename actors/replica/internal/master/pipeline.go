@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,6 +39,8 @@ type batch struct {
 	entry   *messages.Entry // nil once it is committed
 	answers []*apply.Answer
 	replies []gatedReply
+	// spans are recorded after the commit.
+	spans []spans.Finished
 	// otherEffects is set if a turn has any; see apply.HasOtherEffects.
 	otherEffects bool
 	// urgent is set if a query or the turn of a fast handler waits for it.

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,6 +78,9 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	}
 	if rc.env.WritesLevel2() {
 		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
+	}
+	if s := done.Spans; s != nil {
+		rc.pipeline.open.spans, t.untracedTimers = append(rc.pipeline.open.spans, s.Finished...), s.UntracedTimers
 	}
 	rc.appendTurn(t, e, reply, size, done.Canceled...)
 }
@@ -230,6 +235,9 @@ func otherEffectsBytes(e *messages.Turn) int {
 	n := 0
 	for _, s := range e.GetSends() {
 		n += len(s.GetKey()) + len(s.GetPayload()) + len(s.GetIfRejected().GetPayload()) + len(s.GetRejection().GetMessage()) + sendOverhead
+		if trace := s.GetTrace(); trace != nil {
+			n += proto.Size(trace)
+		}
 	}
 	for _, t := range e.GetTimers() {
 		timer := t.GetTimer()
@@ -244,30 +252,26 @@ func otherEffectsBytes(e *messages.Turn) int {
 	return n + binary.MaxVarintLen64*len(e.GetCanceledTasks())
 }
 
-// hopsMax ends a trace after a chain of that many sends, timers and tasks. Actors that keep sending
-// would otherwise be traced forever.
-const hopsMax = 64
-
-// traceEffects makes a turn the caller of its sends, timers and tasks. It returns how many
-// bytes that adds.
+// traceEffects makes a turn the caller of its timers, and of those sends and tasks that have none.
+// It returns how many bytes the timers add; otherEffectsBytes counts the rest.
 func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 	if len(e.GetSends())+len(e.GetTimers())+len(e.GetWorks()) == 0 || !rc.env.WritesLevel2() {
 		return 0
 	}
 	trace := t.req.Span.Context()
-	if trace.Hops++; trace.GetHops() > hopsMax {
+	if trace.Hops++; trace.GetHops() > spans.HopsMax {
 		return 0
 	}
-	n := len(e.GetSends()) + len(e.GetWorks())
+	n := 0
 	for _, s := range e.GetSends() {
-		s.Trace = trace
+		s.Trace = cmp.Or(s.GetTrace(), trace)
 	}
 	for _, w := range e.GetWorks() {
-		w.Trace = trace
+		w.Trace = cmp.Or(w.GetTrace(), trace)
 	}
 	for _, c := range e.GetTimers() {
 		// Of a periodic timer, only the first firing belongs to the trace.
-		if c.GetTimer() != nil && c.GetName() != t.Fired.GetName() {
+		if c.GetTimer() != nil && c.GetName() != t.Fired.GetName() && !t.untracedTimers {
 			c.Trace = trace
 			n++
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,6 +56,15 @@ func EndTrace(req *call.Request, reply *messages.Reply) {
 	}
 	actors.EndSpan(req.Span, reply)
 	req.Span = nil
+}
+
+// RecordSpans records the spans that committed turns have ended.
+func (e *Env) RecordSpans(finished []spans.Finished) {
+	for _, s := range finished {
+		if recorder, ok := e.Cfg.Tracer.(spans.Recorder); ok {
+			recorder.RecordSpan(s)
+		}
+	}
 }
 
 // LoggerOf returns a logger that adds the trace ID of a call.

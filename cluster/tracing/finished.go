@@ -1,0 +1,52 @@
+package tracing
+
+import (
+	"context"
+	"encoding/binary"
+	"math/rand/v2"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ringmaster/ringmaster/internal/spans"
+)
+
+// RecordSpan exports a span that has outlasted the turn that started it. It is for the engine.
+func (t *Tracer) RecordSpan(f spans.Finished) {
+	parent := spanContext(f.Parent)
+	if !parent.IsValid() {
+		return
+	}
+	ctx := context.WithValue(trace.ContextWithRemoteSpanContext(context.Background(), parent), givenID{}, trace.SpanID(f.ID))
+	s := &span{tracer: t, prefix: attributePrefix}
+	_, s.span = t.tracer.Start(ctx, f.Name, trace.WithTimestamp(f.Start))
+	s.setAll(f.Attributes)
+	if f.Failure != "" {
+		s.Fail(f.Failure)
+	}
+	s.span.End(trace.WithTimestamp(f.End))
+}
+
+// givenID is the context key for the ID of a span whose children already refer to it.
+type givenID struct{}
+
+// ids creates random IDs, like the SDK's own generator, unless a context has a givenID.
+type ids struct{}
+
+// NewIDs implements the SDK's IDGenerator.
+func (g ids) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
+	var id trace.TraceID
+	for !id.IsValid() {
+		binary.BigEndian.PutUint64(id[:8], rand.Uint64())
+		binary.BigEndian.PutUint64(id[8:], rand.Uint64())
+	}
+	return id, g.NewSpanID(ctx, id)
+}
+
+// NewSpanID implements the SDK's IDGenerator.
+func (ids) NewSpanID(ctx context.Context, _ trace.TraceID) trace.SpanID {
+	id, _ := ctx.Value(givenID{}).(trace.SpanID)
+	for !id.IsValid() {
+		binary.BigEndian.PutUint64(id[:], rand.Uint64())
+	}
+	return id
+}
