@@ -120,8 +120,8 @@ func tasksText(p *term.Page, list *api.TasksView, actors bool) {
 		if !t.RetryAt.IsZero() {
 			retry = "in " + max(time.Until(t.RetryAt), 0).Round(time.Second).String()
 		}
-		if runes := []rune(failure); len(runes) > errorRunesMax && !p.Wide {
-			failure = string(runes[:errorRunesMax]) + "..."
+		if !p.Wide {
+			failure = term.Shortened(failure, errorRunesMax)
 		}
 		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, t.State, t.Node, strconv.Itoa(int(t.Attempt)), term.Ago(t.Since), retry, valueCell(failure)))
 	}
