@@ -35,6 +35,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-faulty":    faulty,
 		"ringmaster-panicking": panicking,
 		"ringmaster-payments":  payments,
+		"ringmaster-trips":     trips,
 		"myapp":                myapp,
 	})
 }
@@ -49,7 +50,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "chaos", "end_users", "join", "manual", "operate", "sim", "subcommand_restart", "tasks"}
+var longScripts = []string{"backup", "chaos", "end_users", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

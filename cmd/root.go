@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/workflowcmd"
 )
 
 // app is one command line with its tree of commands.
@@ -106,7 +107,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
 		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
 		a.doctorCommand(), a.debugCommand())
-	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), benchCommand(env))
+	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), benchCommand(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env),
 		operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))

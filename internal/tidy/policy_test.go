@@ -199,9 +199,11 @@ var importRules = []importRule{
 	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
 	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files"}},
-	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep"}},
+	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
 	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/securitycmd", []string{"actors", "actors/ring", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/workflowcmd", []string{"actors", "actors/workflow", "cluster/api", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/runs", "cmd/internal/settings", "cmd/internal/term"}},
+	{"cmd/internal/runs", []string{"actors/workflow", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
 	// What the commands share.
 	{"cmd/internal/cli", []string{"actors", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/exit", []string{"messages", "actors", "cluster/api", "cluster/client"}},
@@ -216,7 +218,7 @@ var importRules = []importRule{
 	{"cmd/internal/certdir", []string{"cluster/access", "cluster/certs", "cmd/internal/exit", "cmd/internal/program"}},
 	{"cmd/internal/checkout", []string{"cmd/scaffold"}},
 	{"cmd/internal/codegen", []string{"messages", "cmd/internal/exit", "cmd/internal/protochange", "cmd/internal/prototree", "cmd/protogo", "cmd/scaffold"}},
-	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine"}},
+	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine", "cmd/internal/runs"}},
 	{"cmd/internal/gctune", []string{"internal/follow"}},
 	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},

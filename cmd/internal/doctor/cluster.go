@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -60,7 +61,7 @@ func (d *doctor) checkHealth(context.Context) Finding {
 	}
 }
 
-func (d *doctor) checkAlerts(context.Context) Finding {
+func (d *doctor) checkAlerts(ctx context.Context) Finding {
 	var findings []Finding
 	for _, a := range d.Status.Alerts {
 		level := warning
@@ -68,6 +69,9 @@ func (d *doctor) checkAlerts(context.Context) Finding {
 			level = failure
 		}
 		findings = append(findings, level(a.Fix, "%s", a.Message))
+	}
+	for _, a := range (runs.Reader{Nodes: d.Client}).Alerts(ctx) {
+		findings = append(findings, warning(a.Fix, "%s", a.Message))
 	}
 	if len(findings) > 0 {
 		return worst(findings)

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -37,6 +38,11 @@ is blocked, or full disks make it reject commands.`,
 				}
 				o := &overview{merged}
 				o.askOwner(ctx, c)
+				if o.unavailable() == nil { // finding runs needs every partition
+					for _, a := range (runs.Reader{Nodes: c}).Alerts(ctx) {
+						o.Alerts = append(o.Alerts, a.WithExample())
+					}
+				}
 				s := &cli.Result{Value: o, Text: o.text, Names: func() []string { return []string{o.Word} }}
 				if err := o.unavailable(); err != nil {
 					s.Err = exit.With(exit.Unavailable, err)

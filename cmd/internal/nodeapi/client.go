@@ -89,7 +89,7 @@ func (c *Client) Request(ctx context.Context, method, addr, path string, body st
 	if err != nil {
 		return nil, nil, unanswered(fmt.Errorf("%s: the response ended early: %w", addr, err))
 	}
-	if resp.StatusCode == http.StatusOK {
+	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusAccepted {
 		return resp.Header, text, nil
 	}
 	return resp.Header, nil, problemOf(addr, resp, text)

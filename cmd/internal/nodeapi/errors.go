@@ -42,7 +42,7 @@ func (e *ProblemError) CommandExitCode() int {
 	return exit.OfReply(e.Code)
 }
 
-// problemOf converts a response other than 200 to an error.
+// problemOf converts an unsuccessful response to an error.
 func problemOf(addr string, resp *http.Response, text []byte) *ProblemError {
 	e := &ProblemError{Status: resp.StatusCode}
 	if err := json.Unmarshal(text, &e.Problem); err != nil || e.Code == "" {

@@ -1,0 +1,135 @@
+// Package runs reads workflows and their runs from a node's HTTP API, without the types of their
+// messages.
+package runs
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+)
+
+const workflowsPath = "/v1/workflows"
+
+// pageSize keeps the requests of a long list short: the node reads the status of each run on a page.
+const pageSize = 200
+
+// Reader reads from the nodes of a client.
+type Reader struct{ Nodes *nodeapi.Client }
+
+func get[V any](ctx context.Context, r Reader, path string, query url.Values) (V, error) {
+	headers := map[string]string{api.HeaderRequestTimeout: r.Nodes.Remote.Timeout.String()}
+	return nodeapi.Ask[V](ctx, r.Nodes, http.MethodGet, path+"?"+query.Encode(), headers)
+}
+
+// Workflows returns the workflows of the node that answers.
+func (r Reader) Workflows(ctx context.Context) (api.WorkflowsView, error) {
+	return get[api.WorkflowsView](ctx, r, workflowsPath, nil)
+}
+
+// Counts returns the workflows with the number of their runs in the given statuses, or in all.
+func (r Reader) Counts(ctx context.Context, statuses ...string) (api.WorkflowsView, error) {
+	query := url.Values{"count": {"true"}}
+	if len(statuses) > 0 {
+		query.Set("status", strings.Join(statuses, ","))
+	}
+	return get[api.WorkflowsView](ctx, r, workflowsPath, query)
+}
+
+// StatusOpen selects the runs that have not ended.
+const StatusOpen = "open"
+
+// Query selects runs of one workflow. Zero values select all.
+type Query struct {
+	Kind          string
+	Statuses      []string
+	Since, Before time.Time
+	// After is the Next of a page.
+	After string
+	Limit int
+}
+
+// Each passes the runs to visit in pages, newest first, until the limit or an error.
+func (r Reader) Each(ctx context.Context, q Query, visit func(*Page) error) error {
+	query := url.Values{}
+	if len(q.Statuses) > 0 {
+		query.Set("status", strings.Join(q.Statuses, ","))
+	}
+	for name, t := range map[string]time.Time{"since": q.Since, "before": q.Before} {
+		if !t.IsZero() {
+			query.Set(name, t.UTC().Format(time.RFC3339Nano))
+		}
+	}
+	for seen, after := 0, q.After; ; {
+		size := pageSize
+		if q.Limit > 0 {
+			size = min(size, q.Limit-seen)
+		}
+		if query.Set("limit", strconv.Itoa(size)); after != "" {
+			query.Set("after", after)
+		}
+		page, err := get[Page](ctx, r, kindPath(q.Kind), query)
+		if err != nil {
+			return err
+		}
+		seen, after = seen+len(page.Runs), page.Next
+		if err := visit(&page); err != nil || after == "" || q.Limit > 0 && seen >= q.Limit {
+			return err
+		}
+	}
+}
+
+// List returns the runs as one page.
+func (r Reader) List(ctx context.Context, q Query) (*Page, error) {
+	all := &Page{Kind: q.Kind, Runs: []*Info{}}
+	return all, r.Each(ctx, q, func(p *Page) error {
+		all.Runs, all.Next = append(all.Runs, p.Runs...), p.Next
+		return nil
+	})
+}
+
+// Status returns the status of a run.
+func (r Reader) Status(ctx context.Context, run Ref) (*Info, error) {
+	info, err := get[Info](ctx, r, run.Path(), nil)
+	return &info, err
+}
+
+// Timeline returns a run with all steps of its round.
+func (r Reader) Timeline(ctx context.Context, run Ref) (*Timeline, error) {
+	type page struct {
+		Timeline
+		NextOffset int
+	}
+	var all Timeline
+	for offset := 0; ; {
+		p, err := get[page](ctx, r, run.Path()+"/timeline", url.Values{"offset": {strconv.Itoa(offset)}})
+		if err != nil {
+			return nil, err
+		}
+		switch {
+		case offset == 0:
+			all = p.Timeline
+		case p.Info.Round != all.Info.Round: // the earlier pages are those of a journal that is gone
+			offset = 0
+			continue
+		default:
+			all.Steps = append(all.Steps, p.Steps...)
+		}
+		if offset = p.NextOffset; offset == 0 {
+			return &all, nil
+		}
+	}
+}
+
+// tasksMax is the most tasks that a node lists, and the most steps that a round has.
+const tasksMax = 1000
+
+// Tasks returns the open tasks of a run. The ID of each is that of its step.
+func (r Reader) Tasks(ctx context.Context, run Ref) (api.TasksView, error) {
+	return get[api.TasksView](ctx, r, api.TasksPath, url.Values{"kind": {run.Kind}, "key": {run.ID}, "limit": {strconv.Itoa(tasksMax)}})
+}

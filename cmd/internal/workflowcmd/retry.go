@@ -1,0 +1,200 @@
+package workflowcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// retryRequest is a runpb.RetryRequest.
+type retryRequest struct {
+	Step string `json:"step"`
+	Skip bool   `json:"skip"`
+}
+
+func retryCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var m retryRequest
+	var parked, yes bool
+	c := &cobra.Command{
+		Use:   "retry (KIND/ID | KIND --parked)",
+		Short: "Retry a parked run, a task or a compensation now",
+		Long: `Tries the code of a parked run, or its failed compensation, without waiting
+for the next try. Exits with 1 if a run stays parked.
+
+--step starts an open task again, with the same ID, and cancels its running
+attempt. With --skip, it names a compensation to give up instead: the run
+continues with the next one, and you revert the step yourself.`,
+		Example: `  ringmaster workflow retry checkout/1001
+  ringmaster workflow retry checkout --parked
+  ringmaster workflow retry checkout/1002 --step charge
+  ringmaster workflow retry checkout/1003 --skip --step 'undo charge' --yes`,
+		Args: cli.Between(1, 1, "one run, or one workflow with --parked"),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, err := kindOf(args[0])
+			switch {
+			case parked && (err != nil || m != retryRequest{}):
+				return exit.Errorf(exit.Usage, "--parked takes the name of a workflow, and neither --step nor --skip")
+			case parked:
+				return v.Run(c.Context(), env, func(ctx context.Context, nodes *nodeapi.Client) (*cli.Result, error) {
+					return retryParked(ctx, runs.Reader{Nodes: nodes}, kind)
+				})
+			case err == nil:
+				return exit.Errorf(exit.Usage, "%q is not a run; use KIND/ID, or add --parked to retry all parked runs", args[0])
+			}
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+				if err := m.check(ctx, r, run, yes); err != nil {
+					return nil, err
+				}
+				return m.show(ctx, r.Nodes, run)
+			})
+		},
+		ValidArgsFunction: complete(&v.Remote, newestRuns(runs.StatusOpen)),
+	}
+	addRequestFlags(c, &v, "timeout of each request")
+	f := c.Flags()
+	f.BoolVar(&parked, "parked", false, "retry all parked runs of a workflow")
+	f.StringVar(&m.Step, "step", "", "name of an open task, or of the compensation for --skip")
+	f.BoolVar(&m.Skip, "skip", false, "give up the open compensation")
+	f.BoolVar(&yes, "yes", false, "confirm --skip")
+	onlyGiven(c, "parked", "step", "skip")
+	return c
+}
+
+// check compares the flags with the run's steps. A skip needs its step's name, or repeating the command
+// would also skip the next compensation.
+func (m *retryRequest) check(ctx context.Context, r runs.Reader, run runs.Ref, confirmed bool) error {
+	if *m == (retryRequest{}) {
+		return nil
+	}
+	t, err := r.Timeline(ctx, run)
+	if exit.Code(err) == exit.Forbidden && m.Step != "" && (confirmed || !m.Skip) {
+		return nil // an operator may retry a run without reading it, and the run checks the name too
+	}
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, s := range t.Steps {
+		names = append(names, s.Name)
+	}
+	if m.Step != "" && !slices.Contains(names, m.Step) {
+		if near := actors.Nearest(m.Step, names); near != "" {
+			return exit.Errorf(exit.NotFound, "%s has no step %q. Did you mean %q?", run, m.Step, near)
+		}
+		return exit.Errorf(exit.NotFound, "%s has no step %q\n  see: %s", run, m.Step, run.Command("steps"))
+	}
+	if !m.Skip {
+		return nil
+	}
+	i := slices.IndexFunc(t.Steps, func(s *runs.Step) bool { return s.Compensates != "" && s.Status == stepOpen })
+	switch {
+	case i < 0:
+		return fmt.Errorf("%s has no open compensation\n  see: %s", run, run.Command("steps"))
+	case m.Step != "" && m.Step != names[i]:
+		return fmt.Errorf("the open compensation of %s is %q, not %q\n  see: %s", run, names[i], m.Step, run.Command("steps"))
+	case m.Step == "" || !confirmed:
+		return exit.Errorf(exit.Usage, "skipping %q leaves step %q in effect\n  confirm with: %s --skip --step %s --yes",
+			names[i], t.Steps[i].Compensates, run.Command("retry"), runs.Argument(names[i]))
+	}
+	return nil
+}
+
+func (m *retryRequest) send(ctx context.Context, nodes *nodeapi.Client, run runs.Ref) (*runs.Info, error) {
+	body, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	return (&change{run: run, path: "/retry", body: string(body), ifUnknown: safeToRepeat}).send(ctx, nodes)
+}
+
+func (m *retryRequest) show(ctx context.Context, nodes *nodeapi.Client, run runs.Ref) (*cli.Result, error) {
+	info, err := m.send(ctx, nodes, run)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case m.Skip:
+		return showChanged(run, info, fmt.Sprintf("skipped %q; ", m.Step)), nil
+	case m.Step != "":
+		return showChanged(run, info, fmt.Sprintf("restarted %q; ", m.Step)), nil
+	}
+	result := showChanged(run, info, "")
+	if info.Status == workflow.StatusParked {
+		result.Err = errors.New("the run is still parked; deploy code that fits")
+	}
+	return result, nil
+}
+
+// retriesMax limits the concurrent requests of --parked.
+const retriesMax = 16
+
+// retried is the result of --parked.
+type retried struct {
+	Continued int `json:"continued"`
+	// Parked has the IDs of the runs that are still parked.
+	Parked []string `json:"parked"`
+}
+
+func retryParked(ctx context.Context, r runs.Reader, kind string) (*cli.Result, error) {
+	done := &retried{Parked: []string{}}
+	err := r.Each(ctx, runs.Query{Kind: kind, Statuses: []string{workflow.StatusParked}}, func(page *runs.Page) error {
+		for batch := range slices.Chunk(page.Runs, retriesMax) {
+			if err := done.retry(ctx, r.Nodes, kind, batch); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil && done.Continued+len(done.Parked) == 0 {
+		return nil, err
+	}
+	if err == nil && len(done.Parked) > 0 {
+		err = fmt.Errorf("%s still parked\n  see: ringmaster workflow list %s --status parked", term.Quantity(len(done.Parked), "run"), kind)
+	}
+	names := func() (names []string) {
+		for _, id := range done.Parked {
+			names = append(names, runs.Ref{Kind: kind, ID: id}.String())
+		}
+		return names
+	}
+	return &cli.Result{Value: done, Err: err, Names: names, Text: func(p *term.Page) {
+		p.Linef("%d continued, %d still parked", done.Continued, len(done.Parked))
+	}}, nil
+}
+
+// retry retries runs concurrently and counts them. It returns the first error.
+func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind string, batch []*runs.Info) error {
+	infos, errs := make([]*runs.Info, len(batch)), make([]error, len(batch))
+	var sent sync.WaitGroup
+	for i, listed := range batch {
+		sent.Go(func() { infos[i], errs[i] = new(retryRequest).send(ctx, nodes, runs.Ref{Kind: kind, ID: listed.ID}) })
+	}
+	sent.Wait()
+	var first error
+	for i, err := range errs {
+		switch {
+		case err == nil && infos[i].Status == workflow.StatusParked:
+			done.Parked = append(done.Parked, batch[i].ID)
+		case err == nil, slices.Contains([]string{workflow.CodeNothingToRetry, workflow.CodeNoRun}, rejection(err)): // its own timer was faster
+			done.Continued++
+		default:
+			first = cmp.Or(first, err)
+		}
+	}
+	return first
+}

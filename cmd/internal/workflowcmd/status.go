@@ -1,0 +1,149 @@
+package workflowcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+func statusCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var follow bool
+	c := &cobra.Command{
+		Use:   "status KIND/ID",
+		Short: "Show what a run waits for, or how it ended",
+		Long: `Shows a run's status, its open steps, and its result or failure. For a run
+that is stuck, it shows the step, the reason and what to do. The exit code is
+0 whatever the status; scripts use 'ringmaster workflow wait'.
+
+With --follow, a line is printed for each change until the run ends. If the
+node goes down, it continues at the next address of --addr.`,
+		Example: "  ringmaster workflow status checkout/1001\n  ringmaster workflow status checkout/1001 --follow",
+		Args:    cli.Between(1, 1, oneRun),
+		RunE: func(c *cobra.Command, args []string) error {
+			if follow {
+				return followRun(c.Context(), env, &v, args[0])
+			}
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+				info, err := r.Status(ctx, run)
+				if err != nil {
+					return nil, err
+				}
+				s := &status{run, info, openTasks(ctx, env, r, run, info.Waiting)}
+				return &cli.Result{Value: info, Text: s.text, Names: func() []string { return []string{info.Status} }}, nil
+			})
+		},
+		ValidArgsFunction: complete(&v.Remote, newestRuns()),
+	}
+	addRequestFlags(c, &v, "request timeout")
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "print each change until the run ends")
+	return c
+}
+
+// tasks are the open tasks of a run.
+type tasks []api.TaskView
+
+// of returns the task of a step, or nil.
+func (t tasks) of(s *runs.Step) *api.TaskView {
+	if i := slices.IndexFunc(t, func(task api.TaskView) bool { return task.ID == s.ID }); i >= 0 && s.Status == stepOpen {
+		return &t[i]
+	}
+	return nil
+}
+
+const stepOpen = "open"
+
+// openTasks returns the tasks of open steps. They only add details, so an error is a warning.
+func openTasks(ctx context.Context, env *cli.Env, r runs.Reader, run runs.Ref, steps []*runs.Step) tasks {
+	if !slices.ContainsFunc(steps, func(s *runs.Step) bool { return s.Type == "task" && s.Status == stepOpen }) {
+		return tasks{}
+	}
+	view, err := r.Tasks(ctx, run)
+	switch {
+	case err != nil:
+		env.Say("warning: the attempts of open tasks are unknown: %v", err)
+		return tasks{}
+	case len(view.Unanswered) > 0:
+		env.Say("warning: the attempts of open tasks on %s are unknown: %s", strings.Join(view.Unanswered, ", "), view.Problem)
+	}
+	return view.Tasks
+}
+
+// status prints the status of a run.
+type status struct {
+	run   runs.Ref
+	info  *runs.Info
+	tasks tasks
+}
+
+// field adds a line with a label. The value may have user text.
+func field(p *term.Page, label, value string) { p.Data(fmt.Sprintf("  %-10s %s", label, value)) }
+
+func (s *status) text(p *term.Page) {
+	info := s.info
+	s.headText(p)
+	field(p, "started", fmt.Sprintf("%s (%s ago)", dateTime(info.StartTime), term.Ago(info.StartTime)))
+	if info.Ended {
+		field(p, "ended", fmt.Sprintf("%s (after %s)", dateTime(info.EndTime), duration(info.EndTime.Sub(info.StartTime))))
+	} else if !info.Deadline.IsZero() && info.Failure == nil {
+		field(p, "deadline", fmt.Sprintf("%s (%s)", dateTime(info.Deadline), until(info.Deadline)))
+	}
+	if info.Parent != "" {
+		field(p, "parent", term.Printable(info.Parent))
+	}
+	for _, step := range info.Waiting {
+		task := s.tasks.of(step)
+		text := fmt.Sprintf("%q: %s", step.Name, action(step))
+		if n := attempts(step, task); n > 0 {
+			text += ", " + term.Quantity(int(n), "attempt")
+		}
+		if detail := progress(step, task); detail != "" {
+			text += "; " + detail
+		}
+		field(p, "waits for", text)
+	}
+	s.outcomeText(p)
+}
+
+func (s *status) headText(p *term.Page) {
+	round := ""
+	if s.info.Round > 1 {
+		round = fmt.Sprintf(" in round %d", s.info.Round)
+	}
+	p.Data(fmt.Sprintf("%s  %s  version %d, %s%s", s.run, painted(p, s.info.Status), s.info.Version, term.Quantity(int(s.info.Steps), "step"), round))
+}
+
+// outcomeText prints the result, or what is wrong and the commands that repair it.
+func (s *status) outcomeText(p *term.Page) {
+	info := s.info
+	if result := messageText(info.Result); result != "" {
+		field(p, "result", detailCell(p, result))
+	}
+	if info.Failure != nil {
+		field(p, "failure", failureText(info.Failure))
+	}
+	if parked := info.Parked; parked != nil {
+		field(p, "parked", fmt.Sprintf("%s for %s (%s); next try %s", parked.Place(), term.Ago(parked.Since), parked.Code, until(parked.RetryTime)))
+		field(p, "reason", term.Printable(parked.Reason))
+		p.Linef("")
+		if parked.Stack == "" && parked.Code == "panic" {
+			p.Linef("to see the stack: %s", s.run.Command("steps"))
+		}
+		p.Linef("the run continues by itself once the nodes have code that fits")
+		p.Linef("to try now: %s", s.run.Command("retry"))
+		p.Linef("to end it without its code: %s --force", s.run.Command("cancel"))
+	} else if step := info.FailingCompensation(); step != nil {
+		p.Linef("")
+		p.Linef("the compensation is retried until it succeeds")
+		p.Linef("to try now: %s", s.run.Command("retry"))
+		p.Linef("to give it up: %s --skip --step %s", s.run.Command("retry"), runs.Argument(step.Name))
+	}
+}

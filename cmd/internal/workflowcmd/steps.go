@@ -1,0 +1,117 @@
+package workflowcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+func stepsCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	c := &cobra.Command{
+		Use:     "steps KIND/ID",
+		Aliases: []string{"timeline"},
+		Short:   "Show the steps of a run as a timeline",
+		Long: `Lists the steps of the run's current round in the order of their start, with
+their results and errors, and the attempts of open tasks. START counts from
+the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
+		Example: "  ringmaster workflow steps checkout/1001\n  ringmaster workflow steps checkout/1001 -w",
+		Args:    cli.Between(1, 1, oneRun),
+		RunE: func(c *cobra.Command, args []string) error {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+				journal, err := r.Timeline(ctx, run)
+				if err != nil {
+					return nil, err
+				}
+				t := &timeline{Timeline: journal, Tasks: openTasks(ctx, env, r, run, journal.Steps), run: run}
+				return &cli.Result{Value: t, Text: t.text, Names: t.names}, nil
+			})
+		},
+		ValidArgsFunction: complete(&v.Remote, newestRuns()),
+	}
+	v.AddFlags(c)
+	return c
+}
+
+// timeline prints the steps of a run.
+type timeline struct {
+	*runs.Timeline
+	Tasks tasks `json:"tasks"`
+	run   runs.Ref
+}
+
+func (t *timeline) names() (names []string) {
+	for _, s := range t.Steps {
+		names = append(names, term.Printable(s.Name))
+	}
+	return names
+}
+
+func (t *timeline) text(p *term.Page) {
+	s := &status{run: t.run, info: t.Info}
+	s.headText(p)
+	if input := messageText(t.Input); input != "" {
+		field(p, "input", detailCell(p, input))
+	}
+	if t.QueuedCount > 0 {
+		var names []string
+		for _, signal := range t.Queued {
+			names = append(names, signal.Name)
+		}
+		field(p, "queued", detailCell(p, term.Quantity(t.QueuedCount, "signal")+": "+strings.Join(names, ", ")))
+	}
+	s.outcomeText(p)
+	if len(t.Steps) > 0 {
+		head := []string{"STEP", "ACTION", "STATUS", "START", "TOOK", "ATTEMPTS", "DETAIL"}
+		if p.Wide {
+			head = append(head[:len(head)-1], "ID", "REQUEST", "DETAIL")
+		}
+		var rows [][]string
+		for _, step := range t.Steps {
+			rows = append(rows, t.row(p, step))
+		}
+		p.Linef("")
+		p.Table(head, rows)
+	}
+	if parked := t.Info.Parked; parked != nil && parked.Stack != "" {
+		p.Linef("")
+		for line := range strings.SplitSeq(strings.TrimSpace(parked.Stack), "\n") {
+			p.Data(term.Printable(strings.ReplaceAll(line, "\t", "    ")))
+		}
+	}
+}
+
+func (t *timeline) row(p *term.Page, s *runs.Step) []string {
+	task := t.Tasks.of(s)
+	start, took, count, detail := "+"+duration(s.StartTime.Sub(t.Steps[0].StartTime)), "", "", messageText(s.Result)
+	if p.Wide {
+		start = s.StartTime.Local().Format("2006-01-02 15:04:05.000")
+	}
+	if !s.EndTime.IsZero() {
+		took = duration(s.EndTime.Sub(s.StartTime))
+	}
+	if n := attempts(s, task); n > 0 {
+		count = fmt.Sprint(n)
+	}
+	switch {
+	case s.Status == stepOpen:
+		detail = progress(s, task)
+	case s.Failure != nil:
+		detail = s.Failure.String()
+	case s.Winner != "":
+		detail = fmt.Sprintf("%q ended first", s.Winner)
+	case detail == "{}":
+		detail = ""
+	}
+	row := []string{term.Printable(s.Name), action(s), painted(p, s.Status), start, took, count}
+	if p.Wide {
+		row = append(row, s.ID, messageText(s.Request))
+	}
+	return append(row, detailCell(p, detail))
+}

@@ -1,0 +1,143 @@
+package workflowcmd
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// detailRunesMax limits the last column of a table that is not wide.
+const detailRunesMax = 100
+
+func detailCell(p *term.Page, text string) string {
+	if p.Wide {
+		return text
+	}
+	return term.Shortened(text, detailRunesMax)
+}
+
+// painted colors the status of a run or step.
+func painted(p *term.Page, status string) string {
+	switch status {
+	case workflow.StatusCompleted:
+		return p.Paint(term.Green, status)
+	case workflow.StatusParked, workflow.StatusCompensating:
+		return p.Paint(term.Yellow, status)
+	case workflow.StatusFailed, workflow.StatusTimedOut:
+		return p.Paint(term.Red, status)
+	}
+	return status
+}
+
+func dateTime(t time.Time) string { return t.Local().Format(time.DateTime) }
+
+// duration has the precision that tells steps apart: 3ms, 1.2s, 5m, 30d.
+func duration(d time.Duration) string {
+	switch d = max(d, 0); {
+	case d < time.Second:
+		return fmt.Sprintf("%dms", d.Milliseconds())
+	case d < 10*time.Second:
+		return fmt.Sprintf("%.1fs", d.Seconds())
+	case d < time.Hour:
+		return api.FormatDuration(d.Round(time.Second))
+	}
+	return api.FormatDuration(d.Round(time.Hour))
+}
+
+// until says how far away a time is.
+func until(t time.Time) string {
+	if left := time.Until(t); left > 0 {
+		return "in " + duration(left)
+	}
+	return "now"
+}
+
+// summary describes a run in one line: why it is parked or failed, or what it waits for.
+func summary(info *runs.Info) string {
+	switch step := info.FailingCompensation(); {
+	case info.Parked != nil:
+		return info.Parked.Place() + ": " + term.Printable(info.Parked.Reason)
+	case step != nil:
+		return fmt.Sprintf("%q fails: %s", step.Name, step.Failure)
+	case len(info.Waiting) > 0:
+		var names []string
+		for _, s := range info.Waiting {
+			names = append(names, fmt.Sprintf("%q", s.Name))
+		}
+		return "waits for " + strings.Join(names, ", ")
+	case info.Failure != nil:
+		return failureText(info.Failure)
+	}
+	return ""
+}
+
+func failureText(f *runs.Failure) string {
+	if f.Step == "" || strings.Contains(f.Message, fmt.Sprintf("step %q", f.Step)) {
+		return f.String()
+	}
+	return fmt.Sprintf("step %q: %s", f.Step, f)
+}
+
+// action says what a step does: "task Charge" or "call stock/tea Reserve".
+func action(s *runs.Step) string {
+	text := s.Type
+	if s.Kind != "" {
+		text += " " + s.Kind + "/" + s.Key
+	}
+	if s.Method != "" && s.Type != "child" {
+		text += " " + s.Method
+	}
+	return term.Printable(text)
+}
+
+// progress describes an open step. The run does not know the attempts of its task, which may be nil.
+func progress(s *runs.Step, task *api.TaskView) string {
+	var parts []string
+	lastError := ""
+	if s.Failure != nil {
+		lastError = s.Failure.String()
+	}
+	switch {
+	case task != nil:
+		if task.LastError != "" {
+			lastError = term.Printable(task.LastError)
+		}
+		parts = append(parts, taskState(task))
+	case s.DueTime.IsZero():
+	case s.Failure != nil:
+		parts = append(parts, "next attempt "+until(s.DueTime))
+	case s.Type == "signal":
+		parts = append(parts, "times out "+until(s.DueTime))
+	default:
+		parts = append(parts, "ends "+until(s.DueTime))
+	}
+	if lastError != "" {
+		parts = append(parts, "last error: "+lastError)
+	}
+	return strings.Join(parts, "; ")
+}
+
+func taskState(t *api.TaskView) string {
+	switch t.State {
+	case api.TaskRetrying:
+		return "next attempt " + until(t.RetryAt)
+	case api.TaskWaiting:
+		return "waits to start on " + t.Node
+	}
+	return fmt.Sprintf("running on %s for %s", t.Node, term.Ago(t.Since))
+}
+
+// attempts counts the attempts of a step that have started.
+func attempts(s *runs.Step, task *api.TaskView) uint32 {
+	if task == nil {
+		return s.Attempts
+	}
+	return s.Attempts + task.Attempt
+}
+
+func messageText(m runs.Message) string { return term.Printable(string(m.Plain())) }
