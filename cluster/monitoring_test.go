@@ -153,7 +153,7 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	ca := newAuthority(t)
 	cfg := testConfig(t)
 	cfg.Name, cfg.APITLS = "n1", ca.node("n1")
-	cfg.Behaviors = append(cfg.Behaviors, exportBehavior(nil))
+	cfg.Behaviors = append(cfg.Behaviors, exportBehavior(nil), panickyBehavior())
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	subscribeIdle(t, n)

@@ -126,6 +126,20 @@ groups:
         annotations:
           summary: 'Most attempts of the task {{ $labels.kind }}.{{ $labels.task }} fail'
           description: Run 'ringmaster tasks --state retrying' for their errors.
+      - alert: RingmasterRunsParked
+        expr: max by (job, kind) (ringmaster_workflow_runs{status="parked"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Parked runs of the workflow {{ $labels.kind }}: {{ $value }}'
+          description: Run 'ringmaster status' for the step and the reason, and deploy code that fits.
+      - alert: RingmasterRunsCompensating
+        expr: max by (job, kind) (ringmaster_workflow_runs{status="compensating"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Runs of the workflow {{ $labels.kind }} have been compensating for an hour: {{ $value }}'
+          description: Run 'ringmaster workflow list KIND --status compensating'. Remove the cause of the errors, or skip the compensations.
       - alert: RingmasterTasksWaiting
         expr: sum by (job, kind, task) (ringmaster_tasks{state="waiting"}) > 0
         for: 30m

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/examples/approval"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
 	"github.com/ringmaster/ringmaster/examples/workflow"
@@ -78,7 +79,7 @@ func startObservedNode(t *testing.T) (scrape func() string) {
 	}
 	const anyPort = "127.0.0.1:0"
 	node, err := cluster.Start(t.Context(), cluster.Config{
-		Name: "n1", Dir: t.TempDir(), Partitions: 1, Behaviors: []*actors.Behavior{room.Behavior(), workflow.Order(nil), workflow.Stock()},
+		Name: "n1", Dir: t.TempDir(), Partitions: 1, Behaviors: []*actors.Behavior{room.Behavior(), workflow.Order(nil), workflow.Stock(), approval.Behavior(approval.Discard)},
 		Listen: anyPort, PeerListen: anyPort, GossipListen: anyPort,
 		Certificates: source(certs.NodeOwner), Logger: slog.New(slog.DiscardHandler),
 	})

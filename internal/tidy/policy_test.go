@@ -137,7 +137,7 @@ var importRules = []importRule{
 	{"cluster/internal/history", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/timeline"}},
 	{"cluster/internal/status", []string{"messages", "actors", "actors/coordinator", "actors/node", "actors/replica", "actors/ring", "actors/ringowner", "actors/supervisor", "cluster/api", "cluster/gossip", "cluster/internal/clock", "cluster/operator", "cluster/storage", "internal/sleep"}},
 	{"cluster/internal/backend", []string{"messages", "actors", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "actors/ringowner", "cluster/api", "cluster/internal/status", "cluster/storage", "internal/sleep"}},
-	{"cluster/internal/metrics", []string{"messages", "actors", "actors/node", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport"}},
+	{"cluster/internal/metrics", []string{"messages", "actors", "actors/node", "actors/workflow", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport", "internal/runlist"}},
 	// Changes gossip keys on all members, which it reaches through their API.
 	{"cluster/keyring", []string{"cluster/api", "cluster/gossip", "internal/files"}},
 	// Files for browsers. They use the API over the network.

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
@@ -36,12 +37,15 @@ type Config struct {
 	Masterships  *history.Masterships
 	TLS          *trust.TLS
 	Certificates *certwatch.Watch
+	Behaviors    []*actors.Behavior
+	Directory    actors.Directory
 }
 
 // Collectors returns the collectors of a node's parts.
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store), newTasksCollector(cfg),
+		newRunsCollector(cfg),
 	}
 }
 
