@@ -1,0 +1,144 @@
+package workflow_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+)
+
+// receive returns a function that runs a task, and then receives a signal for each timeout. It returns
+// their texts, with "-" for a timeout.
+func receive(timeouts ...time.Duration) function {
+	return func(r *workflow.Run, _ Text) (Text, error) {
+		task(r, "busy").Get()
+		text := ""
+		for i, timeout := range timeouts {
+			m, ok := ping.Receive(r, fmt.Sprint("signal ", i), timeout)
+			if text += m.GetValue(); !ok {
+				text += "-"
+			}
+		}
+		return say(text), nil
+	}
+}
+
+func TestEarlySignalsAreReceivedInOrder(t *testing.T) {
+	const letters = "abcdefghijkl"
+	f := started(t, receive(make([]time.Duration, len(letters))...))
+	f.signal(pong, "other")
+	f.signal(ping, strings.Split(letters, "")...)
+	if timeline := f.timeline(); timeline.GetQueuedCount() != 13 || len(timeline.GetQueued()) != 13 || timeline.GetQueued()[0].GetMessage() != nil {
+		t.Errorf("the timeline has %d signals: %v", timeline.GetQueuedCount(), timeline.GetQueued())
+	}
+	f.Restart()
+	f.wantEnd(letters, "busy")
+}
+
+func TestSignalWhoseNameExtendsAnother(t *testing.T) {
+	longer := workflow.NewSignal[Text]("flow", "Ping2")
+	f := started(t, receive(day), workflow.Accept(longer))
+	f.signal(longer, "x")
+	f.wantEnd("-", "busy")
+}
+
+func TestSignalAfterATimeoutGoesToTheNextStep(t *testing.T) {
+	f := started(t, receive(day, day, -1, 0))
+	f.After(day+time.Hour, func() { f.signal(ping, "a") })
+	f.After(300*day, func() { f.signal(ping, "b") })
+	f.wantEnd("-a-b", "busy")
+}
+
+func TestTimeoutOfAParkedRunGoesByTheSignalsArrival(t *testing.T) {
+	for arrival, want := range map[time.Duration]string{time.Hour - 1: "a-", time.Hour + 1: "-a"} {
+		f := started(t, receive(time.Hour, time.Hour))
+		f.run("busy")
+		f.deploy(broken)
+		f.Advance(arrival)
+		f.signal(ping, "a")
+		f.Advance(time.Hour)
+		f.deploy(receive(time.Hour, time.Hour))
+		f.wantEnd(want, "busy")
+	}
+}
+
+func TestSignalThatLostARaceGoesToALaterStep(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		task(r, "busy").Get()
+		winner := workflow.First(r, "race", ping.Next(r, "ping"), pong.Next(r, "pong"))
+		m, _ := ping.Receive(r, "later", 0)
+		return say(fmt.Sprint(winner, m.GetValue())), nil
+	})
+	f.signal(pong, "first")
+	f.Advance(time.Second)
+	f.signal(ping, "a", "b")
+	f.wantEnd("1a", "busy")
+}
+
+func TestSignalsOutliveTheirRound(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		if r.Round() == 1 {
+			task(r, "busy").Get()
+		}
+		ping.Next(r, "never awaited")
+		m, _ := ping.Receive(r, "next", 0)
+		if m.GetValue() == "." {
+			return in, nil
+		}
+		return flow.Continue(r, say(in.GetValue()+m.GetValue()))
+	})
+	f.signal(ping, "a", "b", "c", "d", "e")
+	f.After(day, func() { f.signal(ping, "f", ".") })
+	f.wantEnd("inabcdef", "busy")
+}
+
+func TestRejectedSignals(t *testing.T) {
+	f := newFixture(t, tasks("a"))
+	send := func(text string) error {
+		_, err := ping.Call(t.Context(), f, "top", say(text))
+		return err
+	}
+	wantRejection(t, send("early"), workflow.CodeNoRun, `flow has no run "top"`)
+	f.start()
+	wantRejection(t, send(large), workflow.CodeTooLarge, "the signal has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows")
+	f.cancel()
+	wantRejection(t, send("late"), workflow.CodeEnded, "its status is compensating")
+	f.wantEnd("canceled canceled", "undo a")
+	wantRejection(t, send("later"), workflow.CodeEnded, "its status is canceled")
+}
+
+func TestFullQueueTakesSignalsOnceOneIsReceived(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		receive(0)(r, in)
+		return pong.Next(r, "end").Get()
+	})
+	f.signal(ping, make([]string, workflow.SignalsMax)...)
+	_, err := pong.Call(t.Context(), f, "top", nil)
+	wantRejection(t, err, workflow.CodeTooManySignals, "has 1000 signals that no step has received")
+	f.run("busy")
+	f.signal(pong, "end")
+	f.wantEnd("end", "busy")
+}
+
+func TestSignalsFromBehaviorsAndRuns(t *testing.T) {
+	f := started(t, family(receive(0, 0), func(r *workflow.Run, _ Text) (Text, error) {
+		info, err := workflow.Call(r, "tell", ping.Command, "top", say("b")).Get()
+		return say(info.GetStatus()), err
+	}))
+	f.in("book", func(tx *actors.Tx[Text]) { ping.Send(tx, "top", say("a")) })
+	if got := outcome(flow.Execute(t.Context(), f, "other", nil)); got != workflow.StatusRunning {
+		t.Errorf("the sender got %q", got)
+	}
+	f.wantEnd("ab", "busy")
+}
+
+func TestRepeatedSignalWithAKeyIsQueuedOnce(t *testing.T) {
+	f := started(t, receive(day, day))
+	for range 2 {
+		f.must(ping.Call(t.Context(), f, "top", say("a"), actors.Idempotent("click-1")))
+	}
+	f.wantEnd("a-", "busy")
+}
