@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -134,11 +135,19 @@ func (h handlers) signal(tx journal.Tx, name string, m proto.Message) (*runpb.In
 		return nil, actors.Reject(CodeEnded, "%s takes no signals any more: its status is %s", tx.Actor(), s.GetInfo().GetStatus())
 	case len(message.GetValue()) > MessageBytesMax:
 		return nil, actors.Reject(CodeTooLarge, "%s", tooLarge("the signal", len(message.GetValue())))
-	case s.GetSignalsQueued() >= SignalsMax:
+	case s.GetSignalsQueued() >= SignalsMax && !awaitsSignal(s.GetInfo(), name):
 		return nil, actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up", tx.Actor(), SignalsMax)
 	}
 	takeTurn(h.definition, tx, func(t *turn) { journal.Enqueue(tx, &runpb.Signal{Name: name, Message: message, Time: t.now}) })
 	return h.reply(tx)
+}
+
+// awaitsSignal reports whether a step would receive the signal at once. A full queue must not keep
+// that one out, or the run could never catch up.
+func awaitsSignal(info *runpb.Info, name string) bool {
+	return info.GetParked() == nil && slices.ContainsFunc(info.GetWaiting(), func(s *runpb.Step) bool {
+		return s.GetType() == journal.Signal && s.GetMethod() == name
+	})
 }
 
 func (h handlers) cancel(tx journal.Tx, m *runpb.CancelRequest) (*runpb.Info, error) {

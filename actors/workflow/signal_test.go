@@ -123,6 +123,13 @@ func TestFullQueueTakesSignalsOnceOneIsReceived(t *testing.T) {
 	f.wantEnd("end", "busy")
 }
 
+func TestFullQueueTakesTheSignalThatTheRunWaitsFor(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) { return pong.Next(r, "end").Get() })
+	f.signal(ping, make([]string, workflow.SignalsMax)...)
+	f.signal(pong, "end")
+	f.wantEnd("end")
+}
+
 func TestSignalsFromBehaviorsAndRuns(t *testing.T) {
 	f := started(t, family(receive(0, 0), func(r *workflow.Run, _ Text) (Text, error) {
 		info, err := workflow.Call(r, "tell", ping.Command, "top", say("b")).Get()
