@@ -82,6 +82,13 @@ func TestRoundsThatNeverWaitEnd(t *testing.T) {
 	f.wantElapsed(0)
 }
 
+func TestRoundsThatNeverWaitCanBeCanceled(t *testing.T) {
+	f := started(t, flow.Continue)
+	if info := f.cancel(); info.GetStatus() != workflow.StatusCanceled {
+		t.Errorf("the run is %s in round %d", info.GetStatus(), info.GetRound())
+	}
+}
+
 func TestDeadlineCoversAllRounds(t *testing.T) {
 	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
 		r.Sleep("nap", 5*time.Hour)

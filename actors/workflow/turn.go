@@ -126,8 +126,10 @@ func (t *turn) advance() *runpb.Parked {
 			t.state.Info.Result, t.state.Info.Failure = r.result, nil
 			t.end(StatusCompleted)
 		default:
-			// Rounds that never wait must not make an endless turn.
-			if t.nextRound(r.next); continued {
+			// Rounds that never wait must not make an endless turn, or outlast a cancellation.
+			if t.nextRound(r.next); continued && t.stopping() {
+				t.state.FunctionEnded = true
+			} else if continued {
 				t.again = true
 				return nil
 			}
