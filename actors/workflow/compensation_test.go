@@ -151,3 +151,33 @@ func TestCompensationOfAStepWithTheLongestName(t *testing.T) {
 	f.cancel()
 	f.wantEnd("canceled canceled", "undo "+name)
 }
+
+// An operator must be able to end a run whose compensations the program has lost.
+func TestCompensationThatCannotStartFailsLikeAnyOther(t *testing.T) {
+	for _, skip := range []bool{false, true} {
+		run := failAfter(func(r *workflow.Run) {
+			r.Compensate("a", undoCall("a"))
+			r.Compensate("b", undoTask("b"))
+			r.Sleep("nap", day)
+		})
+		f := started(t, run)
+		f.Deploy(workflow.Define(flow, run), f.emptyLedger())
+		f.Advance(day + time.Second)
+		wantFailure := func(info *runpb.Info, attempts uint32, message string) {
+			t.Helper()
+			step := info.GetWaiting()[0]
+			if info.GetStatus() != workflow.StatusCompensating || step.GetAttempts() != attempts || !strings.Contains(step.GetFailure().GetMessage(), message) {
+				t.Errorf("got %v, want %d attempts that failed with %q", info, attempts, message)
+			}
+		}
+		wantFailure(f.must(f.retry(nil)), 3, "flow.Work is not a task")
+		if skip {
+			wantFailure(f.must(f.retry(&runpb.RetryRequest{Skip: true})), 1, "Record")
+			f.must(f.retry(&runpb.RetryRequest{Skip: true}))
+			f.wantEnd("failed failed")
+			continue
+		}
+		f.Deploy(f.define(run), f.ledger())
+		f.wantEnd("failed failed", "undo b", "undo a")
+	}
+}

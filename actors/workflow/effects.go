@@ -16,8 +16,10 @@ import (
 type steps struct {
 	tx      journal.Tx
 	methods methods
-	journal *journal.Journal
-	now     *timestamppb.Timestamp
+	// behavior has the workflow's tasks.
+	behavior *actors.Behavior
+	journal  *journal.Journal
+	now      *timestamppb.Timestamp
 	// starting is the name of the step whose effect is being requested.
 	starting string
 }
@@ -40,7 +42,7 @@ func isWork(s *runpb.Step) bool {
 func (st *steps) start(s *runpb.Step) int {
 	s.Status, s.StartTime = journal.Open, st.now
 	position := st.journal.Add(st.tx.State, s)
-	st.launch(s)
+	st.launch(position)
 	return position
 }
 
@@ -49,10 +51,19 @@ func (st *steps) restart(position int) {
 	s := st.journal.Steps[position]
 	s.DueTime = nil
 	st.journal.Changed(position)
-	st.launch(s)
+	st.launch(position)
 }
 
-func (st *steps) launch(s *runpb.Step) {
+// launch requests a step's effect. A compensation whose task or command the program has lost fails
+// like any other, so that it is retried and an operator can skip it.
+func (st *steps) launch(position int) {
+	s := st.journal.Steps[position]
+	if s.GetCompensates() != "" {
+		if err := st.checkCompensation(s); err != nil {
+			st.finish(position, ending{failure: &runpb.Failure{Code: actors.FailureError, Message: storedText(err.Error())}, attempts: 1})
+			return
+		}
+	}
 	st.starting = s.GetName()
 	ended := st.methods.stepEnded()
 	switch s.GetType() {
@@ -71,6 +82,17 @@ func (st *steps) launch(s *runpb.Step) {
 	}
 	traceEffect(st.tx, s)
 	st.starting = ""
+}
+
+// checkCompensation returns an error if this program cannot start the compensation.
+func (st *steps) checkCompensation(s *runpb.Step) error {
+	if s.GetType() == journal.Call {
+		return actors.ForLibrary(st.tx).CheckSend(s.GetKind(), s.GetKey(), s.GetMethod())
+	}
+	if _, ok := st.behavior.Work(s.GetMethod()); !ok {
+		return fmt.Errorf("%s is not a task of this program; restore it, or skip the compensation", st.task(s))
+	}
+	return nil
 }
 
 func (st *steps) task(s *runpb.Step) actors.Task[raw, raw] {

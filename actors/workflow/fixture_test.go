@@ -133,6 +133,11 @@ func (f *fixture) ledger() *actors.Behavior {
 		}))
 }
 
+// emptyLedger is a release of the ledger without its commands.
+func (*fixture) emptyLedger() *actors.Behavior {
+	return actors.Define("ledger", actors.Read(latest, func(v actors.View[Text], _ Text) (Text, error) { return v.State, nil }))
+}
+
 func (f *fixture) perform(m Text, failure error) (Text, error) {
 	if f.failures[m.GetValue()] > 0 {
 		f.failures[m.GetValue()]--

@@ -59,7 +59,7 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 
 func newTurn(d *definition, tx journal.Tx) *turn {
 	t := &turn{def: d, tx: tx, state: tx.State, now: stamp(tx.Now()), journal: journal.Load(tx)}
-	t.steps = &steps{tx: tx, methods: d.methods, journal: t.journal, now: t.now}
+	t.steps = &steps{tx: tx, methods: d.methods, behavior: d.behavior, journal: t.journal, now: t.now}
 	return t
 }
 
