@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -152,4 +153,35 @@ func TestOpenRunsKeepTheirDeadline(t *testing.T) {
 	f.wantElapsed(day)
 	_, err := flow.Wait(t.Context(), f, "top")
 	wantRejection(t, err, workflow.CodeTimedOut, "did not complete within 24h0m0s")
+}
+
+func TestForceEndsARunWhoseWatcherAndChildAreGone(t *testing.T) {
+	other := workflow.New[Text, Text]("other")
+	f := newFixture(t, func(r *workflow.Run, in Text) (Text, error) {
+		return workflow.Child(r, "child", other, "child", in).Get()
+	})
+	f.Deploy(workflow.Define(other, steps(func(r *workflow.Run) { r.Sleep("nap", day) })))
+	f.in("book", func(tx *actors.Tx[Text]) { flow.SendAndNotify(tx, "top", nil, notified) })
+	f.Settle()
+	f.Deploy(f.emptyLedger(), actors.Define("other", actors.On(actors.NewCommand[Text, Text]("other", "Nothing"),
+		func(*actors.Tx[*runpb.Run], Text) (Text, error) { return nil, nil })))
+	f.cancel()
+	f.wantParked("invalid", "", "CancelChild")
+	f.force()
+	f.wantEnd("canceled canceled")
+}
+
+// Its cancellations and its notification are more than one turn may send.
+func TestForceEndsARunWithAChildInEveryStep(t *testing.T) {
+	f := newFixture(t, family(fanOut(workflow.StepsMax, func(r *workflow.Run, name string) *workflow.Future[Text] {
+		return workflow.Child(r, name, flow, name, nil)
+	}), broken))
+	f.in("book", func(tx *actors.Tx[Text]) { flow.SendAndNotify(tx, "top", nil, notified) })
+	f.Deliver()
+	f.force()
+	f.Advance(0)
+	f.wantStatus(workflow.StatusCanceled)
+	if sent := f.Sent(); len(sent) != 2*workflow.StepsMax+1 || sent[len(sent)-1].Method != notified.Name() {
+		t.Errorf("the run has made %d sends, want a start and a cancellation for each child, and one notification", len(sent))
+	}
 }

@@ -22,6 +22,8 @@ type steps struct {
 	now      *timestamppb.Timestamp
 	// starting is the name of the step whose effect is being requested.
 	starting string
+	// cancellations counts those that the turn has sent to children.
+	cancellations int
 }
 
 // ending is what a task, call or child reports at its end.
@@ -163,8 +165,9 @@ func (st *steps) cancel(position int, status string) {
 			return
 		}
 	case journal.Child:
-		if !s.GetCancelSent() {
+		if !s.GetCancelSent() && !st.abandons(s.GetKind(), s.GetKey(), st.methods.cancelChild().Name()) {
 			s.CancelSent = true
+			st.cancellations++
 			st.journal.Changed(position)
 			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), nil, actors.CorrelationID(s.GetId()))
 			traceEffect(st.tx, s)
@@ -174,6 +177,12 @@ func (st *steps) cancel(position int, status string) {
 		}
 	}
 	st.end(position, status, st.now, nil)
+}
+
+// abandons reports whether the run leaves out a send. A forced run ends even if the program has lost
+// the command of a child or watcher.
+func (st *steps) abandons(kind, key, method string) bool {
+	return st.tx.State.GetForced() && actors.ForLibrary(st.tx).CheckSend(kind, key, method) != nil
 }
 
 // interrupt cancels the function's open steps, and reports whether all have ended. A race stays

@@ -49,7 +49,7 @@ func (f *Future[T]) Cancel() {
 }
 
 // All waits until all steps have ended. It returns the first error in the order of its arguments.
-// Get then returns each result without waiting.
+// Get then returns each result without waiting. For futures of different types, write All[Pending].
 func All[P Pending](r *Run, futures ...P) error {
 	var blocked []int
 	for _, f := range futures {

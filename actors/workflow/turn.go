@@ -135,7 +135,11 @@ func (t *turn) advance() *runpb.Parked {
 			}
 		}
 	}
-	if !t.state.GetInfo().GetEnded() && t.steps.interrupt() {
+	switch {
+	case t.state.GetInfo().GetEnded() || !t.steps.interrupt():
+	case t.steps.cancellations > actors.SendsMax-watchersMax: // the run's end may not fit into this turn
+		t.again = true
+	default:
 		t.compensate()
 	}
 	return nil
@@ -171,8 +175,10 @@ func (t *turn) end(status string) {
 	info.Status, info.Ended, info.EndTime, info.Waiting, info.Parked = status, true, t.now, nil, nil
 	info.Steps = uint32(len(t.journal.Steps))
 	for _, w := range t.state.GetWatchers() {
-		notify(t.tx, w, info)
-		traceNotification(t.tx)
+		if !t.steps.abandons(w.GetKind(), w.GetKey(), w.GetMethod()) {
+			notify(t.tx, w, info)
+			traceNotification(t.tx)
+		}
 	}
 	t.state.FunctionEnded, t.state.Watchers = true, nil
 }
