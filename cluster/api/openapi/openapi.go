@@ -21,11 +21,11 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 	var versions []string
 	for _, b := range behaviors {
 		versions = append(versions, fmt.Sprintf("%s %d", b.Kind(), b.Version()))
+		methods := b.Methods()
 		if runlist.IsWorkflow(b) {
-			addWorkflow(paths, b, types)
-			continue
+			methods = addWorkflow(paths, b, types)
 		}
-		for _, m := range b.Methods() {
+		for _, m := range methods {
 			if !m.Internal {
 				path, op := operation(b.Service(), m, types)
 				paths[path] = object{"post": op}

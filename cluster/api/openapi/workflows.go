@@ -1,13 +1,15 @@
 package openapi
 
 import (
+	"slices"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// addWorkflow describes a workflow below /v1/workflows/.
-func addWorkflow(paths object, b *actors.Behavior, types schemas) {
+// addWorkflow describes a workflow below /v1/workflows/. It returns the methods that have no route there.
+func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*actors.Method) {
 	kind, runs := b.Kind(), "/v1/workflows/"+b.Kind()
 	info := types.message((*runpb.Info)(nil).ProtoReflect().Descriptor())
 	id, wait := required("path", "id", "The run's ID."), optional("query", "wait", "How long to wait for the run's end, such as `30s`.")
@@ -58,9 +60,13 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) {
 			live := liveOperation(m, types)
 			live["summary"], live["parameters"] = "Stream the status of a run until its end", []object{id}
 			paths[run+"/live"] = object{"get": live}
+		default:
+			if slices.Contains(runlist.Signals(b), m) {
+				paths[run+"/signal/"+m.Name] = object{"post": command(m, "Send the signal "+m.Name+" to a run", true, key)}
+			} else {
+				others = append(others, m)
+			}
 		}
 	}
-	for _, m := range runlist.Signals(b) {
-		paths[run+"/signal/"+m.Name] = object{"post": command(m, "Send the signal "+m.Name+" to a run", true, key)}
-	}
+	return others
 }
