@@ -131,7 +131,7 @@ type Limits struct {
 	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
 	// one over HTTP/1.1 also needs a file descriptor. Default 50000.
 	LiveQueries int
-	// WaitTimeoutMax is the longest timeout of a query with the parameter until. Default 24 h.
+	// WaitTimeoutMax is the longest timeout of a query with the parameter until, and the longest wait for a run. Default 24 h.
 	WaitTimeoutMax time.Duration
 
 	// UserRate limits the requests per second of one end user; more get status 429. A user may
