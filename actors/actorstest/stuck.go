@@ -115,10 +115,11 @@ func (w *World) waitingText(id actors.ActorID) string {
 // failWait fails the test with the timelines of the runs.
 func (w *World) failWait(runs []actors.ActorID, problem string) {
 	w.t.Helper()
+	lines := []string{problem}
 	if w.trial == nil { // Explore prints them after any failure
 		for _, id := range runs {
-			problem += "\n" + timelineText(id, w.timeline(w.subjects[id]))
+			lines = append(lines, timelineText(id, w.timeline(w.subjects[id])))
 		}
 	}
-	w.t.Fatalf("actorstest: %s", problem)
+	w.t.Fatalf("actorstest: %s", strings.Join(lines, "\n"))
 }

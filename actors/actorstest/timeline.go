@@ -2,6 +2,7 @@ package actorstest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -74,20 +75,15 @@ func timelineText(id actors.ActorID, timeline *runpb.Timeline) string {
 
 // actionText returns what a step does: call stock/tea Reserve {"quantity":3}.
 func actionText(step *runpb.Step) string {
-	target := ""
+	var target, length string
 	if step.GetKind() != "" {
 		target = step.GetKind() + "/" + step.GetKey()
 	}
-	text := step.GetType()
-	for _, part := range []string{target, step.GetMethod(), step.GetWinner(), messageText(step.GetRequest())} {
-		if part != "" {
-			text += " " + part
-		}
+	if isWait(step) && step.GetDueTime() != nil {
+		length = fmt.Sprintf("for %v", step.GetDueTime().AsTime().Sub(step.GetStartTime().AsTime()))
 	}
-	if step.GetDueTime() != nil {
-		text += fmt.Sprintf(" for %v", step.GetDueTime().AsTime().Sub(step.GetStartTime().AsTime()))
-	}
-	return text
+	parts := []string{step.GetType(), target, step.GetMethod(), step.GetWinner(), messageText(step.GetRequest()), length}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 }
 
 // outcomeText returns a failure or result after a colon, or nothing.
