@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -245,13 +246,19 @@ func (w *driver) expectAction(a action) (ended, succeeded bool) {
 
 // Random workflows do what a simple model says, whatever the order of events, and in spite of crashes,
 // repeated tasks, failing compensations, unfit code and cancellations.
-func TestRandomWorkflowsMatchTheModel(t *testing.T) {
+func TestRandomWorkflowsMatchTheModel(t *testing.T) { runSeeds(t, 0, 100) }
+
+func TestMoreRandomWorkflowsMatchTheModel(t *testing.T) {
+	slow.Test(t)
+	runSeeds(t, 100, 700)
+}
+
+func runSeeds(t *testing.T, from, to int) {
 	statuses := map[string]int{}
-	const seeds = 200
-	for seed := range uint64(seeds) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { statuses[runSeed(t, seed)]++ })
+	for seed := from; seed < to; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { statuses[runSeed(t, uint64(seed))]++ })
 	}
-	if all := statuses["completed"] + statuses["failed"] + statuses["canceled"]; all == seeds && len(statuses) != 3 {
+	if all := statuses["completed"] + statuses["failed"] + statuses["canceled"]; all == to-from && len(statuses) != 3 {
 		t.Errorf("the runs ended as %v, want some of each status", statuses)
 	}
 }
