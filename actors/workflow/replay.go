@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime/debug"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -90,7 +89,7 @@ func replay(t *turn) (result replayed) {
 			panic(leaveError{}) // the turn has the error, also if the function recovered from it
 		case p != nil && !c.left:
 			c.parked = parkedf(parkedPanic, c.lastName(), "the function panicked: %v", p)
-			c.parked.Stack = actors.ErrorText(string(debug.Stack()), stackBytesMax)
+			c.parked.Stack = actors.ErrorText(panicStack(), stackBytesMax)
 		}
 		c.left, result = true, c.replayed
 	}()
