@@ -53,6 +53,8 @@ type Behavior struct {
 	stateBytesMax, replyBytesMax, valueBytesMax, effectsBytesMax, timersMax int
 	// buffers holds *[]byte for encodings that are only compared.
 	buffers *sync.Pool
+	// faults is nil outside simulations.
+	faults library.Faults
 }
 
 // Method is one method of a behavior: its contract, as the API and the command line use it, and

@@ -95,3 +95,18 @@ func (l libraryTracing) spans() *spans.Effects {
 	}
 	return p.spans
 }
+
+func (l libraryTurn) Reached(state string) {
+	if f := l.t.activation.behavior.faults; f != nil {
+		f.Reached(state)
+	}
+}
+
+func (l libraryTurn) Planted(defect string) bool {
+	f := l.t.activation.behavior.faults
+	return f != nil && f.Planted(defect)
+}
+
+// SetFaults connects a copy from [Behavior.Observed] to the planted defects and the probes of a
+// simulation. It is for the engine.
+func (b *Behavior) SetFaults(f library.Faults) { b.faults = f }

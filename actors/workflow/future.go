@@ -170,7 +170,9 @@ func (p pending) settle() bool {
 	c.requireEnd("waits")
 	switch steps := c.t.steps; {
 	case signal != nil:
-		journal.Dequeue(c.t.tx, key)
+		if !c.t.faults().Planted("workflow-signal-twice") {
+			journal.Dequeue(c.t.tx, key)
+		}
 		steps.end(p.position, journal.Done, at, signal.GetMessage())
 	case s.GetType() == journal.Signal:
 		s.Failure = &runpb.Failure{Code: actors.FailureTimeout, Message: "no signal arrived in time"}

@@ -263,7 +263,10 @@ func (h handlers) endStep(tx journal.Tx, id string, e ending) {
 		return
 	}
 	takeTurn(h.definition, tx, func(t *turn) {
-		if position, ok := t.journal.FindOpen(t.state, id); ok {
+		position, ok := t.journal.FindOpen(t.state, id)
+		t.reachedIf(!ok, "a run got the end of a step that was not open")
+		t.reachedIf(ok && t.state.GetInfo().GetParked() != nil, "a run got the end of a step while it was parked")
+		if ok {
 			t.steps.finish(position, e)
 		}
 	})

@@ -161,7 +161,12 @@ func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 	c.check()
 	if rows := c.t.journal.Steps; c.position == len(rows) {
 		c.add(want, fill)
-	} else if have := targetOf(rows[c.position]); have != want {
+	} else if have := targetOf(rows[c.position]); have != want && c.t.faults().Planted("workflow-mismatch-ignored") {
+		if c.t.journal.Named(want.name) < 0 {
+			c.add(want, fill)
+		}
+		c.position = c.t.journal.Named(want.name)
+	} else if have != want {
 		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s", c.position+1, have, want, restoreAdvice)
 	}
 	c.position++

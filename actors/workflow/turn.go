@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -50,11 +51,23 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if parked == nil {
 		return
 	}
+	tried := len(t.journal.Steps)
 	engine.Revert(tx.State)
 	t = newTurn(d, tx)
-	store(t)
+	t.reachedIf(tried > len(t.journal.Steps), "a run was parked after it had started a step")
+	if t.state.GetInfo() == nil || !engine.Planted("workflow-parked-input-lost") {
+		store(t)
+	}
 	t.checkDeadline()
 	t.save(parked)
+}
+
+func (t *turn) faults() library.Faults { return actors.ForLibrary(t.tx) }
+
+func (t *turn) reachedIf(holds bool, state string) {
+	if holds {
+		t.faults().Reached(state)
+	}
 }
 
 func newTurn(d *definition, tx journal.Tx) *turn {
@@ -123,6 +136,7 @@ func (t *turn) advance() *runpb.Parked {
 		case !t.steps.closeRound(r.awaited):
 			return nil
 		case r.next == nil:
+			t.reachedIf(t.stopping(), "a run completed after its cancellation or deadline")
 			t.state.Info.Result, t.state.Info.Failure = r.result, nil
 			t.end(StatusCompleted)
 		default:
@@ -146,6 +160,7 @@ func (t *turn) advance() *runpb.Parked {
 }
 
 func (t *turn) nextRound(input *anypb.Any) {
+	t.reachedIf(t.state.GetSignalsQueued() > 0, "a run kept signals for its next round")
 	t.journal.Clear(t.state)
 	t.state.Input, t.state.RoundTime, t.state.Info.Version = input, t.now, t.def.version
 	t.state.Info.Round++
@@ -158,10 +173,15 @@ func (t *turn) compensate() {
 	last := len(all) - 1
 	if last >= 0 && all[last].GetCompensates() != "" && all[last].GetStatus() == journal.Open {
 		if due := all[last].GetDueTime(); due != nil && !before(t.now, due) {
+			t.faults().Reached("a compensation of a run was retried")
 			t.steps.restart(last)
 		}
 		t.blocked = []int{last}
 		return
+	}
+	if t.faults().Planted("workflow-undo-forward") {
+		all = slices.Clone(all)
+		slices.Reverse(all[:slices.IndexFunc(append(all, nil), func(s *runpb.Step) bool { return s == nil || s.GetCompensates() != "" })])
 	}
 	if step := nextCompensation(all); step != nil {
 		t.blocked = []int{t.steps.start(step)}
@@ -174,6 +194,9 @@ func (t *turn) end(status string) {
 	info := t.state.GetInfo()
 	info.Status, info.Ended, info.EndTime, info.Waiting, info.Parked = status, true, t.now, nil, nil
 	info.Steps = uint32(len(t.journal.Steps))
+	if status == StatusCanceled && t.faults().Planted("workflow-child-end-lost") {
+		t.state.Watchers = nil
+	}
 	for _, w := range t.state.GetWatchers() {
 		if !t.steps.abandons(w.GetKind(), w.GetKey(), w.GetMethod()) {
 			notify(t.tx, w, info)
@@ -211,6 +234,8 @@ func (t *turn) save(parked *runpb.Parked) {
 	default:
 		info.Status = StatusRunning
 	}
+	t.reachedIf(parked == nil && info.GetParked() != nil, "a run continued after it was parked")
+	t.reachedIf(parked != nil && t.stopping(), "a run was parked after its cancellation or deadline")
 	info.Parked = parked
 	info.Waiting = t.waiting()
 	t.journal.Save(t.tx)

@@ -6,16 +6,18 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/approval"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/limiter"
 )
 
 func TestSkippedKindsMakeARunIncomplete(t *testing.T) {
-	behaviors := []*actors.Behavior{counter.Behavior(), limiter.Behavior()}
+	behaviors := []*actors.Behavior{counter.Behavior(), limiter.Behavior(), approval.Behavior(approval.Discard)}
 	c := expectedCoverage(Config{Behaviors: behaviors, Workloads: possibleWorkloads(behaviors), allKinds: true})
 	r := &Result{Sound: true, Coverage: c, Missing: c.Missing()}
 	got := r.Verdict() + "\n" + c.String()
-	for _, want := range []string{"incomplete: ", "counter.Add never ran", "histories of limiter were not checked", "the clock"} {
+	for _, want := range []string{"incomplete: ", "counter.Add never ran", "histories of limiter were not checked", "the clock",
+		"histories of approval were not checked: it is a workflow"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in:\n%s", want, got)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 // NotCheckable returns why a [Checker] cannot check histories that hold only the requests of
@@ -15,6 +16,9 @@ import (
 // random numbers; if it sends messages, sets timers or starts tasks, more than its clients'
 // requests change it.
 func NotCheckable(b *actors.Behavior, seed uint64) (reason string) {
+	if runlist.IsWorkflow(b) {
+		return "it is a workflow, whose runs change without requests of clients"
+	}
 	if len(b.Schedules(time.Time{})) > 0 {
 		return "it declares schedules, so that not only clients change it"
 	}

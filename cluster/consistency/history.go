@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // Outcome is what a client knows about an operation when it ends.
@@ -236,6 +237,9 @@ func MessageText(t protoreflect.MessageType, encoded []byte) string {
 	m := t.New().Interface()
 	if err := proto.Unmarshal(encoded, m); err != nil {
 		return fmt.Sprintf("%x", encoded)
+	}
+	if info, ok := m.(*runpb.Info); ok { // the reply of most methods of a run; its times would fill the line
+		m = &runpb.Info{Status: info.GetStatus(), Result: info.GetResult(), Failure: info.GetFailure()}
 	}
 	b, err := prototext.MarshalOptions{}.Marshal(m)
 	if err != nil {

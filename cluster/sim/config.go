@@ -105,6 +105,8 @@ type Config struct {
 	shrunk []string
 	// followers is the number of extra clients that follow the workload's queries.
 	followers int
+	// parks allows parked runs, because the test deploys code that does not fit them.
+	parks bool
 	// failFast ends the run with the first violation.
 	failFast bool
 	// hints and script are the parsed Hints and Requests. Without a script, clients are free.

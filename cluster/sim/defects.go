@@ -32,6 +32,10 @@ const (
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
 	NeedsTasks Need = "tasks"
+	// NeedsWorkflows: a workflow with signals, children and compensations. NeedsParkedRuns: nodes that
+	// restart with code that does not fit its runs, as in the tests of this package.
+	NeedsWorkflows  Need = "workflows"
+	NeedsParkedRuns Need = "parked runs"
 	// NeedsSubscriptions: a subscription; see World.Subscribe.
 	NeedsSubscriptions Need = "subscriptions"
 	// NeedsIndexes: a behavior with an index. NeedsIndexChanges: nodes that restart with other
@@ -144,4 +148,10 @@ var defects = []Defect{
 	{"verdict-by-table", "the reported failure tolerance is correct", NeedsMoves},
 	{"vote-after-wipe", "a node that lost its disk does not vote with its old identity", NeedsMoves},
 	{"vote-unsynced", "a vote outlives a power loss", NeedsCommands},
+	{"workflow-cache-kept", "a parked run starts no step", NeedsParkedRuns},
+	{"workflow-child-end-lost", "a parent learns of its child's end", NeedsWorkflows},
+	{"workflow-mismatch-ignored", "a renamed step does not run again", NeedsParkedRuns},
+	{"workflow-parked-input-lost", "a run loses no input", NeedsParkedRuns},
+	{"workflow-signal-twice", "a signal is received once, in order", NeedsWorkflows},
+	{"workflow-undo-forward", "compensations run once each, in reverse order", NeedsWorkflows},
 }

@@ -20,6 +20,7 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		NeedsSchedules: "schedules", NeedsTasks: "attempts", NeedsDeclaredSchedules: "declared",
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes", NeedsCallers: "callers", NeedsLiveQueries: "live",
+		NeedsWorkflows: "workflows", NeedsParkedRuns: "parking",
 	}[d.Needs]
 	switch {
 	case d.Needs == NeedsSubscriptions:
@@ -52,7 +53,8 @@ func TestPlantedDefects(t *testing.T) {
 				cfg, body := proving(d, seed)
 				cfg.Plant, cfg.failFast = []string{d.Name}, true
 				r := Run(cfg, body)
-				if r.OK() {
+				// Turns run again without the library's defects, so any of them fails that check.
+				if r.OK() || strings.HasPrefix(d.Name, "workflow-") && !slices.Contains(r.violated, d.Breaks) {
 					continue
 				}
 				cfg.Plant = nil

@@ -24,6 +24,8 @@
 //   - Every committed entry is recorded and checked when the first replica applies it; see
 //     internal/committed. Its turns run again, and must have the same effects. Clients'
 //     answers, events, lists and the rows on all disks are compared with it.
+//   - The journals of workflows are compared with the tasks, sends and timers in those entries;
+//     see internal/workflows. A parked run is a violation.
 //   - Every change of the ring's table, every Raft vote and every created or removed replica
 //     is checked when it happens.
 //   - [Result].Coverage counts what ran, and lists what did not.

@@ -14,6 +14,8 @@ import (
 // that reach a new outcome, effect or stage of a state, and advances the clocks now and then so
 // that distant timers fire. See [Config].Hints for values that it cannot guess.
 //
+// It starts the runs of workflows, and signals, cancels and retries them.
+//
 // In a run with this workload, overflows and runtime errors in handlers are violations.
 func Explore(c *Client) {
 	env := c.env

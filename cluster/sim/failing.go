@@ -28,18 +28,23 @@ func (s *settler) operate(d time.Duration) {
 	}
 }
 
-// discardFailing discards the work that has used up its attempts. It leaves work that waits for
-// another program, because the nodes of a healed cluster run the newest one.
-func (s *settler) discardFailing() {
-	const defaultFailures, listed = 8, 1000
+func (s *settler) operatorClient() *Client {
 	if s.operator == nil {
 		s.operator = s.clients.add(s.director)
 		s.operator.Typical()
 	}
+	return s.operator
+}
+
+// discardFailing discards the work that has used up its attempts. It leaves work that waits for
+// another program, because the nodes of a healed cluster run the newest one.
+func (s *settler) discardFailing() {
+	const defaultFailures, listed = 8, 1000
+	operator := s.operatorClient()
 	ask := func(partition uint64, m *messages.AskFailing) []*messages.FailingWork {
 		list := &messages.FailingList{}
 		// After an error, the next health report leads here again.
-		_ = s.operator.Ask(partition, &messages.Question{Question: &messages.Question_Failing{Failing: m}}, list)
+		_ = operator.Ask(partition, &messages.Question{Question: &messages.Question_Failing{Failing: m}}, list)
 		return list.GetWork()
 	}
 	for p := uint64(1); p <= uint64(s.cfg.Partitions); p++ {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -166,6 +167,7 @@ func (f *finalChecks) checkHistories() {
 	if f.fleet.Points.Passed["replica.deliver"] > f.committed.Sends() {
 		f.journal.Probe(probeRedelivered)
 	}
+	workflows.Check(f.committed, f.cfg.parks) // first, because it names the step
 	paths := f.committed.Replay()
 	if f.clients.env.explorer != nil && !f.cfg.AllowOverflow {
 		f.committed.CheckOverflows(paths)

@@ -23,11 +23,12 @@ type settler struct {
 // settle is [World.Settle].
 func (s *settler) settle() {
 	until, since := s.scheduler.Now()+int64(pendingTime), s.fleet.Clocks.Latest()
-	if due := s.committed.NextDue() - s.fleet.Hosts[0].Clock(); due > 0 {
+	horizon := func() int64 { return s.fleet.Clocks.Latest() + int64(timersAhead) }
+	if due := s.committed.NextDue(horizon()) - s.fleet.Hosts[0].Clock(); due > 0 {
 		until += min(due, int64(timersAhead))
 	}
 	for s.scheduler.Now() < until {
-		if s.committed.Pending(since) == "" && (s.committed.NextDue() <= s.fleet.Clocks.Latest() || s.committed.NextDue() > s.fleet.Clocks.Latest()+int64(timersAhead)) {
+		if due := s.committed.NextDue(horizon()); (due <= s.fleet.Clocks.Latest() || due > horizon()) && s.committed.Pending(since) == "" {
 			return
 		}
 		s.operate(100 * time.Millisecond)
@@ -49,6 +50,9 @@ func (s *settler) awaitPending(limit time.Duration) string {
 // requireIdle is awaitPending, and reports whether it succeeded. Otherwise, that is a violation.
 func (s *settler) requireIdle(limit time.Duration) bool {
 	pending := s.awaitPending(limit)
+	for tries := 0; pending != "" && tries < stopRounds && s.stopBusyRuns(); tries++ {
+		pending = s.awaitPending(pendingTime)
+	}
 	if pending != "" {
 		s.journal.Violate("a healed cluster completes pending work", "after %v: %s", pendingTime, pending)
 	}

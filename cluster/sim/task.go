@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"math/rand/v2"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,20 +37,23 @@ var errPretended = errors.New("random failure of the simulation")
 
 // PretendWorks replaces the tasks of behaviors, so that a simulation has no effects
 // outside: results and reports are random, and about one task in eight fails for good. Equal requests have
-// equal results, unless the task has retries: then one attempt in eight fails, too. Call it before the
-// behaviors are used.
+// equal results, unless the task has retries: then one attempt in eight fails, too. In a workflow,
+// each step and each of its retries has its own result. Call it before the behaviors are used.
 func PretendWorks(behaviors ...*actors.Behavior) {
 	for _, b := range behaviors {
+		isStep := runlist.IsWorkflow(b)
 		for _, w := range b.Works() {
-			w.Replace(func(ctx context.Context, payload []byte) ([]byte, error) { return pretend(ctx, w, payload) })
+			w.Replace(func(ctx context.Context, payload []byte) ([]byte, error) { return pretend(ctx, w, payload, isStep) })
 		}
 	}
 }
 
-func pretend(ctx context.Context, w *actors.WorkMethod, payload []byte) ([]byte, error) {
+func pretend(ctx context.Context, w *actors.WorkMethod, payload []byte, isStep bool) ([]byte, error) {
 	seed, task := xxhash.Sum64(payload), actors.RunningTask(ctx)
 	retries := w.Policy.MaxAttempts > 1 || w.Policy.MaxAttempts == actors.UnlimitedAttempts
-	if retries {
+	if c, ok := task.Client.(*taskClient); ok && isStep { // a compensation is retried until it succeeds
+		seed += xxhash.Sum64String(fmt.Sprint(task.Actor, task.Label, task.Attempt, c.pool.env.committed.EarlierTasks(task.ID)))
+	} else if retries {
 		seed = xxhash.Sum64String(task.ID) + uint64(task.Attempt)
 	}
 	r := rand.New(rand.NewPCG(seed, xxhash.Sum64String(w.Name)))

@@ -14,6 +14,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 // eventsShown limits the calls and turns that a timeline shows of the suspects, and those of the
@@ -106,10 +108,13 @@ func (r *Result) turns(of []actors.ActorID) (events []*sequence.Event) {
 		if s == nil || t.At > int64(r.culprit.At) {
 			continue
 		}
-		before := s.State
+		before := s.Clone()
 		s.Apply(t.Message)
 		e := &sequence.Event{At: time.Duration(t.At), Actor: t.Actor.String(), Origin: eventOf[t.Origin]}
-		e.Text, e.Details = r.log.Describe(t, before, s.State)
+		e.Text, e.Details = r.log.Describe(t, before.State, s.State)
+		if b := r.cfg.behavior(t.Actor.Kind); b != nil && runlist.IsWorkflow(b) {
+			e.Details = workflows.Describe(before, s, t.Message)
+		}
 		events, eventOf[t] = append(events, e), e
 	}
 	return events

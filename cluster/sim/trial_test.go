@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -31,6 +32,8 @@ type trial struct {
 	always []string
 	// watch: the suite watches events.
 	watch bool
+	// few: only 'make long' and 'make sim' run more than one seed.
+	few bool
 	// states must be reached by some seed, and nodes must crash at points.
 	states, points []string
 }
@@ -69,6 +72,8 @@ func trials() []trial {
 		rollbacksTrial(),
 		attemptsTrial(),
 		liveTrial(),
+		workflowsTrial(),
+		parkingTrial(),
 	}
 }
 
@@ -132,6 +137,9 @@ func TestTrials(t *testing.T) {
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
 			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
+			if tr.few && os.Getenv("LONG") == "" {
+				list = seeds(t, 1)
+			}
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 					r := Test(t, tr.config(seed), tr.body)

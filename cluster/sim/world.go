@@ -96,11 +96,12 @@ func newWorld(cfg Config, start launcher) *World {
 }
 
 // deploy sets the behaviors of the nodes that start from now on. Their handlers must do the
-// same as those of Config.Behaviors.
+// same as those of Config.Behaviors, except for the functions of workflows.
 func (w *World) deploy(behaviors []*actors.Behavior) {
 	w.nodes.Behaviors = nil
 	for _, b := range behaviors {
-		observed := b.Observed(w.executed)
+		observed := b.Observed(func(x *actors.Execution) { w.executed(b, x) })
+		observed.SetFaults(libraryFaults{w.core})
 		for _, task := range b.Works() {
 			copied, _ := observed.Work(task.Name)
 			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
@@ -116,8 +117,8 @@ func (w *World) deploy(behaviors []*actors.Behavior) {
 }
 
 // executed checks and records a run of a handler on a node.
-func (w *World) executed(x *actors.Execution) {
-	w.committed.Executed(x)
+func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
+	w.committed.Executed(b, x)
 	m := x.Input.Method
 	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.env.explorer != nil {
 		w.committed.Mistake("handlers have no runtime errors", x.Actor, m.Name, w.scheduler.Now(), "%s{%s} of %s panics at %s: %v",

@@ -46,8 +46,9 @@ func (w *World) Go(body func(c *Client)) {
 }
 
 // Settle waits until no send, task or one-time timer is pending, and every periodic timer that
-// is due has fired. It discards work that the cluster reports as failing, as an operator would. It is
-// part of the end of every run. A body may call it while no faults are injected.
+// is due has fired. As an operator would, it discards work that the cluster reports as failing, and
+// cancels the runs of workflows that are still busy after three minutes. It is part of the end of
+// every run. A body may call it while no faults are injected.
 func (w *World) Settle() { w.settler.settle() }
 
 // SlowHandlers makes each command of a kind take between half of d and d, on a worker, until the

@@ -143,13 +143,15 @@ var importRules = []importRule{
 	// Files for browsers. They use the API over the network.
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
-	{"cluster/consistency", []string{"messages", "actors", "internal/declared"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow"}},
+	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow", "internal/runlist"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/sim/internal/committed", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules", "internal/declared"}},
-	{"cluster/sim/internal/explore", []string{"messages", "actors", "cluster/consistency", "cluster/coverage"}},
+	{"cluster/sim/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules", "internal/declared", "internal/runlist"}},
+	{"cluster/sim/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/workflows", "internal/runlist"}},
+	// It does not import actors/workflow, so that it shares no mistake with it.
+	{"cluster/sim/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/committed", "internal/runlist"}},
 	{"cluster/sim/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
 	{"cluster/sim/internal/sequence", nil},

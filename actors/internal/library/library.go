@@ -11,6 +11,7 @@ import (
 
 // Turn is a library's access to a turn in progress.
 type Turn interface {
+	Faults
 	// Try calls f. If f requests an impossible effect, Try returns that error, and the caller must
 	// Revert. Failed reads and effects that the engine refuses for now still end the turn.
 	Try(f func()) error
@@ -48,3 +49,11 @@ type Tracing interface {
 
 // Option marks an option that only a library's own Define takes.
 type Option interface{ LibraryOption() }
+
+// Faults is the part of fault.Points that libraries use. It has no effect outside simulations.
+type Faults interface {
+	// Reached records that a state was reached in which guarantees are most easily broken.
+	Reached(state string)
+	// Planted reports whether the named defect is turned on.
+	Planted(defect string) bool
+}

@@ -80,7 +80,9 @@ type Journal struct {
 func Load(tx Tx) *Journal {
 	cache, state := actors.ForLibrary(tx).Cache(), tx.State
 	j, _ := (*cache).(*Journal)
-	*cache = nil
+	if !actors.ForLibrary(tx).Planted("workflow-cache-kept") {
+		*cache = nil
+	}
 	if j != nil && j.revision == state.GetRevision() && bytes.Equal(j.nonce, state.GetNonce()) {
 		return j
 	}

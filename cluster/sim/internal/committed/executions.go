@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 // The log has neither the time nor the random numbers that a handler saw. The simulation
@@ -19,7 +20,9 @@ import (
 // execution is one run of a handler on a node.
 type execution struct {
 	// at is the virtual time.
-	at                   int64
+	at int64
+	// behavior is that of the node's program, and has the input's method.
+	behavior             *actors.Behavior
 	input                actors.Input
 	before, after, reply []byte
 	rejection            string
@@ -30,8 +33,8 @@ type executionKey struct {
 	method string
 }
 
-// Executed records a run of a handler.
-func (l *Log) Executed(x *actors.Execution) {
+// Executed records a run of a handler of b.
+func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 	l.checkCaller(x)
 	switch m := x.Input.Method; {
 	case x.Panic != nil:
@@ -45,9 +48,11 @@ func (l *Log) Executed(x *actors.Execution) {
 	case m.Query && x.Input.From.Kind == "": // the others count when they commit
 		l.Coverage.Method(m.String()).Answer(x.Effects.Rejection)
 	}
-	e := &execution{l.World.Now(), x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
+	e := &execution{l.World.Now(), b, x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
 	e.input.Payload, e.input.Span = bytes.Clone(e.input.Payload), nil
-	e.input.Method = l.method(x.Actor.Kind, x.Input.Method.Name) // the node may run another program
+	if !runlist.IsWorkflow(b) { // only a workflow may have other code than Config.Behaviors
+		e.behavior, e.input.Method = l.behavior(b.Kind()), l.method(b.Kind(), x.Input.Method.Name)
+	}
 	key := executionKey{x.Actor, x.Input.Method.Name}
 	l.executions[key] = append(l.executions[key], e)
 }
@@ -84,7 +89,7 @@ func (l *Log) Explains(state *consistency.ActorState, q *consistency.Op) bool {
 		return true
 	}
 	for _, x := range l.executed(q.Actor, q.Method.Name, q.CallTime, q.ReturnTime) {
-		if bytes.Equal(x.input.Payload, q.Payload) && x.input.Caller == q.Caller && q.Matches(answer(b, q.Actor, state, x.input)) {
+		if bytes.Equal(x.input.Payload, q.Payload) && x.input.Caller == q.Caller && q.Matches(answer(x.behavior, q.Actor, state, x.input)) {
 			l.markNondeterministic(b.Kind())
 			return true
 		}

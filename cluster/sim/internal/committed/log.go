@@ -62,6 +62,7 @@ type Log struct {
 	// Coverage counts what ran.
 	Coverage *coverage.Report
 
+	byKind     map[string]*actors.Behavior
 	partitions map[uint64]*partitionLog
 	// The maps follow from the entries so far.
 	streams  map[streamID]*sendStream
@@ -124,14 +125,7 @@ func (l *Log) Request(partition uint64, id *messages.RequestID) *Turn {
 	return l.asked[requestKey{partition, string(id.GetClient()), id.GetSequence()}]
 }
 
-func (l *Log) behavior(kind string) *actors.Behavior {
-	for _, b := range l.Behaviors {
-		if b.Kind() == kind {
-			return b
-		}
-	}
-	return nil
-}
+func (l *Log) behavior(kind string) *actors.Behavior { return l.byKind[kind] }
 
 // method returns a method of the run's behaviors; nil if there is none.
 func (l *Log) method(kind, name string) (m *actors.Method) {
@@ -181,11 +175,25 @@ type Turn struct {
 	task *messages.Work
 	// labels are those of the tasks that the turn can cancel.
 	labels labels
+	// receivers are the behaviors that it can send to, by kind.
+	receivers map[string]*actors.Behavior
 	// claimed: a client's command was matched with this turn.
 	claimed bool
 	// restored: the record is a row of a backup, not a turn.
 	restored bool
 }
+
+// Send is the send that the turn handles, or nil.
+func (r *Turn) Send() *messages.Send { return r.request }
+
+// Task is the task that caused the turn, or nil.
+func (r *Turn) Task() *messages.Work { return r.task }
+
+// Payload is the turn's request. For that of a client, call [Log.FindPayloads] first.
+func (r *Turn) Payload() []byte { return r.payload }
+
+// Restored reports whether the record is a row of a backup, and not a turn.
+func (r *Turn) Restored() bool { return r.restored }
 
 type requestKey struct {
 	partition uint64
@@ -195,8 +203,12 @@ type requestKey struct {
 
 // New returns an empty log.
 func New(cfg Config) *Log {
+	byKind := map[string]*actors.Behavior{}
+	for _, b := range cfg.Behaviors {
+		byKind[b.Kind()] = b
+	}
 	return &Log{
-		Config: cfg, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
+		Config: cfg, byKind: byKind, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
@@ -257,7 +269,7 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 	b.time, e.time = m.GetTime(), m.GetTime()
 	l.World.Stamped(e.time)
 	for i, t := range m.GetTurns() {
-		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod()}
+		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod(), receivers: l.byKind}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 		l.turn(b, r)

@@ -3,12 +3,15 @@ package committed
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// CheckOverflows reports turns whose state, reply or sends have a number that overflowed.
+// CheckOverflows reports turns whose state, reply, sends or steps have a number that overflowed.
 func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 	for _, id := range sortedActors(paths) {
-		state := rules.Message{Type: l.behavior(id.Kind).State()}
+		b := l.behavior(id.Kind)
+		state := rules.Message{Type: b.State()}
 		for _, r := range paths[id] {
 			before := state
 			state.Encoded = r.State.State
@@ -20,6 +23,11 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 			for _, s := range r.Message.GetSends() {
 				if to := l.method(s.GetKind(), s.GetMethod()); to != nil {
 					outputs = append(outputs, rules.Message{Type: to.Request, Encoded: s.GetPayload()})
+				}
+			}
+			for _, w := range r.Message.GetBuckets() {
+				if w.GetBucket() == "journal" && runlist.IsWorkflow(b) { // what a function computes is in its steps
+					outputs = append(outputs, rules.Message{Type: (*runpb.Step)(nil).ProtoReflect().Type(), Encoded: w.GetValue()})
 				}
 			}
 			if text := rules.Overflow([]rules.Message{before, {Type: m.Request, Encoded: r.payload}}, outputs); text != "" {

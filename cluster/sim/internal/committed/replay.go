@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,11 +20,11 @@ import (
 
 // Replay runs every turn again. It returns the states of each actor.
 func (l *Log) Replay() map[actors.ActorID][]TurnState {
-	payloads := l.payloads()
+	l.FindPayloads()
 	paths := map[actors.ActorID][]TurnState{}
 	for _, id := range sortedActors(l.turns) {
 		if b := l.behavior(id.Kind); b != nil {
-			paths[id] = l.replayActor(b, id, payloads)
+			paths[id] = l.replayActor(b, id)
 		}
 	}
 	l.repeatQueries(paths)
@@ -36,21 +37,25 @@ type TurnState struct {
 	State *consistency.ActorState
 }
 
-// payloads returns the requests of clients by their digest in the log.
-func (l *Log) payloads() map[uint64][]byte {
+// FindPayloads adds the requests of clients to their turns, which have only a digest.
+func (l *Log) FindPayloads() {
 	found := map[uint64][]byte{}
 	for _, op := range l.History.Ops() {
 		found[op.Digest()] = op.Payload
 	}
-	return found
+	for _, r := range l.ordered {
+		if !r.known && r.Message.GetCause() == nil {
+			r.payload, r.known = found[r.Message.GetDigest()]
+		}
+	}
 }
 
-func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID, payloads map[uint64][]byte) []TurnState {
+func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID) []TurnState {
 	s := &consistency.ActorState{}
 	var path []TurnState
 	for _, r := range l.turns[id] {
 		l.checkSchedule(b, s, r)
-		if l.rerun(b, s, r, payloads) {
+		if l.rerun(b, s, r) {
 			l.replayed++
 		}
 		if !s.Apply(r.Message) {
@@ -63,10 +68,7 @@ func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID, payloads map[ui
 }
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.
-func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn, payloads map[uint64][]byte) bool {
-	if !r.known && r.Message.GetCause() == nil {
-		r.payload, r.known = payloads[r.Message.GetDigest()]
-	}
+func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn) bool {
 	if l.method(b.Kind(), r.Method) == nil || r.Message.GetFenced() {
 		return false
 	}
@@ -75,7 +77,7 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 	var ran *execution
 	var first result
 	for x := range l.executionsOf(r, after) {
-		got := r.again(b, before, x.input)
+		got := r.again(x.behavior, before, x.input)
 		if ran == nil || bytes.Equal(got.effects, want) {
 			ran, first = x, got
 		}
@@ -88,7 +90,7 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn,
 		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: in the log, %s; no handler did that for this request", r.Place(), r.effectsText(b, want))
 		return false
 	}
-	if !r.known { // the result of a task from before level 3
+	if b = ran.behavior; !r.known { // the result of a task from before level 3
 		r.payload = ran.input.Payload
 		l.markNondeterministic(b.Kind())
 	}
@@ -145,6 +147,9 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	a, err := b.Activate(r.Actor, stored, before)
 	if err != nil {
 		return result{failure: err.Error()}
+	}
+	if runlist.IsWorkflow(b) { // a call of an unknown kind parks the run, and so commits
+		a.Among(r.receivers, true)
 	}
 	run := a.Command
 	if in.Method.Query {

@@ -1,6 +1,7 @@
 package committed
 
 import (
+	"slices"
 	"sort"
 
 	"google.golang.org/protobuf/proto"
@@ -18,6 +19,13 @@ func (l *Log) StatesAt(partition uint64, kind string, index uint64) (states map[
 		}
 		turns = turns[:sort.Search(len(turns), func(i int) bool { return turns[i].Index > index })]
 		newest = max(newest, turns[len(turns)-1].Index)
+		// A whole state makes earlier turns irrelevant. Lookups ask often, and a run has many turns.
+		for i, t := range slices.Backward(turns) {
+			if change := t.Message.GetState(); change != nil && change.GetDelta() == nil {
+				turns = turns[i:]
+				break
+			}
+		}
 		actorRows(id, turns, func(_ []byte, m proto.Message) {
 			if row, ok := m.(*messages.ActorRow); ok {
 				states[id.Key] = row

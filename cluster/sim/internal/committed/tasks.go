@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,8 +22,11 @@ type taskRecord struct {
 	// done is the turn that ended the task, or canceled it.
 	done     *Turn
 	canceled bool
-	// results are those that its function returned, by attempt.
-	results map[uint32][]byte
+	// results are those that its function returned, by attempt. A step that was retried may add those
+	// of its earlier tasks.
+	results map[uint32][][]byte
+	// earlier counts those tasks.
+	earlier int
 }
 
 // Event is one committed event.
@@ -44,10 +48,13 @@ func (l *Log) taskStarted(b *partitionLog, r *Turn, task *messages.Work) {
 
 // addTask records a new or restored task.
 func (l *Log) addTask(r *Turn, task *messages.Work) {
-	record := &taskRecord{by: r, task: task, results: map[uint32][]byte{}}
+	record := &taskRecord{by: r, task: task, results: map[uint32][][]byte{}}
 	l.tasks[taskID{r.Partition, task.GetId()}] = record
 	if uid := task.GetUid(); uid != "" {
-		if other := l.tasksByUID[uid]; other != nil {
+		other := l.tasksByUID[uid]
+		if other != nil && other.done != nil && other.by.Actor == r.Actor && runlist.IsWorkflow(l.behavior(r.Actor.Kind)) {
+			record.earlier = other.earlier + 1 // a step keeps its ID when it is retried
+		} else if other != nil {
 			l.World.Violate("task IDs are unique", "%s: a task of %s has the ID %s, too", r.Place(), other.by.Place(), uid)
 		}
 		l.tasksByUID[uid] = record
@@ -84,8 +91,29 @@ func (ls labels) canceledIDs(canceled []actors.CanceledTask) (ids []uint64) {
 // attempts the log does not have.
 func (l *Log) Returned(task actors.TaskInfo, result []byte) {
 	if record := l.tasksByUID[task.ID]; record != nil {
-		record.results[uint32(task.Attempt)] = result
+		record.results[uint32(task.Attempt)] = append(record.results[uint32(task.Attempt)], result)
 	}
+}
+
+// EarlierTasks returns how often a step of a workflow was retried with the task of this public ID.
+func (l *Log) EarlierTasks(uid string) int {
+	if record := l.tasksByUID[uid]; record != nil {
+		return record.earlier
+	}
+	return 0
+}
+
+// resultOf returns the result that a turn takes, if it is one of those that its attempt returned.
+func (l *Log) resultOf(r *Turn, returned [][]byte) (result []byte, ok bool) {
+	if len(returned) == 1 {
+		return returned[0], true
+	}
+	for _, x := range slices.Backward(l.executed(r.Actor, r.Method, 0, r.At)) {
+		if r.aboutTask(x.input) {
+			return x.input.Payload, slices.ContainsFunc(returned, func(b []byte) bool { return bytes.Equal(b, x.input.Payload) })
+		}
+	}
+	return nil, false
 }
 
 // ProgressCommand returns the command that takes the reports of the task with this public ID, or nil.
@@ -152,7 +180,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 		if s := task.GetState(); s.GetNode() == "" || d.GetAttempt() != s.GetAttempt() || r.Method != command {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
-		if r.payload, r.known = record.results[d.GetAttempt()]; !r.known && d.GetError() == nil {
+		if r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()]); !r.known && d.GetError() == nil {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -134,13 +135,16 @@ func (l *Log) openTimers(since int64) string {
 	return ""
 }
 
-// NextDue is when the last one-time timer or retry of a task is due; 0: there is none.
-func (l *Log) NextDue() int64 {
+// NextDue is when the last one-time timer or retry of a task is due; 0: there is none. It ignores the
+// timers of runs after the horizon, because every run that has ended has one for its retention.
+func (l *Log) NextDue(horizon int64) int64 {
 	last := int64(0)
 	l.retries(func(at int64) { last = max(last, at) })
-	for _, timers := range l.timers {
+	for id, timers := range l.timers {
+		b := l.behavior(id.Kind)
+		isRun := b != nil && runlist.IsWorkflow(b)
 		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) {
+			if !repeats(set.change.GetTimer()) && (!isRun || set.due() <= horizon) {
 				last = max(last, set.due())
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -14,6 +15,8 @@ import (
 type kind struct {
 	name    string
 	methods []*method
+	// workflow: its actors are runs.
+	workflow bool
 	// active are the actors that get requests.
 	active []*actor
 	// keys are the given keys that are still unused; created counts the generated ones.
@@ -53,7 +56,7 @@ const (
 )
 
 func (e *Explorer) addKind(b *actors.Behavior) {
-	k := &kind{name: b.Kind(), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
+	k := &kind{name: b.Kind(), workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
 	for _, m := range b.Methods() {
 		if !m.Internal {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
@@ -79,7 +82,9 @@ func (e *Explorer) newActor(k *kind) *actor {
 			return e.actor(id)
 		}
 	}
-	id.Key = "a" + strconv.Itoa(k.created)
+	if id.Key = "a" + strconv.Itoa(k.created); k.workflow {
+		id.Key = k.name + "-" + strconv.Itoa(k.created) // the ID of a child may be that of its parent
+	}
 	k.created++
 	return e.actor(id)
 }
@@ -111,7 +116,7 @@ func (e *Explorer) pick() (*kind, *actor) {
 		}
 	}
 	a := chosen.active[slot]
-	if a.requests >= e.RequestsMax || a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn)) {
+	if a.requests >= e.RequestsMax || a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn) || chosen.workflow && e.oneIn(leaveRunOneIn)) {
 		a = e.newActor(chosen)
 		chosen.active[slot] = a
 	}
@@ -146,6 +151,9 @@ func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 	a := e.actor(id)
 	a.state.Apply(t)
 	a.exists, a.current = a.exists || t.GetState() != nil, false
+	if k := e.kind(id.Kind); k != nil && k.workflow {
+		e.runChanged(k, a, t)
+	}
 	for _, s := range t.GetSends() {
 		k := e.kind(s.GetKind())
 		if k == nil {
@@ -156,6 +164,9 @@ func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 			if f := e.fields[v.path]; f != nil && v.value == s.GetKey() {
 				f.kind, named = k, true
 			}
+		}
+		if k.workflow { // a generated start must not overtake the send
+			continue
 		}
 		// Only a send reveals a key that the program chose itself.
 		to := e.actor(actors.ActorID{Kind: k.name, Key: s.GetKey()})
@@ -172,6 +183,10 @@ func (a *actor) refresh(b *actors.Behavior) {
 		return
 	}
 	a.stored, a.current = memory{}, true
+	if runlist.IsWorkflow(b) {
+		a.refreshRun()
+		return
+	}
 	walk(decode(b.State(), a.state.State), "", func(l leaf) { a.stored.add(nil, l) })
 	a.state.Buckets(func(_ string, key, _ []byte) {
 		switch {

@@ -104,6 +104,9 @@ func (e *Explorer) Next(now time.Time) (Request, bool) {
 	}
 	a.refresh(e.behaviors[a.id.Kind])
 	methods := a.methods(k)
+	if k.workflow {
+		methods = []*method{e.runMethod(k, a)}
+	}
 	m := oneOf(e.Rand, methods)
 	best := e.try(a, m, e.candidate(a, m))
 	changes := best.changed
@@ -134,6 +137,9 @@ func (e *Explorer) Next(now time.Time) (Request, bool) {
 // candidate returns a new request, or one of the corpus with one field changed. The latter
 // passes a handler's validations one by one.
 func (e *Explorer) candidate(a *actor, m *method) protoreflect.Message {
+	if request := e.runRequest(a, m); request != nil {
+		return request
+	}
 	g := generator{e, a, m}
 	fields := m.Request.Descriptor().Fields()
 	if len(m.corpus) == 0 || fields.Len() < 2 || e.oneIn(2) {

@@ -33,6 +33,9 @@ func (s step) outcome() feature { return s.outcomeWith(decode(s.behavior.State()
 func (s step) outcomeWith(after protoreflect.Message) feature {
 	f := feature(0).withText(s.method.Kind).withText(s.method.Name).withText(s.Rejection.GetCode()).
 		withFlag(s.failed).withFlag(s.panicked).withFlag(s.Changed).withFlag(s.Deleted)
+	if s.ahead.path != 0 {
+		return f.with(uint64(s.ahead.path))
+	}
 	var effects []string
 	for _, send := range s.Sends {
 		effects = append(effects, send.GetMethod())
@@ -62,7 +65,7 @@ func (s step) features() []feature {
 	before, after := decode(s.behavior.State(), s.before), decode(s.behavior.State(), s.State)
 	outcome := s.outcomeWith(after)
 	list := []feature{outcome, outcome.withStage(before)}
-	if !s.Changed {
+	if !s.Changed || s.ahead.path != 0 {
 		return list
 	}
 	fields := after.Descriptor().Fields()

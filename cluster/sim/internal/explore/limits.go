@@ -23,7 +23,7 @@ func (e *Explorer) findLimits(a *actor, t *trial) {
 		defer l.set(l.value)
 		s := limitSearch{e, f, l.path, func(n int64) step {
 			l.set(numberValue(l.field, n))
-			return e.run(a.id, &a.state, t.input(e, encode(request)))
+			return e.runAhead(a, t.input(e, encode(request)))
 		}}
 		f.searched = true
 		most, signed := rangeOf(l.field)

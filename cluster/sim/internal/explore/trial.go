@@ -1,6 +1,8 @@
 package explore
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -37,7 +39,7 @@ const (
 // try runs a candidate and the receivers of its sends, without changing any actor.
 func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial {
 	t := &trial{method: m, request: request, payload: encode(request), seed: e.Rand.Uint64()}
-	s := e.run(a.id, &a.state, t.input(e, t.payload))
+	s := e.runAhead(a, t.input(e, t.payload))
 	t.accepted, t.changed = s.accepted(), s.changed()
 	t.features = s.features()
 	outcome := t.features[0]
@@ -57,10 +59,11 @@ func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial
 	m.trials++
 	m.accepted = m.accepted || t.accepted
 	// Validations often share a code, and differ in their text.
-	if outcome = outcome.withText(wording(s.Rejection.GetMessage())); !m.outcomes[outcome] && (len(m.corpus) < corpusMax || t.accepted) {
+	reason := cmp.Or(s.Rejection.GetMessage(), s.ahead.reason)
+	if outcome = outcome.withText(wording(reason)); !m.outcomes[outcome] && (len(m.corpus) < corpusMax || t.accepted) {
 		m.outcomes[outcome] = true
 		m.corpus = append(m.corpus, request)
-		m.quoted.addWords(e.Rand, s.Rejection.GetMessage())
+		m.quoted.addWords(e.Rand, reason)
 	}
 	return t
 }
@@ -73,6 +76,8 @@ type step struct {
 	before   []byte
 	// failed: it returned an error or panicked.
 	failed, panicked bool
+	// ahead is set if it started or signaled a run.
+	ahead course
 }
 
 // run runs a handler on a copy of a state.
@@ -102,7 +107,7 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 	return s
 }
 
-func (s step) accepted() bool { return !s.failed && s.Rejection == nil }
+func (s step) accepted() bool { return !s.failed && s.Rejection == nil && !s.ahead.refused }
 
 func (s step) changed() bool { return s.Changed || s.Deleted || s.effects() > 0 }
 
@@ -113,5 +118,5 @@ func (s step) effects() int {
 // size estimates the bytes that the handler produced.
 func (s step) size() int {
 	const effectBytes = 16
-	return max(len(s.State), len(s.before)) + len(s.Reply) + effectBytes*s.effects()
+	return max(len(s.State), len(s.before)) + len(s.Reply) + effectBytes*s.effects() + s.ahead.bytes
 }

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/anypb"
 )
 
 // Message is an encoded message with its type.
@@ -107,6 +108,9 @@ func (m Message) integers() []integer {
 func appendIntegers(list []integer, f protoreflect.FieldDescriptor, value protoreflect.Value) []integer {
 	switch v := value.Interface().(type) {
 	case protoreflect.Message:
+		if v.Descriptor().ParentFile().Package() == "ringmaster.workflow" {
+			return appendOfRun(list, v)
+		}
 		for f, value := range v.Range {
 			list = appendIntegers(list, f, value)
 		}
@@ -126,6 +130,24 @@ func appendIntegers(list []integer, f protoreflect.FieldDescriptor, value protor
 		list = append(list, integer{f, uint64(v), false, 1<<32 - 1})
 	case uint64:
 		list = append(list, integer{f, v, false, 1<<64 - 1})
+	}
+	return list
+}
+
+// appendOfRun appends the integers of the program's messages within a message of the workflow
+// library. The library's own times and counters could only match by chance.
+func appendOfRun(list []integer, m protoreflect.Message) []integer {
+	for f, value := range m.Range {
+		if f.Message() == nil || f.IsList() {
+			continue
+		}
+		if packed, ok := value.Message().Interface().(*anypb.Any); ok {
+			if own, err := packed.UnmarshalNew(); err == nil {
+				list = appendIntegers(list, nil, protoreflect.ValueOfMessage(own.ProtoReflect()))
+			}
+		} else if f.Message().ParentFile() == m.Descriptor().ParentFile() {
+			list = appendOfRun(list, value.Message())
+		}
 	}
 	return list
 }

@@ -1,0 +1,98 @@
+package workflows
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// The methods that all workflows have.
+const (
+	// Start starts a run for a client.
+	Start = "Start"
+	// Cancel stops a run.
+	Cancel = "Cancel"
+	// Retry starts a task or compensation again.
+	Retry = "Retry"
+	// StepEnded takes the end of a task or call.
+	StepEnded = "StepEnded"
+	// ChildEnded takes the end of a child.
+	ChildEnded = "ChildEnded"
+	// Wake takes the run's timer.
+	Wake   = "Wake"
+	launch = "Launch"
+)
+
+// The types of steps.
+const (
+	// Task runs a task.
+	Task = "task"
+	// Call sends a command or query.
+	Call = "call"
+	// Child starts another run.
+	Child = "child"
+	// Signal waits for a signal.
+	Signal = "signal"
+	sleep  = "sleep"
+	commit = "commit"
+)
+
+// The statuses of runs.
+const (
+	// Running means that the function waits for a step.
+	Running = "running"
+	// Completed means that it has returned a result.
+	Completed = "completed"
+)
+
+// The statuses of steps.
+const open, done, failed, skipped = "open", "done", "failed", "skipped"
+
+// The buckets of a run.
+const journalBucket, signalsBucket = "journal", "signals"
+
+// decode returns as much of a message as it can decode. What is missing fails the checks.
+func decode[M proto.Message](m M, encoded []byte) M {
+	_ = proto.Unmarshal(encoded, m)
+	return m
+}
+
+// State returns the state of a run. It has no Info if the run does not exist.
+func State(s *consistency.ActorState) *runpb.Run { return decode(&runpb.Run{}, s.State) }
+
+// Journal returns the steps of a run's current round.
+func Journal(s *consistency.ActorState) (steps []*runpb.Step) {
+	_ = s.Scan(journalBucket, nil, nil, false, func(_, value []byte) bool { // it never fails
+		steps = append(steps, decode(&runpb.Step{}, value))
+		return true
+	})
+	return steps
+}
+
+// Written returns the steps that a turn adds or changes.
+func Written(writes []*messages.BucketWrite) (steps []*runpb.Step) {
+	for _, w := range writes {
+		if w.GetBucket() == journalBucket && !w.GetDeleted() {
+			steps = append(steps, decode(&runpb.Step{}, w.GetValue()))
+		}
+	}
+	return steps
+}
+
+// queued returns the messages of the signals that no step has received, by name and oldest first.
+func queued(s *consistency.ActorState) map[string][]string {
+	byName := map[string][]string{}
+	_ = s.Scan(signalsBucket, nil, nil, false, func(_, value []byte) bool { // it never fails
+		signal := decode(&runpb.Signal{}, value)
+		byName[signal.GetName()] = append(byName[signal.GetName()], string(signal.GetMessage().GetValue()))
+		return true
+	})
+	return byName
+}
+
+// isWork reports whether a step has an effect outside its run.
+func isWork(s *runpb.Step) bool {
+	return s.GetType() == Task || s.GetType() == Call || s.GetType() == Child
+}

@@ -1,0 +1,146 @@
+package sim_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/slow"
+)
+
+var (
+	loan    = workflow.New[integer, integer]("loan")
+	review  = workflow.New[integer, integer]("review")
+	approve = workflow.NewSignal[integer]("loan", "Approve")
+	score   = actors.NewTask[integer, integer]("loan", "Score")
+	lend    = actors.NewCommand[integer, integer]("vault", "Lend")
+	recall  = actors.NewCommand[integer, integer]("vault", "Recall")
+)
+
+func loanOf(run func(*workflow.Run, integer) (integer, error), options ...actors.Option) *actors.Behavior {
+	return workflow.Define(loan, run, append(options, actors.Do(score, func(_ context.Context, m integer) (integer, error) { return m, nil }))...)
+}
+
+func startLoan(w *sim.World) {
+	c := w.Client()
+	c.Typical()
+	if _, err := loan.Start(c.Context(), c, "l1", nil); err != nil {
+		w.Fail("%v", err)
+	}
+}
+
+// Only a large amount needs a review and an approval, and the function decides that after its first step.
+func TestGeneratedRunsReachDeepSteps(t *testing.T) {
+	slow.Test(t)
+	echo := func(_ *actors.Tx[integer], m integer) (integer, error) { return m, nil }
+	cfg := tiny(
+		loanOf(func(r *workflow.Run, amount integer) (integer, error) {
+			if amount.GetValue() < 40 {
+				return nil, actors.Reject("too_small", "the least amount is 40")
+			}
+			_, _ = workflow.Task(r, "score", score, amount).Get()
+			if amount.GetValue() > 73_519 {
+				_, _ = workflow.Call(r, "lend", lend, "main", amount, workflow.UndoCall(recall, "main", amount)).Get()
+				_, _ = workflow.Child(r, "review", review, r.ID(), amount).Get()
+				if _, ok := approve.Receive(r, "approval", 72*time.Hour); !ok {
+					return nil, actors.Reject("expired", "nobody has approved")
+				}
+				r.Sleep("term", 30*24*time.Hour)
+			}
+			return amount, nil
+		}, workflow.Accept(approve)),
+		workflow.Define(review, func(_ *workflow.Run, m integer) (integer, error) { return m, nil }),
+		actors.Define("vault", actors.On(lend, echo), actors.On(recall, echo), actors.Internal(lend), actors.Internal(recall)))
+	cfg.Duration = 20 * time.Second
+	sim.PretendWorks(cfg.Behaviors...)
+	r := mustPass(t, cfg, nil)
+	if missing := r.Coverage.Missing(); len(missing) > 0 || len(r.Coverage.Warnings) > 0 {
+		t.Errorf("the coverage is not clean:\n%s", r.Coverage)
+	}
+	for _, effect := range []string{
+		"call loan -> vault.Lend", "child loan -> review", "compensation loan -> vault.Recall", "signal loan.Approve", "timeout of signal loan.Approve",
+		"sleep of loan", "task loan.Score", "completion of loan", "failed run of loan", "canceled run of loan",
+	} {
+		if r.Coverage.Effects[effect] == 0 {
+			t.Errorf("%s is not in %v", effect, r.Coverage.Effects)
+		}
+	}
+	if r.Coverage.Methods["loan.Retry"] == nil || r.Coverage.Methods["loan.Start"].Rejected[workflow.CodeAlreadyStarted] == 0 {
+		t.Errorf("no run was retried, or started with two inputs:\n%s", r.Coverage)
+	}
+}
+
+func TestRunsThatNeverCompleteAreIncomplete(t *testing.T) {
+	slow.Test(t)
+	r := mustPass(t, tiny(loanOf(func(*workflow.Run, integer) (integer, error) { return nil, actors.Reject("no", "never") }, workflow.Accept(approve))), nil)
+	for _, want := range []string{"completion of loan never happened", "signal loan.Approve never happened", "task loan.Score never happened"} {
+		if !slices.Contains(r.Coverage.Missing(), want) {
+			t.Errorf("%q is not in %q", want, r.Coverage.Missing())
+		}
+	}
+}
+
+func TestWorkflowBugsAreFound(t *testing.T) {
+	slow.Test(t)
+	calls := 0
+	for name, test := range map[string]struct {
+		second func(r *workflow.Run, m integer)
+		want   []string
+	}{
+		"panic": {func(*workflow.Run, integer) { panic("no rate") },
+			[]string{`is parked at step "first" (panic)`, "no rate", "TestWorkflowBugsAreFound.func", "workflows_test.go:"}},
+		"duplicate": {func(r *workflow.Run, _ integer) { r.Sleep("first", time.Second) },
+			[]string{`is parked at step "first" (duplicate_step)`}},
+		"steps from a variable": {func(r *workflow.Run, _ integer) { calls++; r.Sleep(fmt.Sprint("nap ", calls), time.Second) },
+			[]string{`is parked at step "nap `, "the function is not deterministic"}},
+		"request from the clock": {func(r *workflow.Run, _ integer) {
+			workflow.Task(r, "second", score, wrapperspb.Int64(time.Now().UnixNano()))
+		},
+			[]string{"handlers are deterministic"}},
+		"unknown kind": {func(r *workflow.Run, m integer) { workflow.Call(r, "lend", lend, "main", m) },
+			[]string{`is parked at step "lend" (invalid)`, "vault"}},
+		"overflow": {func(r *workflow.Run, m integer) {
+			workflow.Task(r, "second", score, wrapperspb.Int64(m.GetValue()+m.GetValue()))
+		},
+			[]string{"numbers do not overflow"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
+				_, _ = workflow.Task(r, "first", score, m).Get()
+				test.second(r, m)
+				return m, nil
+			}))
+			body := startLoan
+			if name == "overflow" { // only generated requests are checked for it
+				cfg.Clients, body = 1, nil
+			}
+			r := sim.Run(cfg, body)
+			if r.OK() {
+				t.Fatal(r)
+			}
+			mustContain(t, r.Violations[0], test.want...)
+			mustContain(t, strings.Join(r.Timeline(), "\n"), `step "first": task Score{`, `step "first": done {`)
+			if name == "panic" && (len(r.Violations) > 1 || strings.Contains(r.Violations[0], "goroutine")) {
+				t.Errorf("the stack differs between executions: %q", r.Violations)
+			}
+		})
+	}
+}
+
+func TestEndlessRunsAreCanceled(t *testing.T) {
+	slow.Test(t)
+	cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
+		_, _ = workflow.Task(r, "poll", score, m).Get()
+		return loan.Continue(r, m)
+	}))
+	r := mustPass(t, cfg, startLoan)
+	mustContain(t, r.Coverage.String(), "a run of loan was still busy at the end, and was canceled")
+}
