@@ -2,6 +2,7 @@ package nodeapi
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,17 +55,21 @@ var errNoLiveQueries = errors.New("runs an earlier release without live queries;
 
 // Run follows the events, trying the nodes in turn.
 func (s *Stream) Run(ctx context.Context) error {
+	var answered error // a node's own error says more than that the next node is down
 	for at := 0; ; at++ {
 		addrs := s.Client.Remote.Addrs
 		addr := addrs[at%len(addrs)]
 		err := s.follow(ctx, addr)
+		if _, is := errors.AsType[*ProblemError](err); is {
+			answered = err
+		}
 		switch {
 		case errors.Is(err, ErrStop), ctx.Err() != nil:
 			return nil
 		case IsFinal(err):
 			return err
 		case !s.begun && at == len(addrs)-1:
-			return s.unreached(err)
+			return s.unreached(cmp.Or(answered, err))
 		case s.begun:
 			s.failed++
 		}

@@ -49,3 +49,22 @@ func TestLiveStreamContinuesAtTheNextNode(t *testing.T) {
 		t.Errorf("with only a node of an earlier release: %v", err)
 	}
 }
+
+func TestStreamPrefersANodesErrorToALostConnection(t *testing.T) {
+	slow.Test(t)
+	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		io.WriteString(w, `{"code":"unavailable","message":"no majority"}`)
+	}))
+	defer up.Close()
+	down := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer down.Close()
+	c, err := (&Remote{Addrs: []string{up.Listener.Addr().String(), down.Listener.Addr().String()}, Timeout: time.Minute}).NewClient()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if err := (&Stream{Client: c, Path: "/live", Live: true}).Run(t.Context()); err == nil || err.Error() != "no majority" {
+		t.Errorf("got %v, want the error of the node that answered", err)
+	}
+}
