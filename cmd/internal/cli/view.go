@@ -22,8 +22,11 @@ type View struct {
 }
 
 // AddFlags adds the flags for the connection, the output and --watch.
-func (v *View) AddFlags(c *cobra.Command) {
-	RemoteFlags(c, &v.Remote, ViewTimeout, "request timeout")
+func (v *View) AddFlags(c *cobra.Command) { v.AddFlagsWithTimeout(c, ViewTimeout) }
+
+// AddFlagsWithTimeout is AddFlags with another default of --timeout.
+func (v *View) AddFlagsWithTimeout(c *cobra.Command, timeout time.Duration) {
+	RemoteFlags(c, &v.Remote, timeout, "request timeout")
 	v.Out.AddFlags(c)
 	c.Flags().BoolVarP(&v.watch, "watch", "w", false, "refresh continuously; JSON lines when not on a terminal")
 	c.Flags().DurationVar(&v.interval, "interval", time.Second, "refresh interval of --watch")

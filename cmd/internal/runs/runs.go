@@ -23,7 +23,9 @@ const pageSize = 200
 type Reader struct{ Nodes *nodeapi.Client }
 
 func get[V any](ctx context.Context, r Reader, path string, query url.Values) (V, error) {
-	headers := map[string]string{api.HeaderRequestTimeout: r.Nodes.Remote.Timeout.String()}
+	// Each address gets its share of the time. The node's own timeout error has the details, so it must come first.
+	remote := &r.Nodes.Remote
+	headers := map[string]string{api.HeaderRequestTimeout: (remote.Timeout * 9 / 10 / time.Duration(len(remote.Addrs))).String()}
 	return nodeapi.Ask[V](ctx, r.Nodes, http.MethodGet, path+"?"+query.Encode(), headers)
 }
 

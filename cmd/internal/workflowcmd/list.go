@@ -29,6 +29,10 @@ var (
 	statusWords = slices.Concat([]string{runs.StatusOpen}, allStatuses)
 )
 
+// listTimeout is the default of --timeout for commands that list runs. A page needs every partition, and a
+// read of each of its runs.
+const listTimeout = 15 * time.Second
+
 // listFlags are the flags of 'list' that select runs.
 type listFlags struct {
 	statuses             []string
@@ -74,7 +78,7 @@ Times without a zone are local.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, kinds("")),
 	}
-	v.AddFlags(c)
+	v.AddFlagsWithTimeout(c, listTimeout)
 	f := c.Flags()
 	f.StringSliceVar(&flags.statuses, "status", nil, "only these statuses: "+strings.Join(statusWords, ", "))
 	f.StringVar(&flags.since, "since", "", "only runs that started at this time or later")

@@ -65,7 +65,8 @@ continues with the next one, and you revert the step yourself.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns(runs.StatusOpen)),
 	}
-	addRequestFlags(c, &v, "timeout of each request")
+	cli.RemoteFlags(c, &v.Remote, listTimeout, "timeout of each request")
+	v.Out.AddFlags(c)
 	f := c.Flags()
 	f.BoolVar(&parked, "parked", false, "retry all parked runs of a workflow")
 	f.StringVar(&m.Step, "step", "", "name of an open task, or of the compensation for --skip")
@@ -141,7 +142,7 @@ func (m *retryRequest) show(ctx context.Context, nodes *nodeapi.Client, run runs
 }
 
 // retriesMax limits the concurrent requests of --parked.
-const retriesMax = 16
+const retriesMax = 50
 
 // retried is the result of --parked.
 type retried struct {

@@ -48,7 +48,8 @@ listed and no node starts runs with it.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, kinds("")),
 	}
-	addRequestFlags(c, &v, "timeout of each request")
+	cli.RemoteFlags(c, &v.Remote, listTimeout, "timeout of each request")
+	v.Out.AddFlags(c)
 	return c
 }
 
