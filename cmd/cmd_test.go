@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 		// The same program under another name.
 		"ringmaster-rooms":     func() { cmd.Main(counter.Behavior(), register.Behavior(), room.Behavior()) },
 		"ringmaster-faulty":    faulty,
+		"ringmaster-orders":    orders,
 		"ringmaster-panicking": panicking,
 		"ringmaster-payments":  payments,
 		"ringmaster-trips":     trips,

@@ -107,18 +107,30 @@ type shop struct {
 
 func startShop(t *testing.T, nodes int, takes time.Duration, flags ...string) *shop {
 	t.Helper()
-	program, err := exec.LookPath("ringmaster-payments")
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	t.Cleanup(cancel)
-	s := &shop{t: t, ctx: ctx, dir: t.TempDir()}
+	s := newShop(t, 5*time.Minute)
 	s.provider = &provider{takes: takes, starts: map[string]int{}, open: map[int]int{}, gates: map[int]chan struct{}{}}
 	server := httptest.NewServer(s.provider)
 	s.url = server.URL
 	t.Cleanup(server.Close)
-	s.Processes, err = chaos.StartProcesses(ctx, chaos.ProcessConfig{Program: program, Dir: s.dir, Nodes: nodes, Partitions: 12, Flags: flags})
+	s.start("ringmaster-payments", chaos.ProcessConfig{Nodes: nodes, Flags: flags})
+	return s
+}
+
+// newShop returns a shop without nodes, whose waits fail after the time limit.
+func newShop(t *testing.T, limit time.Duration) *shop {
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	t.Cleanup(cancel)
+	return &shop{t: t, ctx: ctx, dir: t.TempDir()}
+}
+
+// start starts the nodes with one of the programs of TestMain, and connects to them.
+func (s *shop) start(program string, cfg chaos.ProcessConfig) {
+	t, ctx := s.t, s.ctx
+	t.Helper()
+	path, err := exec.LookPath(program)
+	s.must(err)
+	cfg.Program, cfg.Dir, cfg.Partitions = path, s.dir, 12
+	s.Processes, err = chaos.StartProcesses(ctx, cfg)
 	t.Cleanup(func() {
 		for _, node := range s.Nodes() {
 			if t.Failed() {
@@ -136,7 +148,6 @@ func startShop(t *testing.T, nodes int, takes time.Duration, flags ...string) *s
 	s.client, err = client.Dial(ctx, s.Addresses())
 	s.must(err)
 	t.Cleanup(func() { s.client.Close() })
-	return s
 }
 
 func (s *shop) must(err error) {
