@@ -51,6 +51,10 @@ type limitSection struct {
 
 var limitSections = []limitSection{
 	{
+		title: "Workflow", intro: "Constants of package {{actors/workflow}}. [Workflows](../concepts/workflows.md#limits) says what happens beyond them.",
+		folder: "actors/workflow", constants: []string{"StepsMax", "JournalBytesMax", "MessageBytesMax", "NameBytesMax", "SignalsMax", "DefaultRetention"},
+	},
+	{
 		title: "Node", intro: "Fields of {{cluster.Config}}. A cluster has at most $partitionsMax partitions with at most $replicasMax replicas each.",
 		folder: "cluster", typ: "Config",
 		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "MemTableBytes", "CacheBytes"},
