@@ -129,6 +129,9 @@ func (c *check) sortKeys(n *ast.RangeStmt) analysis.SuggestedFix {
 	}
 	head := fmt.Sprintf("_, %s := range slices.Sorted(maps.Keys(%s)) {", key.Name, source)
 	if value, ok := n.Value.(*ast.Ident); ok && value.Name != "_" {
+		if c.TypesInfo.Scopes[n.Body].Lookup(value.Name) != nil {
+			return analysis.SuggestedFix{} // the body declares the name again
+		}
 		head += fmt.Sprintf("\n%s := %s[%s]", value.Name, source, key.Name)
 		if len(n.Body.List) > 0 && c.Fset.Position(n.Body.List[0].Pos()).Line == c.Fset.Position(n.Body.Lbrace).Line {
 			head += ";"

@@ -28,6 +28,7 @@ var knownPackages = map[string]knownPackage{
 	}},
 
 	timestampPath: {names: map[string]ruleName{"Now": clock}},
+	clientPath:    {names: map[string]ruleName{"Client.Go": calls}},
 
 	"math/rand":    {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
 	"math/rand/v2": {rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"}},

@@ -33,6 +33,10 @@ func noEdits(r *workflow.Run, cart map[string]int) {
 	for r := range 3 {
 		_ = time.Now().Day() + r // want `time.Now in a workflow`
 	}
+	for item, n := range cart { // want `a loop over a map that calls r.Sleep`
+		n := time.Duration(n)
+		r.Sleep(item, n)
+	}
 	maps := 1
 	for item := range cart { // want `a loop over a map that calls r.Sleep`
 		r.Sleep(item, time.Duration(maps))
