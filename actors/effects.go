@@ -3,7 +3,7 @@ package actors
 import (
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/spans"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -92,7 +92,7 @@ type Effects struct {
 	// may be no such task. Every task in Works with a label is listed, because it replaces its predecessor.
 	Canceled []CanceledTask
 	// Spans is nil except in turns of workflows that belong to a trace. It is for the engine.
-	Spans *spans.Effects
+	Spans *library.Spans
 }
 
 // CanceledTask identifies a task within its actor: see [TaskInfo].

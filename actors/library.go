@@ -4,7 +4,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,15 +82,15 @@ func (l libraryTracing) UntraceTimers() {
 	}
 }
 
-func (l libraryTracing) RecordSpan(s spans.Finished) {
+func (l libraryTracing) RecordSpan(s library.FinishedSpan) {
 	e := l.spans()
 	e.Finished = append(e.Finished, s)
 }
 
-func (l libraryTracing) spans() *spans.Effects {
+func (l libraryTracing) spans() *library.Spans {
 	p := l.t.pending()
 	if p.spans == nil {
-		p.spans = &spans.Effects{}
+		p.spans = &library.Spans{}
 	}
 	return p.spans
 }

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/declared"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,7 +42,7 @@ type pendingEffects struct {
 	// canceled are the tasks that the turn cancels or replaces.
 	canceled []CanceledTask
 	// spans is nil until a library changes the tracing of the turn.
-	spans *spans.Effects
+	spans *library.Spans
 	// moreTimers is the number of timers that the turn adds, less those that it removes.
 	// lastName is the number in the last generated timer name.
 	moreTimers, lastName int

@@ -19,7 +19,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
 	"github.com/ringmaster/ringmaster/internal/slow"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -229,7 +228,8 @@ func TestTraceOfAWorkflowEnds(t *testing.T) {
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 1, traces)
 	untraced := l.Nodes()[0].Client()
-	if _, err := laps.Start(within(t, patience), traced, "traced", wrapperspb.Int32(spans.HopsMax+2)); err != nil {
+	const roundsTraced = 64
+	if _, err := laps.Start(within(t, patience), traced, "traced", wrapperspb.Int32(roundsTraced+2)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := laps.Execute(within(t, patience), untraced, "untraced", wrapperspb.Int32(2)); err != nil {
@@ -242,7 +242,7 @@ func TestTraceOfAWorkflowEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	tracer.Close()
-	if got := len(traces.stepTree()); got != spans.HopsMax {
-		t.Errorf("got %d steps, want those of the first %d rounds", got, spans.HopsMax)
+	if got := len(traces.stepTree()); got != roundsTraced {
+		t.Errorf("got %d steps, want those of the first %d rounds", got, roundsTraced)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -30,7 +30,7 @@ func traceOf(state *runpb.Run) *messages.TraceContext {
 		return nil
 	}
 	parent, round := &messages.TraceContext{}, state.GetInfo().GetRound()
-	if proto.Unmarshal(state.GetTrace(), parent) != nil || uint64(parent.GetHops())+round > spans.HopsMax {
+	if proto.Unmarshal(state.GetTrace(), parent) != nil || uint64(parent.GetHops())+round > library.HopsMax {
 		return nil
 	}
 	parent.Hops += uint32(round)
@@ -72,7 +72,7 @@ func traceEnd(tx journal.Tx, s *runpb.Step) {
 	if parent == nil {
 		return
 	}
-	span := spans.Finished{
+	span := library.FinishedSpan{
 		Parent: parent, ID: spanID(s), Name: "step " + s.GetName(), Start: s.GetStartTime().AsTime(), End: s.GetEndTime().AsTime(),
 		Attributes: []any{
 			"workflow", tx.Actor().Kind, "key", tx.Actor().Key, "round", tx.State.GetInfo().GetRound(),

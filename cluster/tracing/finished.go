@@ -4,26 +4,28 @@ import (
 	"context"
 	"encoding/binary"
 	"math/rand/v2"
+	"time"
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/ringmaster/ringmaster/internal/spans"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
-// RecordSpan exports a span that has outlasted the turn that started it. It is for the engine.
-func (t *Tracer) RecordSpan(f spans.Finished) {
-	parent := spanContext(f.Parent)
+// RecordSpan exports a span that has outlasted the turn that started it. Its failure is empty if it
+// has succeeded. It is for the engine.
+func (t *Tracer) RecordSpan(caller *messages.TraceContext, id [8]byte, name string, start, end time.Time, failure string, attributes ...any) {
+	parent := spanContext(caller)
 	if !parent.IsValid() {
 		return
 	}
-	ctx := context.WithValue(trace.ContextWithRemoteSpanContext(context.Background(), parent), givenID{}, trace.SpanID(f.ID))
+	ctx := context.WithValue(trace.ContextWithRemoteSpanContext(context.Background(), parent), givenID{}, trace.SpanID(id))
 	s := &span{tracer: t, prefix: attributePrefix}
-	_, s.span = t.tracer.Start(ctx, f.Name, trace.WithTimestamp(f.Start))
-	s.setAll(f.Attributes)
-	if f.Failure != "" {
-		s.Fail(f.Failure)
+	_, s.span = t.tracer.Start(ctx, name, trace.WithTimestamp(start))
+	s.setAll(attributes)
+	if failure != "" {
+		s.Fail(failure)
 	}
-	s.span.End(trace.WithTimestamp(f.End))
+	s.span.End(trace.WithTimestamp(end))
 }
 
 // givenID is the context key for the ID of a span whose children already refer to it.

@@ -21,10 +21,10 @@ var importRules = []importRule{
 	{"messages/actorpb", nil},
 	{"messages/runpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared", "internal/spans"}},
-	{"actors/internal/library", []string{"messages", "internal/spans"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared"}},
+	{"actors/internal/library", []string{"messages"}},
 	// A library on turns, sends, timers and tasks. The engine does not know it.
-	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/...", "internal/runlist", "internal/spans"}},
+	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/...", "internal/runlist"}},
 	{"actors/workflow/internal/journal", []string{"messages/runpb", "actors"}},
 	// The rules for attempts of tasks, which the engine and actorstest share.
 	{"actors/internal/attempt", []string{"messages"}},
@@ -47,7 +47,7 @@ var importRules = []importRule{
 	{"actors/replica", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/...", "actors/internal/..."}},
 	{"actors/replica/internal/mode", nil},
 	{"actors/internal/group", nil},
-	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/...", "internal/spans"}},
+	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
 	{"actors/replica/internal/apply", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/...", "internal/declared"}},
 	{"actors/replica/internal/query", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/..."}},
 	{"actors/replica/internal/failing", []string{"messages", "actors", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/internal/..."}},
@@ -57,7 +57,7 @@ var importRules = []importRule{
 	{"actors/replica/internal/timers", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/...", "actors/replica/internal/failing"}},
 	{"actors/replica/internal/taskpool", []string{"messages", "actors", "actors/replica/internal/shared", "actors/internal/..."}},
 	{"actors/replica/internal/tasks", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/clock", "actors/replica/internal/failing", "actors/replica/internal/taskpool", "actors/internal/..."}},
-	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared", "internal/spans"}},
+	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared"}},
 	{"actors/replica/internal/schedules", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "internal/declared"}},
 	{"actors/replica/internal/digest", []string{"messages", "actors"}},
 	{"actors/replica/internal/clock", []string{"messages", "actors/replica/internal/shared", "actors/replica/internal/apply"}},
@@ -94,7 +94,7 @@ var importRules = []importRule{
 	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring", "cluster/internal/gate", "internal/sleep"}},
 	{"cluster/internal/gate", nil},
 	// Everything that imports OpenTelemetry. The Go client's part is a package of its own.
-	{"cluster/tracing", []string{"messages", "actors", "cluster/client", "cluster/tracing/clienttrace", "internal/spans"}},
+	{"cluster/tracing", []string{"messages", "actors", "cluster/client", "cluster/tracing/clienttrace"}},
 	{"cluster/tracing/clienttrace", []string{"messages", "actors", "cluster/client"}},
 	// Authenticates clients and decides what they may do.
 	{"cluster/ticket", []string{"actors", "cluster/internal/tickets"}},
@@ -191,7 +191,6 @@ var importRules = []importRule{
 	{"internal/runlist", []string{"messages", "messages/runpb", "actors"}},
 	{"internal/claims", []string{"messages"}},
 	{"internal/declared", []string{"messages"}},
-	{"internal/spans", []string{"messages"}},
 	{"internal/english", nil},
 	{"internal/routes", nil},
 	{"internal/sleep", nil},

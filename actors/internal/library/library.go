@@ -2,12 +2,7 @@
 // workflows, but not to users.
 package library
 
-import (
-	"google.golang.org/protobuf/proto"
-
-	"github.com/ringmaster/ringmaster/internal/spans"
-	"github.com/ringmaster/ringmaster/messages"
-)
+import "google.golang.org/protobuf/proto"
 
 // Turn is a library's access to a turn in progress.
 type Turn interface {
@@ -31,20 +26,6 @@ type Turn interface {
 	SetTaskID(id string)
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
-}
-
-// Tracing lets a library place the effects of a turn in a trace of its own.
-type Tracing interface {
-	// Span returns a new message that identifies the handler's span, or nil if it is not traced.
-	Span() *messages.TraceContext
-	// TraceSend sets the parent of the send that the turn has just made.
-	TraceSend(parent *messages.TraceContext)
-	// TraceTask sets the parent of the task that the turn has just started.
-	TraceTask(parent *messages.TraceContext)
-	// UntraceTimers keeps the turn's timers out of its trace.
-	UntraceTimers()
-	// RecordSpan records a span once the turn is committed, even if the turn itself is not traced.
-	RecordSpan(s spans.Finished)
 }
 
 // Option marks an option that only a library's own Define takes.

@@ -5,11 +5,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +40,7 @@ type batch struct {
 	answers []*apply.Answer
 	replies []gatedReply
 	// spans are recorded after the commit.
-	spans []spans.Finished
+	spans []library.FinishedSpan
 	// otherEffects is set if a turn has any; see apply.HasOtherEffects.
 	otherEffects bool
 	// urgent is set if a query or the turn of a fast handler waits for it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/cron"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
@@ -18,7 +19,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/spans"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -259,7 +259,7 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 		return 0
 	}
 	trace := t.req.Span.Context()
-	if trace.Hops++; trace.GetHops() > spans.HopsMax {
+	if trace.Hops++; trace.GetHops() > library.HopsMax {
 		return 0
 	}
 	n := 0

@@ -3,10 +3,11 @@ package shared
 import (
 	"encoding/hex"
 	"log/slog"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/internal/spans"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,11 +59,16 @@ func EndTrace(req *call.Request, reply *messages.Reply) {
 	req.Span = nil
 }
 
+// spanRecorder is a tracer that also takes finished spans.
+type spanRecorder interface {
+	RecordSpan(caller *messages.TraceContext, id [8]byte, name string, start, end time.Time, failure string, attributes ...any)
+}
+
 // RecordSpans records the spans that committed turns have ended.
-func (e *Env) RecordSpans(finished []spans.Finished) {
+func (e *Env) RecordSpans(finished []library.FinishedSpan) {
 	for _, s := range finished {
-		if recorder, ok := e.Cfg.Tracer.(spans.Recorder); ok {
-			recorder.RecordSpan(s)
+		if recorder, ok := e.Cfg.Tracer.(spanRecorder); ok {
+			recorder.RecordSpan(s.Parent, s.ID, s.Name, s.Start, s.End, s.Failure, s.Attributes...)
 		}
 	}
 }
