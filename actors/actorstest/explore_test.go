@@ -167,7 +167,7 @@ func TestExploreInjectsEachFault(t *testing.T) {
 		call := workflow.Call(r, "call", change, "tea", wrapperspb.Int64(1))
 		task := workflow.Task(r, "task", charge, in)
 		child := workflow.Child(r, "child", Checkout, "a/b", in)
-		if err := workflow.All[workflow.Pending](r, call, task, child); err != nil {
+		if err := workflow.All(r, call, task, child); err != nil {
 			return nil, err
 		}
 		limit.Cancel()

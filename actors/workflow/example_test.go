@@ -88,8 +88,8 @@ func ExampleSignal_Receive() {
 	// yacht expired on Thursday <nil>
 }
 
-// Children run in parallel, and All waits for them.
-func ExampleAll() {
+// Children run in parallel until the function waits for them.
+func ExampleChild() {
 	type Number = *wrapperspb.Int64Value
 	var (
 		Sum    = workflow.New[Number, Number]("sum")
@@ -100,12 +100,12 @@ func ExampleAll() {
 		for i := range n.Value {
 			squares = append(squares, workflow.Child(r, fmt.Sprint("square ", i), Square, fmt.Sprint(r.ID(), "-", i), wrapperspb.Int64(i)))
 		}
-		if err := workflow.All(r, squares...); err != nil {
-			return nil, err
-		}
 		total := wrapperspb.Int64(0)
 		for _, f := range squares {
-			square, _ := f.Get()
+			square, err := f.Get()
+			if err != nil {
+				return nil, err
+			}
 			total.Value += square.Value
 		}
 		return total, nil

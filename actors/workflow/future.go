@@ -49,8 +49,8 @@ func (f *Future[T]) Cancel() {
 }
 
 // All waits until all steps have ended. It returns the first error in the order of its arguments.
-// Get then returns each result without waiting. For futures of different types, write All[Pending].
-func All[P Pending](r *Run, futures ...P) error {
+// Get then returns each result without waiting.
+func All(r *Run, futures ...Pending) error {
 	var blocked []int
 	for _, f := range futures {
 		if p := f.step(); !p.settle() {

@@ -21,12 +21,12 @@ func TestAllWaitsForEveryStepAndReturnsTheFirstError(t *testing.T) {
 func TestAllOfDifferentSteps(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
 		first, second, a := ping.Next(r, "first"), ping.Next(r, "second"), task(r, "a")
-		if err := workflow.All[workflow.Pending](r, r.Timer("long", 2*day), r.Timer("short", day), first, second, a, a); err != nil {
+		if err := workflow.All(r, r.Timer("long", 2*day), r.Timer("short", day), first, second, a, a); err != nil {
 			return nil, err
 		}
 		x, _ := first.Get()
 		y, _ := second.Get()
-		return say(x.GetValue() + y.GetValue()), workflow.All[workflow.Pending](r)
+		return say(x.GetValue() + y.GetValue()), workflow.All(r)
 	})
 	f.signal(ping, "1", "2")
 	f.wantEnd("12", "a")

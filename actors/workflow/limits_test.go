@@ -43,7 +43,7 @@ func TestOversizedResultFailsTheStepAndIsCompensated(t *testing.T) {
 // fanOut returns a function that starts n steps, and waits for all.
 func fanOut(n int, start func(r *workflow.Run, name string) *workflow.Future[Text]) function {
 	return func(r *workflow.Run, in Text) (Text, error) {
-		futures := make([]*workflow.Future[Text], n)
+		futures := make([]workflow.Pending, n)
 		for i := range futures {
 			futures[i] = start(r, fmt.Sprint(i))
 		}

@@ -79,7 +79,7 @@ func (p programs) run(r *workflow.Run, in Text) (Text, error) {
 			workflow.First(r, b.name+" race", racer, r.Timer(b.name+" limit", 20*time.Minute))
 			racer.Cancel()
 		}
-		var futures []*workflow.Future[Text]
+		var futures []workflow.Pending
 		for _, a := range b.actions {
 			futures = append(futures, a.start(r))
 		}

@@ -42,7 +42,7 @@ func ordinary(r *workflow.Run, in steps.Text) (steps.Text, error) {
 	slog.Info("replaying", "run", r.ID(), "at", r.Now().Add(time.Hour).Format(time.RFC3339))
 	words := strings.Fields(in.GetValue())
 	slices.Sort(words)
-	var futures []*workflow.Future[steps.Text]
+	var futures []workflow.Pending
 	for i, word := range words {
 		futures = append(futures, workflow.Task(r, fmt.Sprintf("mail %d", i), steps.Mail, wrapperspb.String(word)))
 	}
