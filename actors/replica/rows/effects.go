@@ -21,6 +21,7 @@ func DecodeEffects(data []byte) (*messages.Entry, error) { return new(Decoder).D
 type Decoder struct {
 	slab  []decodedTurn
 	turns []*messages.Turn
+	parts partDecoder
 }
 
 // decodedTurn is a turn with the parts that most turns have.
@@ -31,8 +32,8 @@ type decodedTurn struct {
 	whole   messages.StateChange_Whole
 }
 
-// Decode is DecodeEffects. The next call overwrites the turns, their request IDs and their state
-// changes, but nothing that these refer to.
+// Decode is DecodeEffects. The next call overwrites the turns, their request IDs, state changes,
+// bucket writes, tasks and causes, and the index changes, but nothing that these refer to.
 func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	count := 0
 	err := eachField(data, func(tag, _ uint64, _ []byte) error {
@@ -45,6 +46,7 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 		return nil, err
 	}
 	clear(d.slab)
+	d.parts.reset()
 	d.slab, d.turns = slices.Grow(d.slab[:0], count)[:count], slices.Grow(d.turns[:0], count)
 	e := &messages.Entry{Turns: d.turns}
 	return e, eachField(data, func(tag, number uint64, value []byte) error {
@@ -59,11 +61,9 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 				last = e.Turns[n-1]
 			}
 			e.Turns = append(e.Turns, &s.turn)
-			return decodeTurn(value, last, &s.turn, &s.request, &s.state, &s.whole)
+			return d.decodeTurn(value, last, s)
 		case 60<<3 | length:
-			change := &messages.IndexChange{}
-			e.Indexes = append(e.Indexes, change)
-			return decodeKnown(value, change)
+			return d.parts.indexChange(value, e)
 		case 4<<3 | length:
 			delivered := &messages.Delivered{}
 			e.Delivered = append(e.Delivered, delivered)
@@ -84,11 +84,12 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	})
 }
 
-// rareTurnFields is the first of the fields of a turn that most turns do not have;
-// they are left to protobuf.
+// rareTurnFields is the first of the fields of a turn that most turns do not have. Those
+// without a decoder here are left to protobuf.
 const rareTurnFields = 21
 
-func decodeTurn(data []byte, last, t *messages.Turn, id *messages.RequestID, change *messages.StateChange, whole *messages.StateChange_Whole) error {
+func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) error {
+	t, id, change, whole := &s.turn, &s.request, &s.state, &s.whole
 	var rare []byte
 	err := eachField(data, func(tag, number uint64, value []byte) error {
 		switch tag {
@@ -97,7 +98,7 @@ func decodeTurn(data []byte, last, t *messages.Turn, id *messages.RequestID, cha
 		case 2<<3 | length:
 			t.Key = string(value)
 		case 3<<3 | length:
-			t.Method = shared(value, last.GetMethod())
+			t.Method = d.parts.name(value)
 		case 4<<3 | length:
 			t.Request = id
 			return decodeRequestID(value, id)
@@ -117,6 +118,16 @@ func decodeTurn(data []byte, last, t *messages.Turn, id *messages.RequestID, cha
 			t.Digest = number
 		case 20<<3 | varint:
 			t.Version = number
+		case 21<<3 | length:
+			return d.parts.bucketWrite(value, t)
+		case 23<<3 | length:
+			return d.parts.timerChange(value, t)
+		case 25<<3 | length:
+			return d.parts.task(value, t)
+		case 26<<3 | length:
+			return d.parts.cause(value, t)
+		case 28<<3 | varint:
+			t.Content = number
 		case 29<<3 | varint:
 			t.DurationUs = uint32(number)
 		case 30<<3 | length:

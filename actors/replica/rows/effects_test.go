@@ -22,9 +22,29 @@ func sampleEntry(turns int) *messages.Entry {
 	e.Turns = append(e.Turns, &messages.Turn{
 		Kind: "counter", Key: "k", Rejection: &messages.Rejection{Code: "no", Message: "not now"},
 		State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}},
-	}, rareTurn())
+	}, rareTurn(), stepTurn(nil), stepTurn(&messages.Rejection{Code: "failed"}))
+	e.Indexes = []*messages.IndexChange{
+		{Key: []byte("new"), Offset: 2},
+		{Operation: messages.IndexOperation_INDEX_OPERATION_DELETE, Key: []byte("old")},
+		{Operation: messages.IndexOperation_INDEX_OPERATION_DELETE_PREFIX, Key: []byte("all")},
+		{Key: []byte("row"), Value: []byte("v")},
+	}
 	e.Delivered = []*messages.Delivered{{Partition: 3, Sequence: 9}, {Partition: 4, Sequence: 1}}
 	return e
+}
+
+// stepTurn ends a task and starts the next one. With a failure, its parts are left to protobuf.
+func stepTurn(failure *messages.Rejection) *messages.Turn {
+	return &messages.Turn{
+		Kind: "order", Key: "o", Method: "StepEnded", Version: 4, Content: 5,
+		Timers: []*messages.TimerChange{{Name: "wake", WasDue: 5, Timer: &messages.Timer{Due: 6, Method: "Wake", Payload: []byte("p")}}},
+		Works: []*messages.Work{{
+			Id: 2, Name: "Charge", Payload: []byte("p"), Done: "StepEnded", Label: "l", Uid: "u",
+			IfFailed: &messages.Compensation{Method: "StepEnded", Payload: []byte("f")},
+			State:    &messages.TaskState{Attempt: 1, Node: "n1", LastError: failure},
+		}},
+		Cause: &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: 1, Attempt: 3, Error: failure}}},
+	}
 }
 
 // rareTurn has every effect that most turns have not.
