@@ -28,18 +28,17 @@ func (r *Replica) report(totals bool) *messages.ReplicaReport {
 // its row is written.
 func (r *Replica) unservedKinds() []string {
 	var kinds []string
+	unserved := func(kind string) bool { return r.env.Cfg.Behaviors[kind] == nil }
 	for _, k := range r.state.Base.GetKinds() {
-		if r.env.Cfg.Behaviors[k.GetKind()] == nil && r.stores(k.GetKind()) {
+		if unserved(k.GetKind()) && r.stores(k.GetKind()) {
 			kinds = append(kinds, k.GetKind())
 		}
 	}
-	r.state.EachWaiting(func(e *messages.Entry, _ uint64) {
-		for _, t := range e.GetTurns() {
-			if t.GetVersion() > 0 && r.env.Cfg.Behaviors[t.GetKind()] == nil && !slices.Contains(kinds, t.GetKind()) {
-				kinds = append(kinds, t.GetKind())
-			}
+	for _, kind := range r.state.UnwrittenKinds(unserved) {
+		if !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
 		}
-	})
+	}
 	return kinds
 }
 

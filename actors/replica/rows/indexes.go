@@ -29,6 +29,9 @@ func IndexEntryKey(kind string, entry []byte) []byte {
 	return slices.Concat([]byte{rowIndexEntry}, []byte(kind), []byte{0}, entry)
 }
 
+// IsIndexEntry reports whether a key is that of an entry.
+func IsIndexEntry(key []byte) bool { return len(key) > 0 && key[0] == rowIndexEntry }
+
 // IndexCovers reports whether the build of an index has reached an actor's key.
 func IndexCovers(row *messages.IndexRow, key string) bool {
 	return row.GetReady() || key <= row.GetBuiltTo()

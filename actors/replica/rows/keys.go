@@ -127,7 +127,7 @@ func SpaceSpan(space uint64) (from, to []byte) { return span(prefixRows, space) 
 
 // Key is the key of a row in a space, from its relative key.
 func Key(space uint64, relative []byte) []byte {
-	return append(numbered(prefixRows, space), relative...)
+	return append(appendSpace(make([]byte, 0, spaceBytes+len(relative)), space), relative...)
 }
 
 // RelativeKey is a row's key without its space, as it is in snapshots and backups.
@@ -168,7 +168,8 @@ func BucketPrefix(space uint64, id actors.ActorID) []byte {
 
 // BucketKey is the key of an entry of a bucket.
 func BucketKey(space uint64, id actors.ActorID, bucket string, entry []byte) []byte {
-	return append(appendNames(BucketPrefix(space, id), bucket), entry...)
+	k := appendSpace(make([]byte, 0, spaceBytes+4+len(id.Kind)+len(id.Key)+len(bucket)+len(entry)), space)
+	return append(appendNames(append(k, rowBucket), id.Kind, id.Key, bucket), entry...)
 }
 
 // TimerPrefix starts the keys of all timers of an actor.

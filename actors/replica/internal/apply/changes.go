@@ -24,13 +24,11 @@ type changes struct {
 	space uint64
 	// next is the partition's future part of the applied row.
 	next *messages.AppliedRow
-	// states, sessions and tasks are the changed rows of these types; a task that ended is nil. ops
-	// has all other operations by key. The range deletions in ranges are written before all of them.
+	// states, sessions and tasks are the changed rows of these types. ops has all other operations.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
-	tasks    map[uint64]*messages.Work
-	ranges   []rows.Op
-	ops      map[string]rows.Op
+	tasks    map[uint64]taskRow
+	ops      opList
 	sends    map[uint64]uint64
 	emitted  []emitted
 	// lastSession is the session of the newest turn: the next one often has the same client.
@@ -48,7 +46,7 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 	c := &changes{
 		env: pt.env, group: g, pt: pt, space: pt.Space, next: g.next,
 		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{},
-		ops: map[string]rows.Op{}, sends: map[uint64]uint64{}, tasks: map[uint64]*messages.Work{},
+		sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
 	}
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
@@ -88,7 +86,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		c.states[id] = stateRow{gone: true}
 		from := rows.BucketPrefix(c.space, id)
 		if !c.env.Planted("buckets-left") {
-			c.deleteRange(from, rows.PrefixEnd(from))
+			c.ops.removeRange(from, rows.PrefixEnd(from))
 		}
 		return
 	}
@@ -137,9 +135,9 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 	for _, w := range t.GetBuckets() {
 		key := rows.BucketKey(c.space, id, w.GetBucket(), w.GetKey())
 		if w.GetDeleted() {
-			c.op(rows.Op{Kind: rows.Delete, Key: key})
+			c.ops.remove(key)
 		} else {
-			c.op(rows.Op{Kind: rows.Put, Key: key, Value: w.GetValue()})
+			c.ops.add(rows.Op{Kind: rows.Put, Key: key, Value: w.GetValue()})
 		}
 	}
 	for _, change := range t.GetTimers() {
@@ -147,22 +145,22 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 	}
 	for _, s := range t.GetSends() {
 		c.sends[s.GetPartition()] = max(c.sends[s.GetPartition()], s.GetSequence())
-		c.op(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), SendOf(id, s)))
+		c.ops.create(rows.PutMessage(rows.SendKey(c.space, s.GetPartition(), s.GetSequence()), SendOf(id, s)))
 	}
 	c.taskEffects(id, t)
 }
 
 func (c *changes) timer(id actors.ActorID, change *messages.TimerChange) {
 	if was := change.GetWasDue(); was != 0 {
-		c.op(rows.Op{Kind: rows.Delete, Key: rows.DueKey(c.space, was, id, change.GetName())})
+		c.ops.remove(rows.DueKey(c.space, was, id, change.GetName()))
 	}
 	key := rows.TimerKey(c.space, id, change.GetName())
 	if change.GetTimer() == nil {
-		c.op(rows.Op{Kind: rows.Delete, Key: key})
+		c.ops.remove(key)
 		return
 	}
-	c.op(rows.PutMessage(key, change))
-	c.op(rows.Op{Kind: rows.Put, Key: rows.DueKey(c.space, change.GetTimer().GetDue(), id, change.GetName())})
+	c.ops.add(rows.PutMessage(key, change))
+	c.ops.create(rows.Op{Kind: rows.Put, Key: rows.DueKey(c.space, change.GetTimer().GetDue(), id, change.GetName())})
 }
 
 func (c *changes) events(t *messages.Turn, time int64, index uint64) {
@@ -172,7 +170,7 @@ func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 	}
 	for _, e := range t.GetEvents() {
 		measured := c.group.next.GetMeasured()
-		c.op(rows.PutMessage(rows.EventKey(c.space, index, number), &messages.EventRow{
+		c.ops.add(rows.PutMessage(rows.EventKey(c.space, index, number), &messages.EventRow{
 			Kind: t.GetKind(), Key: t.GetKey(), Type: e.GetType(), Payload: e.GetPayload(), Time: time, Measured: measured,
 		}))
 		c.emitted = append(c.emitted, emitted{Position{index, number}, time, measured})
@@ -184,29 +182,13 @@ func (c *changes) events(t *messages.Turn, time int64, index uint64) {
 // expensive in Pebble's memory. Most of the rows were not written yet, and never will be.
 func (c *changes) delivered(d *messages.Delivered) {
 	for n := max(d.GetFrom(), 1); n <= d.GetSequence(); n++ {
-		key := rows.SendKey(c.space, d.GetPartition(), n)
-		if o, known := c.ops[string(key)]; known && o.Kind == rows.Put {
-			delete(c.ops, string(key))
-			continue
-		}
-		c.op(rows.Op{Kind: rows.Delete, Key: key})
+		c.ops.remove(rows.SendKey(c.space, d.GetPartition(), n))
 	}
-}
-
-// op replaces the operation on a key.
-func (c *changes) op(o rows.Op) { c.ops[string(o.Key)] = o }
-
-// deleteRange removes everything from one key up to another.
-func (c *changes) deleteRange(from, to []byte) {
-	maps.DeleteFunc(c.ops, func(_ string, o rows.Op) bool {
-		return bytes.Compare(o.Key, from) >= 0 && bytes.Compare(o.Key, to) < 0
-	})
-	c.ranges = append(c.ranges, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to})
 }
 
 // finish appends the operations: the ranges, then the rows in the order of their keys.
 func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
-	ops = append(ops, c.ranges...)
+	ops = c.ops.appendRanges(ops)
 	first := len(ops)
 	for id, s := range c.states {
 		if key := arena.ActorKey(c.space, id); s.gone {
@@ -221,9 +203,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 		ops = append(ops, rows.PutMessage(rows.SessionKey(c.space, client), c.sessions[client].row()))
 	}
 	c.finishTasks()
-	for _, key := range slices.Sorted(maps.Keys(c.ops)) {
-		ops = append(ops, c.ops[key])
-	}
+	ops = c.ops.appendPoints(ops)
 	c.next.LastSends = nil
 	for _, p := range slices.Sorted(maps.Keys(c.sends)) {
 		c.next.LastSends = append(c.next.LastSends, &messages.Delivered{Partition: p, Sequence: c.sends[p]})

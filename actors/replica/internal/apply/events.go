@@ -116,7 +116,7 @@ func (c *changes) expireEvents() {
 	next.EventsCutIndex, next.EventsCutNumber = cut.Index, cut.Number
 	first := cut.next()
 	from, _ := rows.EventSpan(c.space)
-	c.deleteRange(from, rows.EventKey(c.space, first.Index, first.Number))
+	c.ops.removeRange(from, rows.EventKey(c.space, first.Index, first.Number))
 }
 
 // expiredEvents returns the newest event to remove, and how many are removed with it: at least over

@@ -85,6 +85,32 @@ func (s *State) coming() *groupChanges {
 	return s.progress.coming
 }
 
+// UnwrittenKinds returns the kinds that match, and whose states an unwritten entry has changed.
+func (s *State) UnwrittenKinds(match func(kind string) bool) []string {
+	// The applied rows name the kinds of all folded entries, so these are rarely decoded again.
+	entries, named := s.entries, false
+	for _, k := range s.Base.GetKinds() {
+		named = named || match(k.GetKind())
+	}
+	if c := s.progress.coming; c != nil {
+		for kind := range c.kinds {
+			named = named || match(kind)
+		}
+	}
+	if !named {
+		entries = entries[s.progress.writing+s.progress.folded:]
+	}
+	var kinds []string
+	for i := range entries {
+		for _, t := range entries[i].Effects().GetTurns() {
+			if t.GetVersion() > 0 && match(t.GetKind()) && !slices.Contains(kinds, t.GetKind()) {
+				kinds = append(kinds, t.GetKind())
+			}
+		}
+	}
+	return kinds
+}
+
 // FlushDue reports whether the rows should be written in this tick. logBytes is the size of the
 // log in memory, which can't be cut before they are.
 func (s *State) FlushDue(logBytes int) bool {

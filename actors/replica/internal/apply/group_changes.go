@@ -97,7 +97,13 @@ func (g *groupChanges) expire() {
 
 // finish completes the applied row and returns the operations on the rows.
 func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
-	ops := make([]rows.Op, 0, g.actors+2*len(g.parts))
+	count := g.actors + 2*len(g.parts)
+	for _, c := range g.parts {
+		if c != nil {
+			count += len(c.ops.points) + len(c.ops.ranges) + len(c.tasks)
+		}
+	}
+	ops := make([]rows.Op, 0, count)
 	for offset, c := range g.parts {
 		if c == nil {
 			continue

@@ -22,11 +22,15 @@ const (
 func (c *changes) index(change *messages.IndexChange) {
 	switch key := rows.Key(c.space, change.GetKey()); change.GetOperation() {
 	case IndexPut:
-		c.op(rows.Op{Kind: rows.Put, Key: key, Value: change.GetValue()})
+		if put := (rows.Op{Kind: rows.Put, Key: key, Value: change.GetValue()}); rows.IsIndexEntry(change.GetKey()) {
+			c.ops.create(put) // a master deletes an actor's entry before it puts another one
+		} else {
+			c.ops.add(put)
+		}
 	case IndexDelete:
-		c.op(rows.Op{Kind: rows.Delete, Key: key})
+		c.ops.remove(key)
 	case IndexDeletePrefix:
-		c.deleteRange(key, rows.PrefixEnd(key))
+		c.ops.removeRange(key, rows.PrefixEnd(key))
 	}
 }
 

@@ -144,8 +144,8 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 	}
 	if s.GetNumber() == 0 {
 		// The partition is empty but for declared schedules. Those of the backup take their place.
-		c.deleteRange(rows.TimerSpan(c.space))
-		c.deleteRange(rows.DueSpan(c.space))
+		c.ops.removeRange(rows.TimerSpan(c.space))
+		c.ops.removeRange(rows.DueSpan(c.space))
 	}
 	events := c.next.GetRestore().GetEvents()
 	c.next.Restore = p
@@ -167,13 +167,13 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 			c.lastSession = nil
 			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)
 		case *messages.Work:
-			c.tasks[v.GetId()] = v
+			c.tasks[v.GetId()] = taskRow{row: v}
 		case *messages.EventRow:
 			v.Measured = 0 // measured in another log
-			c.op(rows.PutMessage(rows.EventKey(c.space, index, number), v))
+			c.ops.add(rows.PutMessage(rows.EventKey(c.space, index, number), v))
 			number++
 		default:
-			c.op(rows.Op{Kind: rows.Put, Key: rows.Key(c.space, row.GetKey()), Value: row.GetValue()})
+			c.ops.add(rows.Op{Kind: rows.Put, Key: rows.Key(c.space, row.GetKey()), Value: row.GetValue()})
 		}
 	}
 	if s.GetLast() {
@@ -190,7 +190,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.states)
 	clear(c.sessions)
 	clear(c.tasks)
-	c.deleteRange(rows.SpaceSpan(c.space))
+	c.ops.removeRange(rows.SpaceSpan(c.space))
 	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
 }
 

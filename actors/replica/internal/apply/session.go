@@ -186,7 +186,7 @@ func (c *changes) expireSessions() {
 		}
 		client := string(key[len(from):])
 		if c.sessions[client] == nil && !rows.IsSendSession(client) && row.GetTouched() < before {
-			c.op(rows.Op{Kind: rows.Delete, Key: append([]byte(nil), key...)})
+			c.ops.remove(append([]byte(nil), key...))
 		}
 		return nil
 	})
@@ -196,7 +196,7 @@ func (c *changes) expireSessions() {
 	for client, s := range c.sessions {
 		if !rows.IsSendSession(client) && s.Touched < before {
 			delete(c.sessions, client)
-			c.op(rows.Op{Kind: rows.Delete, Key: rows.SessionKey(c.space, client)})
+			c.ops.remove(rows.SessionKey(c.space, client))
 		}
 	}
 }

@@ -11,26 +11,44 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// taskRow is a task's future row.
+type taskRow struct {
+	// row is nil if the task has ended.
+	row *messages.Work
+	// created is set if the store has no row of the task.
+	created bool
+}
+
 // taskEffects adds what a turn does to the rows of tasks.
 func (c *changes) taskEffects(actor actors.ActorID, t *messages.Turn) {
 	if id := attempt.TaskOf(t.GetCause()); t.GetCause().GetWork() != nil {
-		c.tasks[id] = nil
+		c.changeTask(id, nil)
 	} else if row := c.task(id); row != nil {
-		c.tasks[id] = attempt.After(row, t.GetCause(), t.GetRejection())
+		c.changeTask(id, attempt.After(row, t.GetCause(), t.GetRejection()))
 	}
 	for _, id := range t.GetCanceledTasks() {
-		c.tasks[id] = nil
+		c.changeTask(id, nil)
 	}
 	for _, w := range t.GetWorks() {
 		c.next.LastWork = max(c.next.GetLastWork(), w.GetId())
-		c.tasks[w.GetId()] = TaskOf(actor, w)
+		c.tasks[w.GetId()] = taskRow{row: TaskOf(actor, w), created: true}
+	}
+}
+
+// changeTask replaces the row of a task. Most tasks end before their rows are written, and leave
+// nothing to delete.
+func (c *changes) changeTask(id uint64, row *messages.Work) {
+	if created := c.tasks[id].created; created && row == nil {
+		delete(c.tasks, id)
+	} else {
+		c.tasks[id] = taskRow{row, created}
 	}
 }
 
 // task returns the row of a task after the turns so far, or nil. No task has the ID 0.
 func (c *changes) task(id uint64) *messages.Work {
-	if row, changed := c.tasks[id]; changed || id == 0 {
-		return row
+	if t, changed := c.tasks[id]; changed || id == 0 {
+		return t.row
 	}
 	row := &messages.Work{}
 	value, found, err := c.env.Cfg.Store.Get(rows.WorkKey(c.space, id))
@@ -48,11 +66,11 @@ func (c *changes) task(id uint64) *messages.Work {
 
 // finishTasks turns the changed tasks into operations.
 func (c *changes) finishTasks() {
-	for id, row := range c.tasks {
-		if key := rows.WorkKey(c.space, id); row == nil {
-			c.op(rows.Op{Kind: rows.Delete, Key: key})
+	for id, t := range c.tasks {
+		if key := rows.WorkKey(c.space, id); t.row == nil {
+			c.ops.remove(key)
 		} else {
-			c.op(rows.PutMessage(key, row))
+			c.ops.add(rows.PutMessage(key, t.row))
 		}
 	}
 }
