@@ -25,8 +25,10 @@ type Activation struct {
 	idleSince int64 // nanoseconds of the steady clock
 	// member is the struct that embeds this one; nil while it is in no pool.
 	member any
-	// older and newer are its neighbors while it is idle.
-	idle         bool
+	// idle is its list while it is idle, and older and newer are its neighbors there. idleOrder orders
+	// the actors of all lists.
+	idle         *idleList
+	idleOrder    uint64
 	older, newer *Activation
 }
 
@@ -51,8 +53,25 @@ type Member interface {
 type Pool[A Member] struct {
 	active  map[actors.ActorID]A
 	running []A
-	// oldest and newest are the ends of the list of idle actors.
+	idle    []*idleList
+	// idled counts how often an actor became idle.
+	idled uint64
+}
+
+// idleList has the idle actors whose behaviors have the same IdleAfter, so they expire in its order.
+type idleList struct {
+	after          time.Duration
 	oldest, newest *Activation
+}
+
+func (p *Pool[A]) listOf(after time.Duration) *idleList {
+	for _, l := range p.idle {
+		if l.after == after {
+			return l
+		}
+	}
+	p.idle = append(p.idle, &idleList{after: after})
+	return p.idle[len(p.idle)-1]
 }
 
 // Len is the number of active actors.
@@ -90,56 +109,60 @@ func (p *Pool[A]) Sorted() []A {
 // Use marks an actor as not idle: it is about to run.
 func (p *Pool[A]) Use(a A) {
 	v := a.activation()
-	if !v.idle {
+	if v.idle == nil {
 		return
 	}
 	if v.older != nil {
 		v.older.newer = v.newer
 	} else {
-		p.oldest = v.newer
+		v.idle.oldest = v.newer
 	}
 	if v.newer != nil {
 		v.newer.older = v.older
 	} else {
-		p.newest = v.older
+		v.idle.newest = v.older
 	}
-	v.idle, v.older, v.newer = false, nil, nil
+	v.idle, v.older, v.newer = nil, nil, nil
 }
 
 // Idle marks an actor as idle. It reports whether that is a change.
 func (p *Pool[A]) Idle(a A, now int64) bool {
 	v := a.activation()
-	if v.idle || p.active[v.ID] != a {
+	if v.idle != nil || p.active[v.ID] != a {
 		return false
 	}
-	if p.newest != nil {
-		p.newest.newer = v
+	l := p.listOf(v.Behavior.IdleAfter())
+	if l.newest != nil {
+		l.newest.newer = v
 	} else {
-		p.oldest = v
+		l.oldest = v
 	}
-	v.idle, v.idleSince, v.older, p.newest = true, now, p.newest, v
+	p.idled++
+	v.idle, v.idleOrder, v.idleSince, v.older, l.newest = l, p.idled, now, l.newest, v
 	return true
 }
 
 // LeastRecent returns the idle actor that was used least recently.
 func (p *Pool[A]) LeastRecent() (a A, ok bool) {
-	if p.oldest != nil {
-		a, ok = p.oldest.member.(A)
+	var oldest *Activation
+	for _, l := range p.idle {
+		if v := l.oldest; v != nil && (oldest == nil || v.idleOrder < oldest.idleOrder) {
+			oldest = v
+		}
+	}
+	if oldest != nil {
+		a, ok = oldest.member.(A)
 	}
 	return a, ok
 }
 
-// Expired returns idle actors that were not used for their behavior's IdleAfter, or for idleAfter
-// if it has none. It examines at most limit actors, the least recently used first.
+// Expired returns up to limit idle actors that were not used for their behavior's IdleAfter, or for
+// idleAfter if it has none.
 func (p *Pool[A]) Expired(now int64, idleAfter time.Duration, limit int) []A {
 	var expired []A
-	for v := p.oldest; v != nil && limit > 0; v, limit = v.newer, limit-1 {
-		if a, ok := v.member.(A); ok {
-			after := idleAfter
-			if own := v.Behavior.IdleAfter(); own > 0 {
-				after = own
-			}
-			if now-v.idleSince > int64(after) {
+	for _, l := range p.idle {
+		for v := l.oldest; v != nil && len(expired) < limit && now-v.idleSince > int64(cmp.Or(l.after, idleAfter)); v = v.newer {
+			if a, ok := v.member.(A); ok {
 				expired = append(expired, a)
 			}
 		}

@@ -2,8 +2,11 @@ package turns_test
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -44,6 +47,31 @@ func TestPool(t *testing.T) {
 	p.End(y)
 	if len(p.Running()) != 0 || !slices.Equal(p.Sorted(), []*record{y, z}) {
 		t.Errorf("%d actors run, %d are active", len(p.Running()), p.Len())
+	}
+}
+
+func TestActorsExpireBehindOthersThatStayLonger(t *testing.T) {
+	var p turns.Pool[*record]
+	get := actors.NewQuery[*emptypb.Empty, *emptypb.Empty]("brief", "Get")
+	brief := actors.Define("brief", actors.IdleAfter(time.Second),
+		actors.Read(get, func(actors.View[*emptypb.Empty], *emptypb.Empty) (*emptypb.Empty, error) { return nil, nil }))
+	var all []*record
+	for i, b := range []*actors.Behavior{behavior(), behavior(), brief, brief, brief} {
+		a := &record{turns.Activation{ID: actors.ActorID{Kind: b.Kind(), Key: strconv.Itoa(i)}, Behavior: b}}
+		p.Add(a)
+		p.Idle(a, 0)
+		all = append(all, a)
+	}
+	if got := p.Expired(int64(time.Minute), time.Hour, 2); !slices.Equal(got, all[2:4]) {
+		t.Errorf("%d actors expired, want the first two brief ones", len(got))
+	}
+	p.Use(all[0])
+	p.Idle(all[0], 0)
+	for _, want := range append(all[1:], all[0]) {
+		if a, _ := p.LeastRecent(); a != want {
+			t.Fatalf("least recently used is %s, want %s", a.ID, want.ID)
+		}
+		p.Remove(want)
 	}
 }
 

@@ -26,6 +26,8 @@ type activations struct {
 	live   liveRows
 	// buckets are the writes of turns to buckets that are not in the store yet.
 	buckets map[actors.ActorID]*rows.Overlay
+	// moreExpired is set if the last check for idle actors has reached its limit.
+	moreExpired bool
 }
 
 func newActivations(env *shared.Env, state *apply.State, host *Host, l *ledger) *activations {
@@ -128,11 +130,20 @@ func (as *activations) setWeight(a *activation, bytes int) {
 // block the loop.
 const expiredPerGroup, expiredPerPartition = 256, 32
 
+// passivationTicks is the interval at which idle actors are checked, unless the last check has left some.
+const passivationTicks = 20
+
+// passivateExpired is called at each tick.
 func (as *activations) passivateExpired() {
+	if as.env.Tick%passivationTicks != 0 && !as.moreExpired {
+		return
+	}
 	limit := max(expiredPerGroup, as.state.ForAll(expiredPerPartition))
-	for _, a := range as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, limit) {
+	expired := as.pool.Expired(as.env.Cfg.Steady(), as.env.Cfg.Limits.IdleAfter, limit)
+	for _, a := range expired {
 		as.passivate(a)
 	}
+	as.moreExpired = len(expired) == limit
 }
 
 // passivate removes an idle actor from memory; its next request activates it again.

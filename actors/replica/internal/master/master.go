@@ -123,10 +123,6 @@ func (m *Master) Tick() {
 	m.backups.ticked()
 }
 
-// passivationTicks is the interval at which idle actors are checked: a second is exact enough for
-// timeouts of minutes.
-const passivationTicks = 20
-
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.
 func (m *Master) StartWork() {
 	m.failing.Tick(m.mode.Allows(mode.StartWork))
@@ -146,9 +142,7 @@ func (m *Master) StartWork() {
 	m.firing.ticked(m.clock.Now())
 	m.failing.Retry()
 	m.firing.fireReady()
-	if m.env.Tick%passivationTicks == 0 {
-		m.active.passivateExpired()
-	}
+	m.active.passivateExpired()
 }
 
 // Now returns the time of the group's partitions; false while the master is loading.
