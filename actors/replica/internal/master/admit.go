@@ -107,7 +107,7 @@ func (m *Master) admitCall(req *call.Request) {
 		m.reads.answerError(t, problem)
 		return
 	}
-	if isQuery && m.runner.isSlow(m.active.pool.Get(id)) {
+	if isQuery && m.runner.overtakes(m.active.pool.Get(id), c) {
 		m.runner.queryCommitted(req, method)
 		return
 	}

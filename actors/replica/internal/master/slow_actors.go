@@ -6,6 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -78,6 +79,17 @@ func (rn *runner) isSlow(a *activation) bool {
 	return a != nil && a.running != nil && a.Started < rn.env.Tick
 }
 
+// overtakes reports whether a query must not wait for its actor. An answer from the committed state
+// decodes all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node,
+// many fast turns happen to span one.
+func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
+	if !rn.isSlow(a) {
+		return false
+	}
+	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || len(a.queue) == 1 && a.queue[0].req.Call == query)
+	return !live.IsPoll(query) || !lone || a.Started+1 < rn.env.Tick
+}
+
 // queryCommitted answers a query without waiting for the slow turn of its actor.
 func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 	rn.ledger.finished(req)
@@ -86,6 +98,9 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
+	if len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call) {
+		return
+	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
 		if !t.Query() {
 			return false
