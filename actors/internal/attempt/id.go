@@ -2,6 +2,7 @@ package attempt
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -26,5 +27,9 @@ func ID(cluster string, partition uint64, w *messages.Work) string {
 func uuidOf(data []byte) string {
 	u := sha256.Sum256(data)
 	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:16])
+	text := hex.AppendEncode(make([]byte, 0, 36), u[:4])
+	for _, group := range [][]byte{u[4:6], u[6:8], u[8:10], u[10:16]} {
+		text = hex.AppendEncode(append(text, '-'), group)
+	}
+	return string(text)
 }

@@ -130,7 +130,11 @@ func (p *Pool) Detach(m *messages.AttemptPoll) {
 // send sends the status of an attempt to the master that polled it.
 func (p *Pool) send(to *messages.AttemptPoll, status *messages.AttemptStatus) {
 	status.Attempt, status.NodeId, status.Group = to.GetAttempt(), p.node.Cfg.NodeID, to.GetGroup()
-	p.node.Cfg.System.Root.Send(actor.NewPID(to.GetNodeId(), p.node.Inbox.GetId()), status)
+	inbox := p.node.Inbox // a new PID would be looked up again
+	if to.GetNodeId() != p.node.Cfg.NodeID {
+		inbox = actor.NewPID(to.GetNodeId(), inbox.GetId())
+	}
+	p.node.Cfg.System.Root.Send(inbox, status)
 }
 
 // drop ends the context of an attempt, and forgets its events.
