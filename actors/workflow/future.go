@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"time"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -30,6 +32,11 @@ func newFuture[T proto.Message](r *Run, position int) *Future[T] {
 
 // Get waits for the step, and returns its result or an [*Error].
 func (f *Future[T]) Get() (T, error) {
+	if result, ok := f.succeeded(); ok {
+		if m, err := unpack[T](result); err == nil {
+			return m, nil
+		}
+	}
 	s := f.wait()
 	if err := errorOf(s); err != nil {
 		var none T
@@ -62,6 +69,9 @@ func All(r *Run, futures ...Pending) error {
 	}
 	var first error
 	for _, f := range futures {
+		if _, ok := f.step().succeeded(); ok {
+			continue
+		}
 		if s := f.step().wait(); first == nil {
 			first = errorOf(s)
 		}
@@ -124,16 +134,36 @@ func (p pending) row() *runpb.Step {
 	return p.r.cursor.t.journal.Steps[p.position]
 }
 
+// succeeded is the fast form of wait, for a step that succeeded in an earlier turn.
+func (p pending) succeeded() (result []byte, ok bool) {
+	c := &p.r.cursor
+	c.check()
+	result, end, ok := c.t.journal.Succeeded(p.position)
+	if ok {
+		c.awaited[p.position] = true
+		c.pass(end)
+	}
+	return result, ok
+}
+
+// pass moves the function's time to the end of a step that it has waited for.
+func (c *cursor) pass(end time.Time) {
+	if end.After(c.now) {
+		c.now = end
+	}
+}
+
 // wait returns the step once it has ended.
 func (p pending) wait() *runpb.Step {
 	c := &p.r.cursor
+	if _, ok := p.succeeded(); ok {
+		return p.row()
+	}
 	if !p.settle() {
 		c.suspend(p.position)
 	}
 	s := p.row()
-	if before(c.now, s.GetEndTime()) {
-		c.now = s.GetEndTime()
-	}
+	c.pass(s.GetEndTime().AsTime())
 	return s
 }
 
@@ -161,8 +191,12 @@ func (p pending) endTime() (at *timestamppb.Timestamp, key string, signal *runpb
 // settle reports whether the step has ended, and stores the end of a sleep or a signal.
 func (p pending) settle() bool {
 	c := &p.r.cursor
-	at, key, signal := p.endTime()
+	c.check()
 	c.awaited[p.position] = true
+	if _, _, ok := c.t.journal.Succeeded(p.position); ok {
+		return true
+	}
+	at, key, signal := p.endTime()
 	s := p.row()
 	if at == nil || s.GetStatus() != journal.Open {
 		return at != nil

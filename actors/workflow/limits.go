@@ -32,7 +32,7 @@ const (
 	// textBytesMax and stackBytesMax limit what a run stores about an error and a panic.
 	textBytesMax, stackBytesMax = 1 << 10, 8 << 10
 	// idleAfter is short because most runs either end at once or wait for long.
-	idleAfter = 10 * time.Second
+	idleAfter = 2 * time.Second
 	// retryMin is the first delay before a parked run tries its code or a compensation runs again.
 	// parkedRetryMax and undoRetryMax are the longest ones.
 	retryMin, parkedRetryMax, undoRetryMax = time.Second, 5 * time.Minute, time.Minute

@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"reflect"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -22,12 +24,12 @@ func pack(m proto.Message) (*anypb.Any, error) {
 	return &anypb.Any{TypeUrl: urlOf(m), Value: data}, err
 }
 
-// unpack decodes a message. It ignores the stored name of the type, so that programs can rename
+// unpack decodes a message. It takes no name of a type, so that programs can rename
 // messages.
-func unpack[M proto.Message](a *anypb.Any) (M, error) {
-	var zero M
-	m := zero.ProtoReflect().Type().New().Interface()
-	return m.(M), proto.Unmarshal(a.GetValue(), m)
+func unpack[M proto.Message](data []byte) (M, error) {
+	// Replays mostly decode. This takes half the time of protoreflect's New and a reset.
+	m := reflect.New(reflect.TypeFor[M]().Elem()).Interface().(M)
+	return m, proto.UnmarshalOptions{Merge: true}.Unmarshal(data, m)
 }
 
 // raw is a message of any type: an Empty keeps what it decodes as unknown fields, and encodes them

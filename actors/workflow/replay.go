@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
@@ -38,7 +38,7 @@ type cursor struct {
 	// position is that of the next step.
 	position int
 	// now is the latest end of a step that the function has waited for.
-	now *timestamppb.Timestamp
+	now time.Time
 	// left is set once the function must not continue.
 	left bool
 	replayed
@@ -80,7 +80,7 @@ func replay(t *turn) (result replayed) {
 		return replayed{parked: parkedf(parkedVersion, firstOpen(t.journal), "the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
 			version, slices.Sorted(maps.Keys(t.def.functions)), version)}
 	}
-	r := &Run{cursor: cursor{t: t, now: t.state.GetRoundTime()}}
+	r := &Run{cursor: cursor{t: t, now: t.state.GetRoundTime().AsTime()}}
 	c := &r.cursor
 	c.awaited = make([]bool, len(t.journal.Steps), len(t.journal.Steps)+4)
 	defer func() {
@@ -159,14 +159,17 @@ func (c *cursor) requireEnd(action string) {
 // it starts.
 func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 	c.check()
-	if rows := c.t.journal.Steps; c.position == len(rows) {
+	switch j := c.t.journal; {
+	case c.position == len(j.Steps):
 		c.add(want, fill)
-	} else if have := targetOf(rows[c.position]); have != want && c.t.faults().Planted("workflow-mismatch-ignored") {
-		if c.t.journal.Named(want.name) < 0 {
+	case j.Matches(c.position, want.name, want.typ, want.kind, want.key, want.method):
+	case c.t.faults().Planted("workflow-mismatch-ignored"):
+		if j.Named(want.name) < 0 {
 			c.add(want, fill)
 		}
-		c.position = c.t.journal.Named(want.name)
-	} else if have != want {
+		c.position = j.Named(want.name)
+	default:
+		have := targetOf(j.Steps[c.position])
 		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s", c.position+1, have, want, restoreAdvice)
 	}
 	c.position++
@@ -209,7 +212,7 @@ func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 
 // decode unpacks a stored message for the function, or parks the run.
 func decode[M proto.Message](r *Run, step string, a *anypb.Any) M {
-	m, err := unpack[M](a)
+	m, err := unpack[M](a.GetValue())
 	if err != nil {
 		r.cursor.park(parkedMismatch, step, "the stored %s does not decode as %s. %s", a.MessageName(), m.ProtoReflect().Descriptor().FullName(), restoreAdvice)
 	}

@@ -37,7 +37,7 @@ func (r *Run) Round() int { return int(r.state().GetInfo().GetRound()) }
 // of the round, in UTC. It is the same in every replay.
 func (r *Run) Now() time.Time {
 	r.cursor.check()
-	return r.cursor.now.AsTime()
+	return r.cursor.now.UTC()
 }
 
 // Rand is the round's source of random numbers. They are the same in every replay. Do not use them

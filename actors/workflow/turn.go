@@ -247,7 +247,7 @@ func (t *turn) save(parked *runpb.Parked) {
 func (t *turn) waiting() (list []*runpb.Step) {
 	parked := t.state.GetInfo().GetParked() != nil
 	for i, s := range t.journal.Steps {
-		if s.GetStatus() != journal.Open || s.GetType() == journal.First || !isWork(s) && !parked && !slices.Contains(t.blocked, i) {
+		if !t.journal.IsOpen(i) || s.GetType() == journal.First || !isWork(s) && !parked && !slices.Contains(t.blocked, i) {
 			continue
 		}
 		list = append(list, &runpb.Step{

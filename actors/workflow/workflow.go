@@ -76,7 +76,7 @@ func (w Workflow[In, Out]) Result(info *runpb.Info) (Out, error) {
 	case info.GetStatus() != StatusCompleted:
 		return none, &Error{Status: info.GetStatus(), Step: f.GetStep(), Code: f.GetCode(), Message: f.GetMessage()}
 	}
-	out, err := unpack[Out](info.GetResult())
+	out, err := unpack[Out](info.GetResult().GetValue())
 	if err != nil {
 		return none, fmt.Errorf("the result of %s/%s is not a %s: %w", w, info.GetId(), none.ProtoReflect().Descriptor().FullName(), err)
 	}

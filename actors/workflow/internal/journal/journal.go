@@ -67,6 +67,7 @@ type Journal struct {
 	// Bytes is the size of all steps.
 	Bytes int
 
+	packed  packed
 	changed []int
 	// stored is the number of rows in the bucket.
 	stored int
@@ -91,6 +92,8 @@ func Load(tx Tx) *Journal {
 		for _, s := range rows.All(tx) {
 			j.Steps = append(j.Steps, s)
 			j.Bytes += Size(s)
+			j.packTarget()
+			j.packEnd(len(j.Steps) - 1)
 		}
 	}
 	return j
@@ -114,6 +117,7 @@ func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
 	s.Id = stepID(state.GetNonce(), state.GetStepBase()+uint64(position))
 	j.Steps = append(j.Steps, s)
 	j.Bytes += Size(s)
+	j.packTarget()
 	j.Changed(position)
 	return position
 }
@@ -144,18 +148,16 @@ func (j *Journal) FindOpen(state *runpb.Run, id string) (position int, ok bool) 
 	return int(offset), s.GetId() == id && s.GetStatus() == Open
 }
 
-// Named returns the position of the step with this name, or -1.
-func (j *Journal) Named(name string) int {
-	return slices.IndexFunc(j.Steps, func(s *runpb.Step) bool { return s.GetName() == name })
-}
-
 // Changed marks a step for [Journal.Save].
-func (j *Journal) Changed(position int) { j.changed = append(j.changed, position) }
+func (j *Journal) Changed(position int) {
+	j.changed = append(j.changed, position)
+	j.packed.steps[position].ended, j.packed.steps[position].succeeded = false, false
+}
 
 // Clear removes all steps, for a new round.
 func (j *Journal) Clear(state *runpb.Run) {
 	state.StepBase += uint64(len(j.Steps))
-	j.Steps, j.Bytes, j.changed = nil, 0, j.changed[:0]
+	j.Steps, j.Bytes, j.packed, j.changed = nil, 0, packed{}, j.changed[:0]
 }
 
 // Save writes the changes. It caches the journal unless the run has ended.
@@ -163,6 +165,7 @@ func (j *Journal) Save(tx Tx) {
 	slices.Sort(j.changed)
 	for _, position := range slices.Compact(j.changed) {
 		rows.Put(tx, key(position), j.Steps[position])
+		j.packEnd(position)
 	}
 	for position := len(j.Steps); position < j.stored; position++ {
 		rows.Delete(tx, key(position))
