@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/workers"
+	"github.com/ringmaster/ringmaster/internal/bigstack"
 )
 
 // startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
@@ -92,9 +93,9 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 
-		Workers: p.workers, Work: func(f func()) { go f() },
+		Workers: p.workers, Work: bigstack.Go,
 		TaskTimeout: context.WithTimeoutCause, TasksMax: p.cfg.Works, TaskHandover: p.cfg.TaskHandover,
-		Background: func(f func()) { go f() },
+		Background: bigstack.Go,
 		Awake: func() {
 			select {
 			case awake <- struct{}{}:

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/bigstack"
 	"github.com/ringmaster/ringmaster/internal/netyield"
 )
 
@@ -121,7 +122,7 @@ func (p *Pool) startLocked(extra int) {
 		if j == nil {
 			break
 		}
-		go p.run(k, j)
+		bigstack.Go(func() { p.run(k, j) })
 	}
 	if len(p.order) > 0 && !p.watching {
 		p.watching = true

@@ -1,0 +1,23 @@
+// Package bigstack starts short goroutines with a stack that they rarely outgrow.
+//
+// A goroutine starts with 2 KiB, and the runtime doubles its stack several times on the way to a call
+// into protobuf or the store. Each time, it walks and adjusts all frames, which can cost more than the
+// goroutine's work. An empty stack grows in one cheap step.
+package bigstack
+
+// frameBytes makes the runtime choose a stack of 8 KiB.
+const frameBytes = 5 << 10
+
+// Go runs f on a new goroutine.
+func Go(f func()) {
+	go func() {
+		grow(0)
+		f()
+	}()
+}
+
+//go:noinline
+func grow(i int) byte {
+	var frame [frameBytes]byte
+	return frame[i]
+}
