@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/receipts"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -29,6 +30,9 @@ type benchConfig struct {
 	kind, method, data string
 	// receipts is the file for receipts; empty: none.
 	receipts string
+	// steps and http are for the workflow workload.
+	steps int
+	http  bool
 }
 
 // Upper limits of bench flags.
@@ -47,12 +51,17 @@ func benchCommand(env *cli.Env) *cobra.Command {
 verify that no acknowledged command was lost or applied twice. Exits with 8 if
 one was.
 
+With --workload workflow, each client starts a run of --steps empty tasks,
+waits for its result, and verifies that each step counted once. The nodes
+must serve the workflow of examples/steps, as this program does.
+
 With --actor and --method, it measures a kind of your own: run 'bench' of the
 program that defines the kind. It sends the same request to many actors and
 does not verify the data.`,
 		Example: `  ringmaster bench --duration 10s
   ringmaster bench --addr 10.0.0.5:7420,10.0.0.6:7420 --workload register \
     --clients 1024 --duration 30s -o json
+  ringmaster bench --workload workflow --steps 3 --clients 256
   ringmaster bench --actor counter --method Add --data '{"delta":2}'`,
 		Args: cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return runBench(c.Context(), env, &b) },
@@ -60,7 +69,11 @@ does not verify the data.`,
 	cli.RemoteFlags(c, &b.remote, 30*time.Second, "time limit of one command, including retries")
 	b.out.AddFlags(c)
 	f := c.Flags()
-	f.StringVar(&b.workload, "workload", "register", "counter (add 1) or register (write a value)")
+	f.StringVar(&b.workload, "workload", "register", "counter (add 1), register (write a value) or workflow (run --steps tasks)")
+	f.IntVar(&b.steps, "steps", 3, "number of steps of each run, with --workload workflow")
+	f.BoolVar(&b.http, "http", false, "use HTTP instead of the Go client, with --workload workflow")
+	settings.OnlyGiven(f, "steps")
+	settings.OnlyGiven(f, "http")
 	f.StringVar(&b.kind, "actor", "", "actor kind to measure, instead of --workload")
 	f.StringVar(&b.method, "method", "", "command or query to call with --actor")
 	f.StringVar(&b.data, "data", "{}", "request for --method: JSON, @FILE, or '-' for standard input")
@@ -70,7 +83,7 @@ does not verify the data.`,
 	f.IntVar(&b.load.Keys, "keys", 10_000, "number of actors to call")
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.Var(flagvalue.Size(&b.valueBytes, 1), "value-bytes", "size of a register's value")
-	_ = c.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions([]string{"counter", "register"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions([]string{"counter", "register", bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -85,6 +98,7 @@ func (b *benchConfig) check() error {
 		{"--clients", b.load.Clients, 1, benchClientsMax},
 		{"--keys", b.load.Keys, 1, benchKeysMax},
 		{"--value-bytes", b.valueBytes, bench.ValueBytesMin, benchValueBytesMax},
+		{"--steps", b.steps, 1, bench.StepsMax},
 	} {
 		if r.value < r.least || r.value > r.most {
 			return exit.Errorf(exit.Usage, "%s %d must be between %d and %d", r.flag, r.value, r.least, r.most)
@@ -93,35 +107,31 @@ func (b *benchConfig) check() error {
 	if b.load.Duration <= 0 || b.load.Warmup < 0 || b.remote.Timeout < time.Millisecond {
 		return exit.Errorf(exit.Usage, "--duration and --timeout must be positive; --warmup must not be negative")
 	}
+	switch {
+	case b.http && !b.runsWorkflow():
+		return exit.Errorf(exit.Usage, "--http needs --workload workflow")
+	case b.receipts != "" && b.runsWorkflow():
+		return exit.Errorf(exit.Usage, "--receipts needs a workload of commands; use --workload counter or register")
+	}
 	return nil
+}
+
+func (b *benchConfig) runsWorkflow() bool {
+	return b.workload == bench.Workflow && b.kind == "" && b.method == ""
 }
 
 func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	if err := b.check(); err != nil {
 		return err
 	}
+	if b.load.Timeout = b.remote.Timeout; b.runsWorkflow() {
+		return benchWorkflow(ctx, env, b)
+	}
 	load, err := benchWorkload(env, b)
 	if err != nil {
 		return err
 	}
-	tls, err := b.remote.TLSConfig()
-	if err != nil {
-		return err
-	}
-	token, err := b.remote.Token()
-	if err != nil {
-		return err
-	}
-	opts := []client.Option{client.WithTimeout(b.remote.Timeout)}
-	if token != "" {
-		opts = append(opts, client.WithToken(token))
-	}
-	if tls != nil {
-		opts = append(opts, client.WithTLS(tls))
-	}
-	dialing, cancel := context.WithTimeout(ctx, dialWait)
-	defer cancel()
-	c, err := client.Dial(dialing, b.remote.Addrs, opts...)
+	c, err := dialBench(ctx, &b.remote)
 	if err != nil {
 		return err
 	}
@@ -131,7 +141,7 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	if b.load.Timeout = b.remote.Timeout; file != nil {
+	if file != nil {
 		b.load.Receipt = file.Add
 	}
 	run := bench.New(b.load, load, c)
@@ -159,6 +169,28 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 
 // dialWait limits the first connection to the cluster.
 const dialWait = 10 * time.Second
+
+// dialBench connects the Go client.
+func dialBench(ctx context.Context, remote *nodeapi.Remote) (*client.Client, error) {
+	tls, err := remote.TLSConfig()
+	if err != nil {
+		return nil, err
+	}
+	token, err := remote.Token()
+	if err != nil {
+		return nil, err
+	}
+	opts := []client.Option{client.WithTimeout(remote.Timeout)}
+	if token != "" {
+		opts = append(opts, client.WithToken(token))
+	}
+	if tls != nil {
+		opts = append(opts, client.WithTLS(tls))
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialWait)
+	defer cancel()
+	return client.Dial(ctx, remote.Addrs, opts...)
+}
 
 func benchText(p *term.Page, r *bench.Report) {
 	p.Linef("%s   %s   %s   %.1f s", r.Workload, term.Quantity(r.Clients, "client"), term.Quantity(r.Keys, "key"), r.DurationS)

@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
+	"github.com/ringmaster/ringmaster/examples/steps"
 	"github.com/ringmaster/ringmaster/internal/portblock"
 	"github.com/ringmaster/ringmaster/internal/slow"
 )
@@ -36,6 +37,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-orders":    orders,
 		"ringmaster-panicking": panicking,
 		"ringmaster-payments":  payments,
+		"ringmaster-steps":     func() { cmd.Main(steps.Behavior()) },
 		"ringmaster-trips":     trips,
 		"myapp":                myapp,
 	})

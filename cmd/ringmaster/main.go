@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/shop"
+	"github.com/ringmaster/ringmaster/examples/steps"
 	"github.com/ringmaster/ringmaster/examples/users"
 	"github.com/ringmaster/ringmaster/examples/workflow"
 )
@@ -22,6 +23,7 @@ import (
 func main() {
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
 		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
-		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)))
+		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),
+		steps.Behavior())
 	cmd.Main(kinds...)
 }

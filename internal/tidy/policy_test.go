@@ -110,7 +110,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
 	{"cluster/api/internal/auth", []string{"messages", "actors", "internal/claims", "cluster/access", "cluster/api/internal/respond"}},
 	{"cluster/api/internal/dispatch", []string{"messages", "actors", "cluster/access", "internal/routes", "actors/ring", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory", "cluster/client/wire", "cluster/internal/gate"}},
-	{"cluster/api/internal/hub", []string{"messages", "actors", "internal/follow", "internal/netyield"}},
+	{"cluster/api/internal/hub", []string{"messages", "actors", "internal/bigstack", "internal/follow", "internal/netyield"}},
 	{"cluster/api/internal/streams", []string{"messages", "actors", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory"}},
 	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/index", "cluster/api/internal/catalog", "cluster/api/internal/hub", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire", "internal/declared"}},
 	{"cluster/api/internal/workflows", []string{"messages", "messages/runpb", "actors", "actors/index", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/follow", "internal/routes", "internal/runlist"}},
@@ -126,7 +126,7 @@ var importRules = []importRule{
 	// The parts of a node, which package cluster connects.
 	{"cluster/internal/mount", []string{"cluster/api"}},
 	{"cluster/internal/runner", []string{"actors/loop"}},
-	{"cluster/internal/workers", []string{"actors/replica/turns", "cluster/api", "internal/netyield"}},
+	{"cluster/internal/workers", []string{"actors/replica/turns", "cluster/api", "internal/bigstack", "internal/netyield"}},
 	{"cluster/internal/clock", []string{"cluster/api", "cluster/gossip"}},
 	{"cluster/internal/faults", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/internal/clock", "cluster/storage", "cluster/transport"}},
 	{"cluster/internal/events", []string{"messages", "actors/ring"}},
@@ -169,7 +169,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/files", "internal/declared"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared"}},
 
 	// Uses the exported API of each release, which must keep compiling.
 	{"internal/released", []string{"..."}},
@@ -184,6 +184,7 @@ var importRules = []importRule{
 	{"internal/slow", nil},
 	{"internal/portblock", nil},
 	{"internal/cputime", nil},
+	{"internal/bigstack", nil},
 	{"internal/netyield", nil},
 	{"internal/loglimit", nil},
 	{"internal/window", nil},
@@ -214,7 +215,7 @@ var importRules = []importRule{
 	{"cmd/internal/settings", []string{"actors", "cluster", "cmd/configfile", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/term", []string{"cluster/api", "internal/english"}},
 	// The work behind commands, without flags.
-	{"cmd/internal/bench", []string{"messages", "actors", "cluster/client", "cmd/internal/exit", "internal/cputime", "internal/sleep"}},
+	{"cmd/internal/bench", []string{"messages", "actors", "actors/workflow", "cluster/client", "cmd/internal/exit", "internal/cputime", "internal/sleep"}},
 	{"cmd/internal/bundle", []string{"cluster/api", "cmd/internal/doctor", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/certdir", []string{"cluster/access", "cluster/certs", "cmd/internal/exit", "cmd/internal/program"}},
 	{"cmd/internal/checkout", []string{"cmd/scaffold"}},
@@ -265,6 +266,7 @@ var importRules = []importRule{
 	{"examples/room/roompb", nil},
 	{"examples/shop", []string{"actors", "examples/shop/shoppb"}},
 	{"examples/shop/shoppb", []string{"messages/actorpb", "actors"}},
+	{"examples/steps", []string{"actors", "actors/workflow"}},
 	{"examples/users", []string{"actors", "examples/users/userspb"}},
 	{"examples/users/userspb", nil},
 	{"examples/workflow", []string{"actors", "examples/workflow/workflowpb"}},

@@ -2,5 +2,7 @@
 // previous one arrives. Afterwards, [Run.Verify] reads every key back and compares it with the
 // recorded outcomes, which shows whether an acknowledged command was lost or applied twice.
 //
-// Every run uses new keys, so it assumes only that nobody else writes to them.
+// [MeasureWorkflow] is the same for runs of a workflow, whose results it verifies as they arrive.
+//
+// Every measurement uses new keys, so it assumes only that nobody else writes to them.
 package bench

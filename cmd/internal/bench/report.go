@@ -7,6 +7,10 @@ type Report struct {
 	Keys       int     `json:"keys"`
 	ValueBytes int     `json:"value_bytes"`
 	DurationS  float64 `json:"duration_s"`
+	// Steps is the number of steps of each run of a workflow, and HTTP is set if the runs were started
+	// over HTTP. Each run then counts as one key and one command.
+	Steps int  `json:"steps,omitempty"`
+	HTTP  bool `json:"http,omitempty"`
 
 	OpsPerS float64 `json:"ops_per_s"`
 	P50Ms   float64 `json:"p50_ms"`

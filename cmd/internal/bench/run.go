@@ -8,15 +8,10 @@ import (
 	mathrand "math/rand/v2"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/internal/cputime"
-	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,31 +30,11 @@ type Config struct {
 // Run is one measurement. Clients have no goroutines: the reply to a command starts
 // the next one.
 type Run struct {
+	*meter
 	cfg    Config
 	load   *Workload
 	client *client.Client
 	keys   []keyState
-	shards [shardCount]shard
-
-	zero     time.Time
-	from     atomic.Int64 // when measuring began; 0 before
-	stopping atomic.Bool
-	pending  sync.WaitGroup
-}
-
-// shardCount is the number of locks that the clients share. One lock would be contended, and a
-// histogram for each client would take too much memory.
-const shardCount = 16
-
-// shard holds the results of some clients.
-type shard struct {
-	mu        sync.Mutex
-	latency   *hdrhistogram.Histogram
-	errors    int64
-	unknown   int64
-	acked     int64
-	errorText string
-	_         [64]byte // keeps shards out of each other's cache lines
 }
 
 // keyState is one actor with the outcomes of its commands.
@@ -110,26 +85,25 @@ type caller struct {
 
 // New prepares a run. It adds keys if the workload needs one for each client.
 func New(cfg Config, load *Workload, c *client.Client) *Run {
-	r := &Run{cfg: cfg, load: load, client: c, zero: time.Now()}
+	r := &Run{meter: newMeter(), cfg: cfg, load: load, client: c}
 	if load.exclusive {
 		// Each key has one client, so that the last acknowledged value is known.
 		cfg.Keys = max(cfg.Keys, cfg.Clients)
 	}
-	var id [4]byte
-	_, _ = rand.Read(id[:]) // it never fails: see crypto/rand
-	prefix := "bench-" + hex.EncodeToString(id[:]) + "-"
+	prefix := newPrefix()
 	r.keys = make([]keyState, cfg.Keys)
 	for i := range r.keys {
 		r.keys[i].name = prefix + strconv.Itoa(i)
 	}
-	for i := range r.shards {
-		// The histogram covers 1 µs to 2 minutes with three significant digits.
-		r.shards[i].latency = hdrhistogram.New(1, 120_000_000, 3)
-	}
 	return r
 }
 
-func (r *Run) now() int64 { return int64(time.Since(r.zero)) }
+// newPrefix returns the start of keys that no earlier measurement has used.
+func newPrefix() string {
+	var id [4]byte
+	_, _ = rand.Read(id[:]) // it never fails: see crypto/rand
+	return "bench-" + hex.EncodeToString(id[:]) + "-"
+}
 
 // Measure runs the clients and returns their results.
 func (r *Run) Measure(ctx context.Context) *Report {
@@ -144,14 +118,12 @@ func (r *Run) Measure(ctx context.Context) *Report {
 		r.pending.Add(1)
 		c.next()
 	}
-	_ = sleep.For(ctx, r.cfg.Warmup) // an interrupted run still reports
-	cpu, begin := cputime.Used(), r.now()
-	r.from.Store(begin)
-	_ = sleep.For(ctx, r.cfg.Duration) // an interrupted run still reports
-	r.stopping.Store(true)
-	took, used := time.Duration(r.now()-begin), cputime.Used()-cpu
-	r.pending.Wait()
-	return r.report(took, used)
+	report := r.measure(ctx, r.cfg)
+	report.Workload, report.Keys, report.ValueBytes = r.load.Name, len(r.keys), r.load.valueBytes
+	for i := range r.keys {
+		report.MaxGapMs = max(report.MaxGapMs, float64(r.keys[i].gap)/1e6)
+	}
+	return report
 }
 
 // next sends the client's next command, or stops the client.
@@ -187,61 +159,8 @@ func (c *caller) onReply(reply *messages.Reply) {
 	if c.run.cfg.Receipt != nil && code == messages.Code_CODE_OK && !c.run.load.reads {
 		c.run.cfg.Receipt(actors.ReceiptOf(c.call, reply))
 	}
-	s := c.shard
-	s.mu.Lock()
-	switch code {
-	case messages.Code_CODE_OK:
-		s.acked++
-		// Only commands within the measurement count.
-		if from := c.run.from.Load(); from > 0 && now > from && !c.run.stopping.Load() {
-			_ = s.latency.RecordValue(max((now-c.start)/1000, 1)) // above 2 min it is cut off
-		}
-	case messages.Code_CODE_OUTCOME_UNKNOWN, messages.Code_CODE_SESSION_EXPIRED:
-		s.unknown++
-		s.failed(reply)
-	default:
-		s.failed(reply)
-	}
-	s.mu.Unlock()
+	c.run.record(c.shard, c.start, now, reply)
 	c.next()
-}
-
-func (s *shard) failed(reply *messages.Reply) {
-	s.errors++
-	if s.errorText == "" {
-		s.errorText = actors.CodeName(reply.GetCode()) + ": " + reply.GetMessage()
-	}
-}
-
-func (r *Run) report(took, cpu time.Duration) *Report {
-	all := hdrhistogram.New(1, 120_000_000, 3)
-	report := &Report{
-		Workload: r.load.Name, Clients: r.cfg.Clients, Keys: len(r.keys), ValueBytes: r.load.valueBytes, DurationS: took.Seconds(),
-	}
-	for i := range r.shards {
-		s := &r.shards[i]
-		s.mu.Lock()
-		all.Merge(s.latency)
-		report.Acknowledged += s.acked
-		report.Unknown += s.unknown
-		report.Errors += s.errors
-		if report.ErrorSample == "" {
-			report.ErrorSample = s.errorText
-		}
-		s.mu.Unlock()
-	}
-	ms := func(us int64) float64 { return float64(us) / 1000 }
-	report.OpsPerS = float64(all.TotalCount()) / took.Seconds()
-	report.P50Ms, report.P99Ms, report.P999Ms = ms(all.ValueAtQuantile(50)), ms(all.ValueAtQuantile(99)), ms(all.ValueAtQuantile(99.9))
-	report.MaxMs = ms(all.Max())
-	for i := range r.keys {
-		report.MaxGapMs = max(report.MaxGapMs, float64(r.keys[i].gap)/1e6)
-	}
-	report.ClientCPUS = cpu.Seconds()
-	if n := all.TotalCount(); n > 0 {
-		report.ClientCPUUsPerOp = float64(cpu.Microseconds()) / float64(n)
-	}
-	return report
 }
 
 // Verify reads back every key that got a command, and adds the results to the report. The

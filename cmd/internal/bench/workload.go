@@ -42,7 +42,7 @@ func NewWorkload(name string, b *actors.Behavior, valueBytes int) (*Workload, er
 	case "register":
 		return registerWorkload(b, valueBytes)
 	}
-	return nil, exit.Errorf(exit.Usage, "--workload %q: use counter or register", name)
+	return nil, exit.Errorf(exit.Usage, "--workload %q: use counter, register or workflow", name)
 }
 
 // FixedWorkload returns a workload that sends the same request to every actor. It cannot be
