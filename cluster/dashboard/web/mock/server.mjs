@@ -111,6 +111,7 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
       member.fault = { stop: "stopped", pause: "paused", isolate: "isolated", slow: "slow" }[fourth] ?? "";
       return answer(res, 200, { message: `${third}: ${member.fault || "healed"}` });
     }
+    if (first === "workflows") return answer(res, 200, { node: node.name, workflows: [] });
     if (first === "tasks") return tasks(res, url);
     if (first === "failing") return failing(res, url, second);
     if (first === "actors") return actors(res, req, url, { kind: second, key: third, method: fourth, body });

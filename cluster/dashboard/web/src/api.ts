@@ -98,6 +98,9 @@ export async function get<T>(path: string, o: Options = {}): Promise<T> {
 export const post = <T>(path: string, body = "", o: Options = {}) =>
   get<T>(path, { ...o, method: "POST", body, headers: { "Content-Type": "application/json", ...o.headers } });
 
+/** newKey is a random idempotency key. crypto.randomUUID exists only on https and localhost. */
+export const newKey = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
+
 /** readOnly is set if the page shows a recording. */
 export const readOnly = signal(false);
 

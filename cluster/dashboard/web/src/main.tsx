@@ -15,15 +15,19 @@ import { History } from "./pages/history";
 import { NodePage, Nodes } from "./pages/nodes";
 import { Overview, verdictLevel } from "./pages/overview";
 import { RingPage } from "./pages/ring";
+import { RunPage } from "./pages/run";
 import { SignIn } from "./pages/signin";
 import { Tasks } from "./pages/tasks";
+import { Workflows } from "./pages/workflows";
 import "./style.css";
+import "./workflows/style.css";
 
 const pages: [string, string][] = [
   ["", "Overview"],
   ["ring", "Ring"],
   ["nodes", "Nodes"],
   ["actors", "Actors"],
+  ["workflows", "Workflows"],
   ["tasks", "Tasks"],
   ["failing", "Failing work"],
   ["history", "History"],
@@ -41,6 +45,8 @@ function Page() {
       return first ? <NodePage name={first} /> : <Nodes />;
     case "actors":
       return first && second !== undefined ? <ActorPage key={`${first}/${second}`} kind={first} name={second} /> : <Actors />;
+    case "workflows":
+      return first && second ? <RunPage key={`${first}/${second}`} kind={first} id={second} /> : <Workflows />;
     case "tasks":
       return <Tasks />;
     case "failing":
@@ -78,7 +84,7 @@ function Header() {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(([name]) => (lab.value ? !["actors", "tasks", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
+          .filter(([name]) => (lab.value ? !["actors", "workflows", "tasks", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
           .map(([name, title]) => (
             <a key={name} href={name ? path(name) : "/"} aria-current={page === name ? "page" : undefined}>
               {title}

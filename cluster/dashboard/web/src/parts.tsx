@@ -47,6 +47,16 @@ export function Ago({ time }: { time?: string | number }) {
   );
 }
 
+/** Due shows how long it is until a time. */
+export function Due({ time }: { time: string }) {
+  const left = new Date(time).getTime() - now.value;
+  return (
+    <time dateTime={time} title={clock(time)}>
+      {left < 1000 ? "now" : `in ${duration(left)}`}
+    </time>
+  );
+}
+
 /** copy writes to the clipboard. Its API exists only on https and localhost. */
 async function copy(text: string): Promise<boolean> {
   try {
@@ -149,14 +159,14 @@ export interface Loaded<T> {
   again: () => void;
 }
 
-/** useLoad runs a request when key changes. It keeps the old data until the new data is here. */
+/** useLoad runs a request when key changes. It keeps the old data or error until the answer is here. */
 export function useLoad<T>(key: string, request: (abort: AbortSignal) => Promise<T>): Loaded<T> {
   const state = useSignal<{ key: string; data?: T; error?: unknown; busy: boolean }>({ key, busy: true });
   const round = useSignal(0);
   useEffect(() => {
     const control = new AbortController();
     const old = state.peek();
-    state.value = { key, data: old.key === key ? old.data : undefined, busy: true };
+    state.value = old.key === key ? { ...old, busy: true } : { key, busy: true };
     request(control.signal).then(
       (data) => {
         if (!control.signal.aborted) state.value = { key, data, busy: false };
@@ -175,13 +185,31 @@ export function useLoad<T>(key: string, request: (abort: AbortSignal) => Promise
   };
 }
 
+/**
+ * useRefresh loads again after each pause, while the page is visible; without a pause, never. Slow
+ * loads get longer pauses, so that a page never keeps a node busy.
+ */
+export function useRefresh({ busy, again }: Loaded<unknown>, pauseMs: number | undefined) {
+  const began = useRef(0);
+  useEffect(() => {
+    if (busy) began.current = performance.now();
+    if (busy || pauseMs === undefined) return;
+    const took = performance.now() - began.current;
+    const timer = setInterval(() => document.hidden || again(), Math.max(pauseMs, Math.min(4 * took, 5 * pauseMs)));
+    return () => clearInterval(timer);
+  }, [busy, pauseMs]);
+}
+
 /** Question is an action that waits for its confirmation. */
 export interface Question {
   title: string;
   /** stake is what the action does to the cluster and its callers. */
   stake: ComponentChildren;
-  command: string;
+  /** command is a function if it depends on inputs in the dialog. */
+  command: string | (() => string);
   verb: string;
+  /** dismiss replaces "Cancel" on the button that closes the dialog. */
+  dismiss?: string;
   dangerous?: boolean;
   /** run performs the action and returns what happens next. */
   run: () => Promise<string>;
@@ -240,11 +268,11 @@ export function Confirmation() {
           <h2 id="question">{q.title}</h2>
           <div class="stake">{q.stake}</div>
           <p class="label">Same action in a terminal</p>
-          <Command text={q.command} />
+          <Command text={typeof q.command === "string" ? q.command : q.command()} />
           {error.value !== undefined && <Failure error={error.value} />}
           <footer>
             <button type="button" autofocus onClick={() => dialog.current?.close()}>
-              Cancel
+              {q.dismiss ?? "Cancel"}
             </button>
             <button type="submit" class={q.dangerous ? "danger" : "primary"} aria-disabled={busy.value}>
               {busy.value ? "Waiting for the cluster…" : q.verb}

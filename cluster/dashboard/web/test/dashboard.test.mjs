@@ -10,7 +10,7 @@ const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
-  "failing work": "/failing", tasks: "/tasks",
+  "failing work": "/failing", tasks: "/tasks", "no workflows": "/workflows",
 };
 
 let mock;

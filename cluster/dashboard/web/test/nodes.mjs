@@ -11,11 +11,14 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
-/** program returns the path of ringmaster. RINGMASTER names one; otherwise it is built. */
-function program() {
-  if (process.env.RINGMASTER) return process.env.RINGMASTER;
-  const path = join(root, "bin", "ringmaster-dashboard-test");
-  const { status } = spawnSync("go", ["build", "-o", path, "./cmd/ringmaster"], { cwd: root, stdio: "inherit" });
+/** workflowProgram is the source of a program whose workflows fail on request. */
+export const workflowProgram = "./cluster/dashboard/web/test/testdata";
+
+/** program builds a main package and returns its path. The default is ringmaster, or the program that RINGMASTER names. */
+function program(source) {
+  if (!source && process.env.RINGMASTER) return process.env.RINGMASTER;
+  const path = join(root, "bin", source ? "ringmaster-dashboard-workflows" : "ringmaster-dashboard-test");
+  const { status } = spawnSync("go", ["build", "-o", path, source ?? "./cmd/ringmaster"], { cwd: root, stdio: "inherit" });
   if (status !== 0 || !existsSync(path)) throw new Error("ringmaster does not build");
   return path;
 }
@@ -38,8 +41,8 @@ async function kill(child, signal = "SIGKILL") {
 }
 
 /** start runs three nodes and waits until they are ready. Secure nodes have certificates and roles. */
-export async function start({ secure = false, flags = [] }) {
-  const ringmaster = program();
+export async function start({ secure = false, flags = [], source }) {
+  const ringmaster = program(source);
   const dir = mkdtempSync(join(tmpdir(), "ringmaster-dashboard-"));
   const ports = await freePorts(9);
   const address = (i, offset = 0) => `127.0.0.1:${ports[3 * i + offset]}`;

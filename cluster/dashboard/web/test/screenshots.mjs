@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { call, launch, open } from "./browser.mjs";
-import { start } from "./nodes.mjs";
+import { start, workflowProgram } from "./nodes.mjs";
 
 const dir = fileURLToPath(new URL("../../../../docs/images/", import.meta.url));
 mkdirSync(dir, { recursive: true });
@@ -55,7 +55,24 @@ async function review(screens) {
   }
 }
 
+/** failedRun shows a trip whose card is declined after a wait for the traveler. */
+async function failedRun() {
+  const cluster = await start({ source: workflowProgram });
+  try {
+    const send = (method, request) => cluster.command("call", "trip/trip-1003", method, JSON.stringify(request), "--addr", cluster.address(0));
+    send("Start", { cents: 129_900, ms: 90, decline: "the card's limit is too low" });
+    const { page } = await open(browser, `${cluster.url(0)}/workflows/trip/trip-1003`, { viewport: desktop });
+    await page.waitForTimeout(Number(process.env.WATCH_SECONDS ?? 75) * 1000);
+    send("Confirm", { approved: true });
+    await page.getByText("3 compensations ran").waitFor();
+    await save(page, "dashboard-run");
+  } finally {
+    await cluster.end();
+  }
+}
+
 try {
+  await failedRun();
   const workloads = [["--workload", "counter"], ["--workload", "register"], ["--actor", "counter", "--method", "Get"], ["--actor", "register", "--method", "Read"]];
   const loads = workloads.map((flags) => nodes.exec("bench", "--duration", "10m", "--clients", "2", "--keys", "500", ...flags));
   // The charts show the last two minutes, with a crash and a planned restart.

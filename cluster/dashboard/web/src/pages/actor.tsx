@@ -4,9 +4,11 @@ import { ApiError, actorPath, get, may, open, query } from "../api";
 import { failing } from "../cluster";
 import { bytes, clock, millis, number, plural, shell } from "../format";
 import { Ago, Copy, Empty, Failure, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
+import { path } from "../router";
 import { events } from "../sse";
 import { Table } from "../table";
 import type { Actor, Send, Timer, Turn, Turns } from "../types";
+import { isRun } from "../workflows/data";
 import { Call } from "./call";
 import { FailingActors } from "./methods";
 import { ActorTasks } from "./tasks";
@@ -83,6 +85,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
       {a && (
         <p class="summary">
           version {number(a.version)} · <a href={`/ring?partition=${a.partition}`}>partition {a.partition}</a> · {bytes(a.state_bytes)} · behavior version {a.behavior_version}
+          {isRun(kind, name) && <> · <a href={path("workflows", kind, name)}>timeline of this run</a></>}
         </p>
       )}
       {panics.length > 0 && <FailingActors list={panics} />}

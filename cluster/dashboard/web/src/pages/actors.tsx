@@ -6,6 +6,7 @@ import { Empty, Failure, Panel, Text, useLoad } from "../parts";
 import { parameters, path, setParameters } from "../router";
 import { Table } from "../table";
 import type { Listed } from "../types";
+import { isRun, pageOf } from "../workflows/data";
 import { FailingActors, Methods } from "./methods";
 
 interface Kinds {
@@ -88,6 +89,7 @@ function List({ kind, prefix }: { kind: string; prefix: string }) {
       more.value = { ...more.value, busy: false, error };
     }
   };
+  const workflow = isRun(kind, "");
   const exact = rows.some((a) => a.key === prefix);
   return (
     <Panel title={<Text of={kind} />} aside={count.data ? plural(count.data.count, "actor") : ""}>
@@ -99,9 +101,10 @@ function List({ kind, prefix }: { kind: string; prefix: string }) {
           rows={rows}
           page={Number.POSITIVE_INFINITY}
           id={(a) => a.key}
+          version={workflow}
           empty={prefix ? `No ${kind} has a key that begins with this text.` : `There is no ${kind} yet. The first call creates an actor.`}
           columns={[
-            { title: "Key", wide: true, cell: (a) => <a href={path("actors", kind, a.key)}><Text of={a.key} /></a> },
+            { title: "Key", wide: true, cell: (a) => <a href={pageOf(`${kind}/${a.key}`)}><Text of={a.key} /></a> },
             { title: "Version", number: true, cell: (a) => number(a.version) },
             { title: "State", number: true, cell: (a) => bytes(a.state_bytes) },
             { title: "Behavior", number: true, minor: true, cell: (a) => a.behavior_version },
@@ -114,6 +117,11 @@ function List({ kind, prefix }: { kind: string; prefix: string }) {
         </button>
       )}
       {more.value.error !== undefined && <Failure error={more.value.error} />}
+      {workflow && (
+        <p class="links">
+          This kind is a workflow. <a href={`/workflows${query({ kind })}`}>List its runs by status and time</a>
+        </p>
+      )}
       {first.data && !exact && (
         <NewActor kind={kind} prefix={prefix} />
       )}

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ApiError, actorPath, get, open } from "../api";
+import { ApiError, actorPath, get, newKey, open } from "../api";
 import { Message } from "../form";
 import { millis } from "../format";
 import { Choice, Copy, Empty, Failure, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
@@ -17,9 +17,6 @@ interface Result {
 }
 
 type Language = "ringmaster" | "curl" | "go";
-
-/** newKey is a random idempotency key. crypto.randomUUID exists only on https and localhost. */
-const newKey = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
 
 export function Call({ kind, name, done }: { kind: string; name: string; done: () => void }) {
   const schema = useLoad<Schema>(`schema ${kind}`, (signal) => get(`/v1/schema?kind=${encodeURIComponent(kind)}`, { signal }));

@@ -3,8 +3,9 @@ import { get, may, post, query } from "../api";
 import { health } from "../cluster";
 import { number, plural, shell, visible } from "../format";
 import { Ago, Empty, Failure, Mark, Panel, Text, cli, confirm, useLoad } from "../parts";
-import { parameters, path, setParameters } from "../router";
+import { parameters, setParameters } from "../router";
 import type { Alert, Work, WorkList, WorkResult } from "../types";
+import { pageOf } from "../workflows/data";
 import { Json } from "./actor";
 
 /** concernsWork reports whether this page helps with an alert. */
@@ -98,12 +99,11 @@ function List({ filter }: { filter: Filter }) {
 }
 
 function Item({ of: w }: { of: Work }) {
-  const slash = w.actor.indexOf("/");
   return (
     <div>
       <p>
         <Mark level="warn" />
-        <a href={path("actors", w.actor.slice(0, slash), w.actor.slice(slash + 1))}>
+        <a href={pageOf(w.actor)}>
           <Text of={w.actor} />
         </a>
         <Text of={w.method} />

@@ -57,7 +57,7 @@ const ages: [string, string][] = [
 ];
 
 /** local converts between a time and the value of an input of the type datetime-local. */
-const local = (time?: string) => {
+export const local = (time?: string) => {
   const t = time ? new Date(time) : undefined;
   return t && !Number.isNaN(t.getTime()) ? new Date(t.getTime() - t.getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : "";
 };

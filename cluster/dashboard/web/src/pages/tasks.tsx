@@ -1,11 +1,11 @@
 import { useEffect } from "preact/hooks";
 import { get, query } from "../api";
-import { now } from "../cluster";
-import { clock, duration, number, plural, visible } from "../format";
-import { Ago, Empty, Failure, Mark, Panel, Status, Text, useLoad, type Level, type Loaded } from "../parts";
+import { number, plural, visible } from "../format";
+import { Ago, Due, Empty, Failure, Mark, Panel, Status, Text, useLoad, useRefresh, type Level, type Loaded } from "../parts";
 import { parameters, path, setParameters } from "../router";
 import { Table, type Column } from "../table";
 import type { Task, TaskCount, TaskList, TaskState } from "../types";
+import { pageOf } from "../workflows/data";
 
 const levels: Record<TaskState, Level> = { running: "ok", waiting: "idle", retrying: "warn", finishing: "note" };
 const states = Object.keys(levels) as TaskState[];
@@ -24,11 +24,7 @@ function useTasks(filter: Filter): Loaded<TaskList> {
     return get(`/v1/tasks${query(filter)}`, { signal });
   });
   useEffect(list.again, [query(filter)]);
-  useEffect(() => {
-    if (list.busy) return;
-    const timer = setInterval(() => document.hidden || list.again(), refreshMs);
-    return () => clearInterval(timer);
-  }, [list.busy]);
+  useRefresh(list, refreshMs);
   return list;
 }
 
@@ -118,20 +114,19 @@ function Items({ of: list, actors = false }: { of: TaskList; actors?: boolean })
 }
 
 function Item({ of: t, actor }: { of: Task; actor: boolean }) {
-  const slash = t.actor.indexOf("/");
   return (
     <li>
       <p>
         <Status level={levels[t.state]}>{t.state}</Status>
         {actor && (
-          <a href={path("actors", t.actor.slice(0, slash), t.actor.slice(slash + 1))}>
+          <a href={pageOf(t.actor, t.id)}>
             <Text of={t.actor} />
           </a>
         )}
         <Text of={t.label ? `${t.name} (${t.label})` : t.name} />
         <span class="count" title={`ID ${t.id}`}>
           {t.attempt > 0 && `attempt ${number(t.attempt)} · `}on <a href={path("nodes", t.node)}>{visible(t.node)}</a> · for <Ago time={t.since} />
-          {t.retry_at && <Retry at={t.retry_at} />}
+          {t.retry_at && <> · next attempt <Due time={t.retry_at} /></>}
         </span>
       </p>
       {t.last_error && (
@@ -140,17 +135,5 @@ function Item({ of: t, actor }: { of: Task; actor: boolean }) {
         </p>
       )}
     </li>
-  );
-}
-
-function Retry({ at }: { at: string }) {
-  const left = new Date(at).getTime() - now.value;
-  return (
-    <>
-      {" · next attempt "}
-      <time dateTime={at} title={clock(at)}>
-        {left < 1000 ? "now" : `in ${duration(left)}`}
-      </time>
-    </>
   );
 }
