@@ -51,10 +51,12 @@ func TestPlantedDefects(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			for _, seed := range testFlags.List(1, plantSeeds) {
 				cfg, body := proving(d, seed)
-				cfg.Plant, cfg.failFast = []string{d.Name}, true
+				// Turns run again without the library's defects, so each of them fails that check. It must
+				// also violate its own guarantee, which is checked at the end.
+				ofLibrary := d.Needs == NeedsWorkflows || d.Needs == NeedsParkedRuns
+				cfg.Plant, cfg.failFast = []string{d.Name}, !ofLibrary
 				r := Run(cfg, body)
-				// Turns run again without the library's defects, so any of them fails that check.
-				if r.OK() || strings.HasPrefix(d.Name, "workflow-") && !slices.Contains(r.violated, d.Breaks) {
+				if r.OK() || ofLibrary && !slices.Contains(r.violated, d.Breaks) {
 					continue
 				}
 				cfg.Plant = nil
