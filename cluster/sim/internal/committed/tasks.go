@@ -205,15 +205,17 @@ func (l *Log) retries(visit func(at int64)) {
 // openTasks describes a task without a result; "" if there is none. Like a timer, a retry counts once it
 // is due.
 func (l *Log) openTasks() string {
-	ids := slices.SortedFunc(maps.Keys(l.tasks), func(a, b taskID) int {
-		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id, b.id))
-	})
-	for _, id := range ids {
-		if record := l.tasks[id]; record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() {
-			return fmt.Sprintf("task %d of partition %d, %s for %s, did not end", id.id, id.partition, record.task.GetName(), record.by.Actor)
+	var ids []taskID
+	for id, record := range l.tasks {
+		if record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() {
+			ids = append(ids, id)
 		}
 	}
-	return ""
+	if len(ids) == 0 {
+		return ""
+	}
+	id := slices.MinFunc(ids, func(a, b taskID) int { return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id, b.id)) })
+	return fmt.Sprintf("task %d of partition %d, %s for %s, did not end", id.id, id.partition, l.tasks[id].task.GetName(), l.tasks[id].by.Actor)
 }
 
 // emitted records an event. Its position is the index of its entry and its number among the

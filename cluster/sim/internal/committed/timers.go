@@ -1,6 +1,7 @@
 package committed
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -124,15 +125,19 @@ func (s *timerSet) behind(now int64) bool {
 // openTimers describes a timer that is due and did not fire: one that fires once, one that makes
 // up for missed times, or any that was due at since.
 func (l *Log) openTimers(since int64) string {
-	for _, id := range sortedActors(l.timers) {
-		for _, name := range slices.Sorted(maps.Keys(l.timers[id])) {
-			set := l.timers[id][name]
-			if t := set.change.GetTimer(); !repeats(t) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) || set.due() <= since {
-				return fmt.Sprintf("the timer %q of %s, due at %d, did not fire", name, id, set.due())
+	var first *timerSet
+	for _, timers := range l.timers {
+		for _, set := range timers {
+			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) || set.due() <= since
+			if open && (first == nil || cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
+				first = set
 			}
 		}
 	}
-	return ""
+	if first == nil {
+		return ""
+	}
+	return fmt.Sprintf("the timer %q of %s, due at %d, did not fire", first.change.GetName(), first.by.Actor, first.due())
 }
 
 // NextDue is when the last one-time timer or retry of a task is due; 0: there is none. It ignores the

@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 	"strconv"
+	"time"
 	"unicode/utf8"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -15,8 +16,9 @@ import (
 type kind struct {
 	name    string
 	methods []*method
-	// workflow: its actors are runs.
-	workflow bool
+	// workflow: its actors are runs. The next one may start at nextStart.
+	workflow  bool
+	nextStart time.Time
 	// active are the actors that get requests.
 	active []*actor
 	// keys are the given keys that are still unused; created counts the generated ones.

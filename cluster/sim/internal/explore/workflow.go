@@ -3,6 +3,7 @@ package explore
 import (
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -23,6 +24,8 @@ const (
 	leaveRunOneIn = 2
 	// One turn in returnOneIn brings a run back, so that requests meet it at any step.
 	returnOneIn = 10
+	// startEvery limits the rate of new runs of a workflow. Each costs as much as many requests.
+	startEvery = 300 * time.Millisecond
 	// turnsAhead limits the turns for which a candidate is followed.
 	turnsAhead = 24
 )
@@ -45,7 +48,10 @@ func awaitedSignals(run *runpb.Run) (names []string) {
 func (e *Explorer) runMethod(k *kind, a *actor) *method {
 	run := workflows.State(&a.state)
 	switch signals := awaitedSignals(run); {
+	case run.GetInfo() == nil && e.now.Before(k.nextStart):
+		return k.method(workflows.Status)
 	case run.GetInfo() == nil && !e.oneIn(10):
+		k.nextStart = e.now.Add(startEvery)
 		return k.method(workflows.Start)
 	case len(signals) > 0 && !e.oneIn(3):
 		return k.method(oneOf(e.Rand, signals))

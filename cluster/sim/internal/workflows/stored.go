@@ -16,6 +16,8 @@ const (
 	Cancel = "Cancel"
 	// Retry starts a task or compensation again.
 	Retry = "Retry"
+	// Status is the query for a run's Info.
+	Status = "Status"
 	// StepEnded takes the end of a task or call.
 	StepEnded = "StepEnded"
 	// ChildEnded takes the end of a child.
