@@ -227,4 +227,6 @@ test("the buttons follow the permissions", { skip }, async (t) => {
     await summary.getByText("signal Decide").waitFor();
     await page.waitForFunction((want) => [...document.querySelectorAll(".title button")].map((b) => b.textContent).join() === want, buttons.join());
   }
+  await page.route("**/timeline*", (route) => route.fulfill({ status: 403, json: { code: "forbidden", message: "ops needs the role caller" } }));
+  await page.getByText("needs the permission read_state or call").waitFor();
 });

@@ -40,6 +40,7 @@ export function RunPage({ kind, id }: { kind: string; id: string }) {
       </div>
       {missing && <Empty>There is no run with this ID. It has not started yet, or was deleted after its retention time.</Empty>}
       {error !== undefined && !missing && <Failure error={error} />}
+      {error instanceof ApiError && error.status === 403 && <Empty>A run has inputs and results, so its page needs the permission read_state or call.</Empty>}
       {!timeline && error === undefined && <Empty>Loading…</Empty>}
       {run && (
         <>
