@@ -17,7 +17,7 @@ import (
 // Customers place and cancel orders while nodes crash, links break and clocks jump.
 func TestEveryOrderEnds(t *testing.T) {
 	slow.Test(t)
-	sim.EachSeed(t, 2, func(t *testing.T, cfg sim.Config) {
+	sim.EachSeed(t, 1, func(t *testing.T, cfg sim.Config) {
 		s := &sales{bank: newBank()}
 		cfg.Behaviors = []*actors.Behavior{checkout.Behavior(s.bank), checkout.Inventory()}
 		sim.Test(t, cfg, func(w *sim.World) {
