@@ -22,8 +22,19 @@ type steps struct {
 	now      *timestamppb.Timestamp
 	// starting is the name of the step whose effect is being requested.
 	starting string
-	// cancellations counts those that the turn has sent to children.
-	cancellations int
+	// messages counts the turn's sends and tasks, and bytes their requests and the received signals.
+	messages, bytes int
+	// again is set if the run can continue at once, in another turn.
+	again bool
+	// late is set if the run has ended in an earlier turn, so it can no longer be parked.
+	late bool
+}
+
+// hasRoom reports whether the turn can take another message. If not, the run continues in the next one.
+func (st *steps) hasRoom() bool {
+	room := st.messages < actors.SendsMax && st.bytes < JournalBytesMax
+	st.again = st.again || !room
+	return room
 }
 
 // ending is what a task, call or child reports at its end.
@@ -81,6 +92,9 @@ func (st *steps) launch(position int) {
 	case journal.Child:
 		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
+	}
+	if isWork(s) {
+		st.messages, st.bytes = st.messages+1, st.bytes+len(s.GetRequest().GetValue())
 	}
 	traceEffect(st.tx, s)
 	st.starting = ""
@@ -154,7 +168,8 @@ func (st *steps) checkResult(size int) *runpb.Failure {
 }
 
 // cancel ends an open step with a status. A call cannot be canceled, and a child only gets the
-// request: both stay open until they answer. An operator can give them up all the same.
+// request: both stay open until they answer. An operator can give them up all the same. If the turn has
+// no room for the request, the child is left as it is.
 func (st *steps) cancel(position int, status string) {
 	s := st.journal.Steps[position]
 	switch s.GetType() {
@@ -166,8 +181,11 @@ func (st *steps) cancel(position int, status string) {
 		}
 	case journal.Child:
 		if !s.GetCancelSent() && !st.abandons(s.GetKind(), s.GetKey(), st.methods.cancelChild().Name()) {
+			if !st.hasRoom() {
+				return
+			}
 			s.CancelSent = true
-			st.cancellations++
+			st.messages++
 			st.journal.Changed(position)
 			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), nil, actors.CorrelationID(s.GetId()))
 			traceEffect(st.tx, s)
@@ -182,7 +200,7 @@ func (st *steps) cancel(position int, status string) {
 // abandons reports whether the run leaves out a send. A forced run ends even if the program has lost
 // the command of a child or watcher.
 func (st *steps) abandons(kind, key, method string) bool {
-	return st.tx.State.GetForced() && actors.ForLibrary(st.tx).CheckSend(kind, key, method) != nil
+	return (st.tx.State.GetForced() || st.late) && actors.ForLibrary(st.tx).CheckSend(kind, key, method) != nil
 }
 
 // interrupt cancels the function's open steps, and reports whether all have ended. A race stays

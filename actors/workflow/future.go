@@ -50,7 +50,9 @@ func (f *Future[T]) Get() (T, error) {
 func (f *Future[T]) Cancel() {
 	c := &f.r.cursor
 	if s := f.row(); s.GetStatus() == journal.Open && s.GetType() != journal.Call && !s.GetCancelSent() {
-		c.requireEnd("cancels a step")
+		if c.requireEnd("cancels a step"); s.GetType() == journal.Child && !c.t.steps.hasRoom() {
+			c.suspend()
+		}
 		c.t.steps.cancel(f.position, journal.Canceled)
 	}
 }
@@ -204,6 +206,7 @@ func (p pending) settle() bool {
 	c.requireEnd("waits")
 	switch steps := c.t.steps; {
 	case signal != nil:
+		p.makeRoom(len(signal.GetMessage().GetValue()))
 		if !c.t.faults().Planted("workflow-signal-twice") {
 			journal.Dequeue(c.t.tx, key)
 		}
@@ -215,6 +218,18 @@ func (p pending) settle() bool {
 		steps.end(p.position, journal.Done, at, nil)
 	}
 	return true
+}
+
+// makeRoom counts a signal that the step is about to receive, or leaves the function.
+func (p pending) makeRoom(size int) {
+	c := &p.r.cursor
+	if !c.t.steps.hasRoom() {
+		c.suspend(p.position)
+	}
+	if size > 0 && c.t.journal.Bytes+size > resultsBytesMax {
+		c.park(CodeTooLarge, p.row().GetName(), "with this signal, the journal would have more than %d bytes. Start a new round with Continue", resultsBytesMax)
+	}
+	c.t.steps.bytes += size
 }
 
 // errorOf returns the error of a step that has ended, or nil.

@@ -228,7 +228,7 @@ func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) {
 	switch info := tx.State.GetInfo(); {
 	case info == nil:
-	case info.GetEnded() && !tx.Now().Before(info.GetEndTime().AsTime().Add(h.retention)):
+	case info.GetEnded() && len(tx.State.GetWatchers()) == 0 && !tx.Now().Before(info.GetEndTime().AsTime().Add(h.retention)):
 		tx.Delete()
 	default:
 		takeTurn(h.definition, tx, func(t *turn) { t.state.Wake = 0 })

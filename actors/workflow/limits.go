@@ -23,7 +23,8 @@ const (
 	// resultsBytesMax limits a journal with the results of the steps that had started below
 	// JournalBytesMax. Each turn may decode all of it.
 	resultsBytesMax = 8 * JournalBytesMax
-	// effectsBytesMax leaves room for a turn that starts or cancels all steps of a full journal.
+	// effectsBytesMax leaves room for a turn that starts or cancels all steps of a full journal;
+	// see steps.hasRoom.
 	effectsBytesMax = 4 * JournalBytesMax
 	// watchersMax limits the actors that wait for one run.
 	watchersMax = 100

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // large exceeds the limit by the four bytes of its field's tag and length, and largest just fits.
@@ -85,9 +87,9 @@ func TestResultsOfAFanOutAreLimited(t *testing.T) {
 	wantRejection(t, err, workflow.CodeTooLarge, "with this result, the journal would have more than 16777216 bytes")
 }
 
-// If such a turn failed, the engine would drop the task's result in the end.
-func TestBacklogOfLargeSignalsLosesNoInput(t *testing.T) {
-	const signals = 40
+// backlog returns a run that gets large signals during a task, and then receives all at once.
+func backlog(t *testing.T, signals int) *fixture {
+	t.Helper()
 	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
 		task(r, "busy").Get()
 		return fanOut(signals, ping.Next)(r, in)
@@ -96,8 +98,64 @@ func TestBacklogOfLargeSignalsLosesNoInput(t *testing.T) {
 		f.signal(ping, largest)
 	}
 	f.run("busy")
-	f.wantParked("invalid", "", "actors.MaxEffects")
-	f.wantSteps("busy done")
+	f.Advance(0)
+	return f
+}
+
+func TestBacklogOfLargeSignalsTakesSeveralTurns(t *testing.T) {
+	f := backlog(t, 40)
+	f.wantEnd("in", "busy")
+	f.wantElapsed(0)
+}
+
+func TestSignalsOfAFanOutAreLimited(t *testing.T) {
+	slow.Test(t)
+	f := backlog(t, 70)
+	f.wantParked("too_large", "63", "with this signal, the journal would have more than 16777216 bytes")
+	if info, queued := f.info(), f.timeline().GetQueuedCount(); info.GetWaiting()[0].GetName() != fmt.Sprint(70-queued) {
+		t.Errorf("%d signals are queued, and the first open step is %v", queued, info.GetWaiting()[0])
+	}
+}
+
+// The starts and the cancellations are more than one turn may send.
+func TestManyChildrenAreStartedAndCanceledAtOnce(t *testing.T) {
+	slow.Test(t)
+	const children = 501
+	for want, after := range map[string]func(r *workflow.Run, all []*workflow.Future[Text]) error{
+		"failed failed": func(*workflow.Run, []*workflow.Future[Text]) error { return errors.New("no") },
+		"in": func(r *workflow.Run, all []*workflow.Future[Text]) error {
+			for _, child := range all[1:] {
+				child.Cancel()
+			}
+			task(r, "between").Cancel()
+			all[0].Cancel()
+			return nil
+		},
+	} {
+		f := started(t, family(func(r *workflow.Run, in Text) (Text, error) {
+			var all []*workflow.Future[Text]
+			for i := range children {
+				all = append(all, workflow.Child(r, fmt.Sprint(i), flow, fmt.Sprint(i), nil))
+			}
+			return in, after(r, all)
+		}, steps(func(r *workflow.Run) { r.Sleep("nap", day) })))
+		f.wantEnd(want)
+		f.wantElapsed(0)
+	}
+}
+
+func TestLargeResultReachesManyWatchers(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) { return ping.Next(r, "result").Get() })
+	var want []string
+	for i := range 40 {
+		f.in(fmt.Sprint(i), func(tx *actors.Tx[Text]) { flow.SendAndNotify(tx, "top", say("in"), notified) })
+		want = append(want, fmt.Sprint(i, " learns ", largest))
+	}
+	f.Settle()
+	f.signal(ping, largest)
+	f.Advance(0)
+	f.Settle()
+	f.wantEnd(largest, want...)
 }
 
 func TestLongErrorsAreCut(t *testing.T) {

@@ -188,6 +188,8 @@ func (c *cursor) add(want target, fill func(s *runpb.Step)) {
 		c.park(parkedDuplicate, want.name, "two steps are named %q. Give each its own name; in a loop, add the index", want.name)
 	case len(j.Steps) >= StepsMax:
 		c.park(CodeTooLarge, want.name, "the journal is full: a round has at most %d steps (workflow.StepsMax). Start a new round with Continue, or use child workflows", StepsMax)
+	case !bookkeeping && !c.t.steps.hasRoom():
+		c.suspend()
 	}
 	s := &runpb.Step{Name: want.name, Type: want.typ, Kind: want.kind, Key: want.key, Method: want.method}
 	fill(s)

@@ -25,10 +25,8 @@ type turn struct {
 	now     *timestamppb.Timestamp
 	journal *journal.Journal
 	steps   *steps
-	// blocked are the positions of the steps that the run waits for. again is set if it can continue
-	// at once, in another turn.
+	// blocked are the positions of the steps that the run waits for.
 	blocked []int
-	again   bool
 }
 
 // takeTurn stores an input and continues the run. If the run cannot continue, everything is
@@ -72,7 +70,7 @@ func (t *turn) reachedIf(holds bool, state string) {
 
 func newTurn(d *definition, tx journal.Tx) *turn {
 	t := &turn{def: d, tx: tx, state: tx.State, now: stamp(tx.Now()), journal: journal.Load(tx)}
-	t.steps = &steps{tx: tx, methods: d.methods, behavior: d.behavior, journal: t.journal, now: t.now}
+	t.steps = &steps{tx: tx, methods: d.methods, behavior: d.behavior, journal: t.journal, now: t.now, late: t.state.GetInfo().GetEnded()}
 	return t
 }
 
@@ -139,21 +137,21 @@ func (t *turn) advance() *runpb.Parked {
 			t.reachedIf(t.stopping(), "a run completed after its cancellation or deadline")
 			t.state.Info.Result, t.state.Info.Failure = r.result, nil
 			t.end(StatusCompleted)
+			return nil
 		default:
 			// Rounds that never wait must not make an endless turn, or outlast a cancellation.
 			if t.nextRound(r.next); continued && t.stopping() {
 				t.state.FunctionEnded = true
 			} else if continued {
-				t.again = true
+				t.steps.again = true
 				return nil
 			}
 		}
 	}
 	switch {
-	case t.state.GetInfo().GetEnded() || !t.steps.interrupt():
-	case t.steps.cancellations > actors.SendsMax-watchersMax: // the run's end may not fit into this turn
-		t.again = true
-	default:
+	case t.state.GetInfo().GetEnded():
+		t.notifyWatchers()
+	case t.steps.interrupt() && t.steps.hasRoom():
 		t.compensate()
 	}
 	return nil
@@ -197,13 +195,20 @@ func (t *turn) end(status string) {
 	if status == StatusCanceled && t.faults().Planted("workflow-child-end-lost") {
 		t.state.Watchers = nil
 	}
-	for _, w := range t.state.GetWatchers() {
-		if !t.steps.abandons(w.GetKind(), w.GetKey(), w.GetMethod()) {
+	t.state.FunctionEnded = true
+	t.notifyWatchers()
+}
+
+// notifyWatchers sends the run's end to as many watchers as the turn has room for.
+func (t *turn) notifyWatchers() {
+	info := t.state.GetInfo()
+	for ; len(t.state.GetWatchers()) > 0 && t.steps.hasRoom(); t.state.Watchers = t.state.GetWatchers()[1:] {
+		if w := t.state.GetWatchers()[0]; !t.steps.abandons(w.GetKind(), w.GetKey(), w.GetMethod()) {
 			notify(t.tx, w, info)
 			traceNotification(t.tx)
+			t.steps.messages, t.steps.bytes = t.steps.messages+1, t.steps.bytes+len(info.GetResult().GetValue())
 		}
 	}
-	t.state.FunctionEnded, t.state.Watchers = true, nil
 }
 
 // notify sends the final status of a run to an actor that waits for it.
@@ -265,12 +270,12 @@ func (t *turn) waiting() (list []*runpb.Step) {
 // wakeTime returns when the run must take its next turn without an input, or nil.
 func (t *turn) wakeTime() (wake *timestamppb.Timestamp) {
 	switch info := t.state.GetInfo(); {
-	case info.GetEnded():
-		return stamp(info.GetEndTime().AsTime().Add(t.def.retention))
 	case info.GetParked() != nil:
 		return info.GetParked().GetRetryTime()
-	case t.again:
+	case t.steps.again:
 		return t.now
+	case info.GetEnded():
+		return stamp(info.GetEndTime().AsTime().Add(t.def.retention))
 	case !t.stopping():
 		wake = info.GetDeadline()
 	}
