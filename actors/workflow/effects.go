@@ -88,16 +88,24 @@ func (st *steps) launch(position int) {
 		if s.GetQuery() {
 			send = actors.NewQuery[raw, raw](s.GetKind(), s.GetMethod()).Send
 		}
-		send(st.tx, s.GetKey(), rawOf(s.GetRequest()), actors.ReplyTo(ended), actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
+		send(st.tx, s.GetKey(), rawOf(s.GetRequest()), actors.ReplyTo(ended), ifRejected(ended), actors.CorrelationID(s.GetId()))
 	case journal.Child:
 		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
-		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, actors.IfRejected(ended, nil), actors.CorrelationID(s.GetId()))
+		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, ifRejected(ended), actors.CorrelationID(s.GetId()))
 	}
 	if isWork(s) {
 		st.messages, st.bytes = st.messages+1, st.bytes+len(s.GetRequest().GetValue())
 	}
 	traceEffect(st.tx, s)
 	st.starting = ""
+}
+
+// rejected is the message of a rejection. It has the field 19000, which no result can have. The reason
+// alone would not do: a receiver leaves it out until its node has learned of feature level 3.
+const rejected = "\xc0\xa3\x09\x01"
+
+func ifRejected(ended actors.Command[raw, raw]) actors.SendOption {
+	return actors.IfRejected(ended, rawOf(&anypb.Any{Value: []byte(rejected)}))
 }
 
 // checkCompensation returns an error if this program cannot start the compensation.

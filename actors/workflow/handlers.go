@@ -244,6 +244,8 @@ func (h handlers) stepEnded(tx journal.Tx, result raw) (*emptypb.Empty, error) {
 	}
 	if f := tx.Failure(); f != nil {
 		e.failure = &runpb.Failure{Code: f.GetCode(), Message: storedText(f.GetMessage())}
+	} else if string(e.result) == rejected {
+		e.failure = &runpb.Failure{Code: actors.FailureError, Message: "the receiver rejected the request; its reason was lost during an upgrade"}
 	}
 	h.endStep(tx, id, e)
 	return nil, nil
