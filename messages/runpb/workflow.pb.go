@@ -1010,7 +1010,7 @@ type Run struct {
 	Input        *anypb.Any `protobuf:"bytes,3,opt,name=input,proto3" json:"input,omitempty"`
 	// The SHA-256 of the first input, cut to 16 bytes. It tells a repeated start from a conflict.
 	InputDigest []byte `protobuf:"bytes,4,opt,name=input_digest,json=inputDigest,proto3" json:"input_digest,omitempty"`
-	// 12 random bytes: the start of the IDs of the run's steps, and the seed of its random numbers.
+	// 12 random bytes: the source of the IDs of the run's steps, and the seed of its random numbers.
 	Nonce []byte `protobuf:"bytes,5,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	// Counts the turns that changed the run.
 	Revision uint64 `protobuf:"varint,6,opt,name=revision,proto3" json:"revision,omitempty"`

@@ -4,6 +4,7 @@ package journal
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"iter"
@@ -114,7 +115,7 @@ func Size(s *runpb.Step) int {
 // Add appends a step, gives it its ID and returns its position.
 func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
 	position := len(j.Steps)
-	s.Id = stepID(state.GetNonce(), state.GetStepBase()+uint64(position))
+	s.Id = stepID(state.GetNonce(), s, state.GetStepBase()+uint64(position))
 	j.Steps = append(j.Steps, s)
 	j.Bytes += Size(s)
 	j.packTarget()
@@ -122,11 +123,14 @@ func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
 	return position
 }
 
-// stepID returns a UUID of version 8 that ends with the low half of the step's number in its run.
-func stepID(nonce []byte, number uint64) string {
+// stepID returns a UUID of version 8 that ends with the low half of the step's number in its run. It
+// also depends on the step's name and method: a restored run may take another step at a position
+// than the original did, and other systems must not take that one for a repetition.
+func stepID(nonce []byte, s *runpb.Step, number uint64) string {
 	var u [16]byte
-	copy(u[:12], nonce)
-	binary.BigEndian.PutUint32(u[:], binary.BigEndian.Uint32(u[:])^uint32(number>>32))
+	seed := binary.BigEndian.AppendUint64(append(make([]byte, 0, 128), nonce...), number)
+	sum := sha256.Sum256(append(append(append(seed, s.GetMethod()...), ' '), s.GetName()...))
+	copy(u[:12], sum[:])
 	binary.BigEndian.PutUint32(u[12:], uint32(number))
 	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
 	text := hex.AppendEncode(make([]byte, 0, 36), u[:4])
