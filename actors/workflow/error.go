@@ -32,7 +32,7 @@ const (
 	CodeNoRun = "no_run"
 	// CodeAlreadyStarted means that a run with this ID has another input or, for a child, exists.
 	CodeAlreadyStarted = "already_started"
-	// CodeEnded means that the run has ended or is compensating, and takes no signals.
+	// CodeEnded means that the run has ended, is compensating or is past its deadline, and takes no signals.
 	CodeEnded = "ended"
 	// CodeTooLarge means that a message exceeds [MessageBytesMax], or does not fit into the journal.
 	CodeTooLarge = "too_large"
@@ -40,6 +40,8 @@ const (
 	CodeTooManySignals = "too_many_signals"
 	// CodeNothingToRetry means that the run has nothing that a retry could start.
 	CodeNothingToRetry = "nothing_to_retry"
+	// CodeOperatorsOnly means that an end user has tried to force a cancellation or to skip a step.
+	CodeOperatorsOnly = "operators_only"
 	// CodeCanceled means that the step or run was canceled.
 	CodeCanceled = "canceled"
 	// CodeTimedOut means that the run's [Deadline] has passed.

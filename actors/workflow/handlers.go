@@ -133,6 +133,8 @@ func (h handlers) signal(tx journal.Tx, name string, m proto.Message) (*runpb.In
 		return nil, noRun(tx.Actor())
 	case s.GetInfo().GetEnded() || s.GetOutcome() != "":
 		return nil, actors.Reject(CodeEnded, "%s takes no signals any more: its status is %s", tx.Actor(), s.GetInfo().GetStatus())
+	case s.GetInfo().GetDeadline() != nil && !tx.Now().Before(s.GetInfo().GetDeadline().AsTime()):
+		return nil, actors.Reject(CodeEnded, "%s takes no signals any more: its deadline has passed", tx.Actor())
 	case len(message.GetValue()) > MessageBytesMax:
 		return nil, actors.Reject(CodeTooLarge, "%s", tooLarge("the signal", len(message.GetValue())))
 	case s.GetSignalsQueued() >= SignalsMax && !awaitsSignal(s.GetInfo(), name):
@@ -154,6 +156,9 @@ func (h handlers) cancel(tx journal.Tx, m *runpb.CancelRequest) (*runpb.Info, er
 	if tx.State.GetInfo() == nil {
 		return nil, noRun(tx.Actor())
 	}
+	if m.GetForce() && tx.Caller().EndUser {
+		return nil, actors.Reject(CodeOperatorsOnly, "end users cannot force a cancellation; cancel %s without force", tx.Actor())
+	}
 	if !tx.State.GetInfo().GetEnded() {
 		takeTurn(h.definition, tx, func(t *turn) {
 			t.stop(StatusCanceled, &runpb.Failure{Code: CodeCanceled, Message: storedText(cmp.Or(m.GetReason(), "the run was canceled"))})
@@ -163,19 +168,30 @@ func (h handlers) cancel(tx journal.Tx, m *runpb.CancelRequest) (*runpb.Info, er
 	return h.reply(tx)
 }
 
-// cancelChild cancels the run only for the step that started it. Any other step gets the rejection
-// of its start.
+// cancelChild cancels the run only for the step that started it. Any other step gets an answer at
+// once, or it would wait forever for a child that was deleted, or whose end was discarded. Sends keep
+// their order, so the step has already ended if an earlier answer was on its way.
 func (h handlers) cancelChild(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) {
-	if watchers := tx.State.GetWatchers(); len(watchers) == 0 || watchers[0].GetStepId() != tx.CorrelationID() {
-		return nil, nil
+	parent, info := tx.From(), tx.State.GetInfo()
+	if watchers := tx.State.GetWatchers(); len(watchers) > 0 && watchers[0].GetStepId() == tx.CorrelationID() {
+		_, err := h.cancel(tx, &runpb.CancelRequest{Reason: fmt.Sprintf("canceled by its parent %s", parent)})
+		return nil, err
 	}
-	_, err := h.cancel(tx, &runpb.CancelRequest{Reason: fmt.Sprintf("canceled by its parent %s", tx.From())})
-	return nil, err
+	if !info.GetEnded() || info.GetParent() != parent.String() {
+		info = &runpb.Info{Id: tx.Actor().Key, Status: StatusCanceled, Ended: true, Failure: failureOf(noRun(tx.Actor()))}
+	}
+	if ended := h.methods.childEnded().Name(); actors.ForLibrary(tx).CheckSend(parent.Kind, parent.Key, ended) == nil {
+		notify(tx, &runpb.Watcher{Kind: parent.Kind, Key: parent.Key, Method: ended, StepId: tx.CorrelationID()}, info)
+	}
+	return nil, nil
 }
 
 func (h handlers) retry(tx journal.Tx, m *runpb.RetryRequest) (*runpb.Info, error) {
 	if tx.State.GetInfo() == nil {
 		return nil, noRun(tx.Actor())
+	}
+	if m.GetSkip() && tx.Caller().EndUser {
+		return nil, actors.Reject(CodeOperatorsOnly, "end users cannot skip a step of %s", tx.Actor())
 	}
 	position, err := retried(tx, m)
 	if err != nil {
@@ -194,7 +210,7 @@ func (h handlers) retry(tx journal.Tx, m *runpb.RetryRequest) (*runpb.Info, erro
 }
 
 // retried returns the position of the step that a retry is about, or -1 if it is about the code of
-// a parked run.
+// a parked run, or about a timer that an operator has discarded.
 func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 	info := tx.State.GetInfo()
 	if info.GetEnded() {
@@ -207,7 +223,9 @@ func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 		compensation := s.GetCompensates() != ""
 		switch {
 		case s.GetStatus() != journal.Open, m.GetStep() != s.GetName() && (m.GetStep() != "" || !compensation):
-		case m.GetSkip() && !compensation:
+		case m.GetSkip() && !compensation && s.GetType() == journal.Call && !tx.State.GetForced():
+			return 0, actors.Reject(CodeNothingToRetry, "step %q is a call, so it can be skipped only after a forced cancellation", s.GetName())
+		case m.GetSkip() && !compensation && s.GetType() != journal.Call:
 			return 0, actors.Reject(CodeNothingToRetry, "step %q is not a compensation, so it cannot be skipped", s.GetName())
 		case m.GetSkip(), s.GetType() == journal.Task, compensation && s.GetDueTime() != nil:
 			return i, nil
@@ -220,6 +238,8 @@ func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 		return 0, actors.Reject(CodeNothingToRetry, "%s has no open step %.120q", tx.Actor(), m.GetStep())
 	case m.GetSkip():
 		return 0, actors.Reject(CodeNothingToRetry, "%s has no open compensation", tx.Actor())
+	case tx.State.GetWake() != 0 && tx.State.GetWake() <= tx.Now().UnixNano():
+		return -1, nil
 	}
 	return 0, actors.Reject(CodeNothingToRetry, "%s is not parked and has no open compensation; to retry a task, name its step", tx.Actor())
 }

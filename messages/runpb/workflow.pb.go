@@ -355,7 +355,7 @@ type Step struct {
 	// "task", "call", "child", "sleep", "signal", "first", "compensate" or "commit".
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	// "open", "done", "failed", "canceled" (by the function), "interrupted" (by the end of the run) or
-	// "skipped" (a compensation, by an operator).
+	// "skipped" (a compensation or a call, by an operator).
 	Status string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
 	// The kind and key of the actor or child. Tasks have neither.
 	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -750,7 +750,7 @@ type CancelRequest struct {
 	// Why, for the run's status.
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Ends the run without its function, and without waiting for children. It is for parked runs
-	// whose code will not return. Only the compensations in the journal run.
+	// whose code will not return. Only the compensations in the journal run. Not for end users.
 	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -806,7 +806,7 @@ type RetryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Starts this open task again, with the same ID. Its running attempt is canceled.
 	Step string `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
-	// Gives up the open compensation, and continues with the next one.
+	// Gives up the open compensation, or the call of a forced run that step names. Not for end users.
 	Skip          bool `protobuf:"varint,2,opt,name=skip,proto3" json:"skip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

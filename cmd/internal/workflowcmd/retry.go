@@ -38,7 +38,8 @@ for the next try. Exits with 1 if a run stays parked.
 
 --step starts an open task again, with the same ID, and cancels its running
 attempt. With --skip, it names a compensation to give up instead: the run
-continues with the next one, and you revert the step yourself.`,
+continues with the next one, and you revert the step yourself. After a forced
+cancellation, it may also name a call whose reply will not come.`,
 		Example: `  ringmaster workflow retry checkout/1001
   ringmaster workflow retry checkout --parked
   ringmaster workflow retry checkout/1002 --step charge
@@ -101,6 +102,15 @@ func (m *retryRequest) check(ctx context.Context, r runs.Reader, run runs.Ref, c
 	}
 	if !m.Skip {
 		return nil
+	}
+	if slices.ContainsFunc(t.Steps, func(s *runs.Step) bool {
+		return s.Name == m.Step && s.Type == "call" && s.Status == stepOpen && s.Compensates == ""
+	}) {
+		if confirmed {
+			return nil
+		}
+		return exit.Errorf(exit.Usage, "call %q may take effect, and skipping it leaves out its compensation\n  confirm with: %s --skip --step %s --yes",
+			m.Step, run.Command("retry"), runs.Argument(m.Step))
 	}
 	i := slices.IndexFunc(t.Steps, func(s *runs.Step) bool { return s.Compensates != "" && s.Status == stepOpen })
 	switch {

@@ -51,7 +51,7 @@ const (
 	// Interrupted means that the run has failed, was canceled or timed out during the step. The
 	// function never gets past a wait for such a step.
 	Interrupted = "interrupted"
-	// Skipped means that an operator has given up a compensation.
+	// Skipped means that an operator has given up a compensation, or a call of a forced run.
 	Skipped = "skipped"
 )
 

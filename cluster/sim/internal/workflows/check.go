@@ -233,7 +233,7 @@ func (r *run) checkWatchers(c *change) *violation {
 		i := slices.IndexFunc(r.watchers, func(w *runpb.Watcher) bool {
 			return w.GetKind() == s.GetKind() && w.GetKey() == s.GetKey() && w.GetMethod() == s.GetMethod() && w.GetStepId() == s.GetCorrelationId()
 		})
-		if i < 0 && s.GetMethod() == ChildEnded {
+		if i < 0 && s.GetMethod() == ChildEnded && c.Method != cancelChild { // a late cancellation gets an answer too
 			return violated(guaranteeChild, "reports its end to %s/%s, which does not wait for it", s.GetKind(), s.GetKey())
 		} else if i < 0 {
 			continue

@@ -23,8 +23,9 @@ const (
 	// ChildEnded takes the end of a child.
 	ChildEnded = "ChildEnded"
 	// Wake takes the run's timer.
-	Wake   = "Wake"
-	launch = "Launch"
+	Wake        = "Wake"
+	launch      = "Launch"
+	cancelChild = "CancelChild"
 )
 
 // The types of steps.

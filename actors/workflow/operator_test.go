@@ -1,0 +1,66 @@
+package workflow_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+func (f *fixture) delete(id string) {
+	f.t.Helper()
+	if err := f.DeleteActor(f.t.Context(), actors.ActorID{Kind: flow.Kind(), Key: id}); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func TestCancellationEndsAParentWhoseChildWasDeleted(t *testing.T) {
+	for _, replaced := range []bool{false, true} {
+		f := started(t, parentOf(func(r *workflow.Run, _ Text) (Text, error) { return ping.Next(r, "wait").Get() }))
+		f.run("before")
+		f.Settle()
+		if f.delete("child"); replaced {
+			f.must(flow.Start(t.Context(), f, "child", say("in")))
+		}
+		f.cancel()
+		f.wantEnd("canceled canceled", "before", "undo before")
+		f.wantSteps("before done", "child interrupted", "undo before done")
+		if info, _ := flow.Status(t.Context(), f, "child"); replaced != (info.GetStatus() == workflow.StatusRunning) {
+			t.Errorf("the child's ID has the run %v", info)
+		}
+	}
+}
+
+func TestRunWithTheIDOfADeletedOneGetsNoneOfItsResults(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		return workflow.Call(r, "a", record, "book", in).Get()
+	})
+	f.delete("top")
+	f.must(flow.Start(t.Context(), f, "top", say("again")))
+	f.wantEnd("again!", "in", "again")
+}
+
+// Otherwise, whoever may cancel an order could have both its goods and a refund.
+func TestEndUsersCannotForceOrSkip(t *testing.T) {
+	f := started(t, tasks("a", "b"))
+	ann := f.As(actors.Caller{Name: "ann", EndUser: true})
+	_, err := flow.Cancel(t.Context(), ann, "top", &runpb.CancelRequest{Force: true})
+	wantRejection(t, err, "operators_only", "force")
+	f.wantStatus(workflow.StatusRunning)
+	f.must(flow.Cancel(t.Context(), ann, "top", nil))
+	_, err = flow.Retry(t.Context(), ann, "top", &runpb.RetryRequest{Skip: true})
+	wantRejection(t, err, "operators_only", "skip")
+	f.wantEnd("canceled canceled", "undo a")
+}
+
+// A parked run learns of its deadline only at its next try, up to five minutes later.
+func TestSignalAfterTheDeadlineIsRejected(t *testing.T) {
+	f := started(t, broken, workflow.Deadline(day))
+	f.Advance(day - time.Nanosecond)
+	f.signal(ping, "in time")
+	f.Advance(time.Nanosecond)
+	_, err := ping.Call(t.Context(), f, "top", say("late"))
+	wantRejection(t, err, workflow.CodeEnded, "its deadline has passed")
+}
