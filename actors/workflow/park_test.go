@@ -1,6 +1,8 @@
 package workflow_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -249,4 +251,20 @@ func TestPanicInTheNextRoundKeepsTheLastResult(t *testing.T) {
 	f.wantParked("panic", "", "a bug")
 	f.deploy(second(steps(func(*workflow.Run) {})))
 	f.wantEnd("a!", "a")
+}
+
+func TestWaitSaysWhyTheRunIsParked(t *testing.T) {
+	for _, repaired := range []bool{false, true} {
+		f := started(t, broken)
+		ctx, cancel := context.WithCancel(t.Context())
+		if repaired {
+			f.After(time.Minute, func() { f.deploy(receive(0)) })
+		}
+		f.After(time.Hour, cancel)
+		_, err := flow.Wait(ctx, f, "top")
+		if !errors.Is(err, context.Canceled) || actors.CodeOf(err) != actors.CodeUnavailable ||
+			strings.Contains(err.Error(), "flow/top is parked (panic): the function panicked") == repaired {
+			t.Errorf("repaired is %v, and Wait returned: %v", repaired, err)
+		}
+	}
 }

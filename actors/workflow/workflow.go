@@ -40,16 +40,22 @@ func (w Workflow[In, Out]) Start(ctx context.Context, client actors.Client, id s
 }
 
 // Wait returns the result of a run once it has ended, or an [*Error] if it did not complete. It
-// keeps waiting while the run is parked. The end of the context does not cancel the run.
+// keeps waiting while the run is parked; if the context ends then, the error says why the run is
+// parked. The end of the context does not cancel the run.
 func (w Workflow[In, Out]) Wait(ctx context.Context, client actors.Client, id string) (Out, error) {
+	var parked *runpb.Parked
 	for info, err := range w.methods.status().Live(ctx, client, id, &runpb.StatusRequest{EndedOnly: true}) {
 		if err != nil {
 			var none Out
+			if parked != nil && actors.RejectionOf(err) == nil {
+				err = fmt.Errorf("%w; %s/%s is parked (%s): %s", err, w, id, parked.GetCode(), parked.GetReason())
+			}
 			return none, err
 		}
 		if info.GetEnded() {
 			return w.Result(info)
 		}
+		parked = info.GetParked()
 	}
 	panic("unreachable: a live query ends with an error")
 }

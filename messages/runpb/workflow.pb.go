@@ -702,7 +702,7 @@ func (x *Signal) GetTime() *timestamppb.Timestamp {
 
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Returns an empty Info while the run is open. A live query then changes only at the run's end.
+	// For live queries that wait for the end: an open run's Info is empty, or only says why it is parked.
 	EndedOnly     bool `protobuf:"varint,1,opt,name=ended_only,json=endedOnly,proto3" json:"ended_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -28,8 +29,8 @@ const (
 	lastReadTimeout = time.Second
 )
 
-// endedOnly is the request of the query whose reply is empty until a run has ended, and stillOpen
-// the digest of that reply. A wait thus needs no first read, and the run's steps do not wake it.
+// endedOnly is the request of the query whose reply is empty until a run ends or is parked, and
+// stillOpen the digest of that reply. A wait thus needs no first read, and the run's steps do not wake it.
 var (
 	endedOnly, _ = proto.Marshal(&runpb.StatusRequest{EndedOnly: true}) // a bool always encodes
 	stillOpen    = follow.Digest(&messages.Reply{Code: messages.Code_CODE_OK})
@@ -177,7 +178,12 @@ func (rs *Runs) follow(ctx context.Context, q *request, wait time.Duration) (*me
 
 // isFinal reports whether a reply to endedOnly has the run's end, or says that the run is gone.
 func isFinal(r *messages.Reply) bool {
-	return r.GetCode() == messages.Code_CODE_REJECTED || r.GetCode() == messages.Code_CODE_OK && len(r.GetPayload()) > 0
+	if r.GetCode() != messages.Code_CODE_OK {
+		return r.GetCode() == messages.Code_CODE_REJECTED
+	}
+	// Only the Info of a run that has ended has the first field, its ID. Decoding would copy the result.
+	field, _, _ := protowire.ConsumeTag(r.GetPayload())
+	return field == 1
 }
 
 // decode returns the error of a reply, or decodes its payload.
