@@ -70,8 +70,8 @@ cancellation, it may also name a call whose reply will not come.`,
 	v.Out.AddFlags(c)
 	f := c.Flags()
 	f.BoolVar(&parked, "parked", false, "retry all parked runs of a workflow")
-	f.StringVar(&m.Step, "step", "", "name of an open task, or of the compensation for --skip")
-	f.BoolVar(&m.Skip, "skip", false, "give up the open compensation")
+	f.StringVar(&m.Step, "step", "", "name of an open task, or of the step for --skip")
+	f.BoolVar(&m.Skip, "skip", false, "give up the open compensation, or a call")
 	f.BoolVar(&yes, "yes", false, "confirm --skip")
 	onlyGiven(c, "parked", "step", "skip")
 	return c

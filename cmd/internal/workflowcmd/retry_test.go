@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,5 +41,24 @@ func TestRetryOfParkedRunsCountsEachOutcome(t *testing.T) {
 	}
 	if want := (&retried{Continued: 2, Parked: []string{"stuck"}}); !reflect.DeepEqual(got.Value, want) || exit.Code(got.Err) != exit.Unavailable {
 		t.Errorf("got %+v, %v; want %+v and the error of the unavailable run", got.Value, got.Err, want)
+	}
+}
+
+func TestSkipOfACallNeedsConfirmation(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"info":{"id":"a","status":"compensating"},"steps":[{"name":"ship","type":"call","status":"open"}]}`)
+	}))
+	defer node.Close()
+	nodes, err := (&nodeapi.Remote{Addrs: []string{node.Listener.Addr().String()}, Timeout: time.Minute}).NewClient()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nodes.Close()
+	m, reader, run := &retryRequest{Step: "ship", Skip: true}, runs.Reader{Nodes: nodes}, runs.Ref{Kind: "k", ID: "a"}
+	if err := m.check(t.Context(), reader, run, false); exit.Code(err) != exit.Usage || !strings.HasSuffix(err.Error(), "--skip --step ship --yes") {
+		t.Errorf("without --yes: %v", err)
+	}
+	if err := m.check(t.Context(), reader, run, true); err != nil {
+		t.Errorf("with --yes: %v", err)
 	}
 }
