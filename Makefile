@@ -70,7 +70,7 @@ package: ## build Debian and RPM packages of VERSION from bin/ringmaster
 profile: ## update the profile of 'make build', and check that the program still builds
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && \
 	  $(GO) test -c -trimpath -o $$dir/cluster.test ./cluster && cd cluster && \
-	  $$dir/cluster.test -test.run '^$$' -test.bench 'Writes|Client' -test.benchtime 5s -test.cpuprofile ../cmd/ringmaster/work.pgo
+	  $$dir/cluster.test -test.run '^$$' -test.bench 'Writes|Client|Workflows' -test.benchtime 5s -test.cpuprofile ../cmd/ringmaster/work.pgo
 	$(MAKE) build
 
 # The documentation's tests start first, because they take long and mostly wait.
