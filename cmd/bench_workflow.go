@@ -53,6 +53,8 @@ func benchWorkflow(ctx context.Context, env *cli.Env, b *benchConfig) error {
 		return exit.Errorf(exit.Check, "%s lost, %d counted twice", term.Quantity(int(report.Lost), "step"), report.Duplicated)
 	case report.Acknowledged == 0:
 		return exit.Errorf(exit.Unavailable, "no run completed: %s", report.ErrorSample)
+	case report.OpsPerS == 0:
+		env.Say("no run ended during the measurement; raise --duration")
 	}
 	return nil
 }
