@@ -10,6 +10,14 @@ import (
 // ForLibrary gives package workflow access to a turn. It is for the engine.
 func ForLibrary(tx Turn) library.Turn { return libraryTurn{inTurn(tx, "ForLibrary")} }
 
+// CacheBytes estimates the memory that a library keeps with the activation. It is for the engine.
+func (a *Activation) CacheBytes() int {
+	if cache, ok := a.cache.(library.Sized); ok {
+		return cache.MemoryBytes()
+	}
+	return 0
+}
+
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"flag"
 	"log/slog"
 	"sync/atomic"
@@ -100,4 +101,32 @@ func TestSleepingRuns(t *testing.T) {
 	if sleeping > plain+heapSlack {
 		t.Errorf("the heap has %d MiB with sleeping runs, and %d MiB with plain actors", sleeping>>20, plain>>20)
 	}
+}
+
+func TestJournalsCountTowardTheMemoryOfActors(t *testing.T) {
+	slow.Test(t)
+	const limit = 100 << 10
+	hoard := workflow.New[*emptypb.Empty, *emptypb.Empty]("hoard")
+	fetch := actors.NewTask[*emptypb.Empty, *wrapperspb.BytesValue]("hoard", "Fetch")
+	active := &activeCount{none: make(chan struct{}, 1)}
+	cfg := testConfig(t)
+	cfg.ReplicaLimits.ActivationBytes = limit
+	cfg.Behaviors = []*actors.Behavior{workflow.Define(hoard,
+		func(r *workflow.Run, _ *emptypb.Empty) (*emptypb.Empty, error) {
+			_, err := workflow.Task(r, "fetch", fetch, nil).Get()
+			r.Sleep("day", 24*time.Hour)
+			return nil, err
+		},
+		actors.Do(fetch, func(context.Context, *emptypb.Empty) (*wrapperspb.BytesValue, error) {
+			return wrapperspb.Bytes(make([]byte, 2*limit)), nil
+		}),
+		actors.IdleAfter(time.Hour),
+		actors.OnActivate(func(actors.View[*runpb.Run]) { active.now.Add(1) }),
+		actors.OnPassivate(func(actors.View[*runpb.Run]) { active.left() }))}
+	n := startReady(t, cfg)
+	defer func() { _ = n.Kill() }() // its data is not needed again
+	if _, err := hoard.Start(t.Context(), n.Client(), "a", nil); err != nil {
+		t.Fatal(err)
+	}
+	active.awaitNone(t)
 }

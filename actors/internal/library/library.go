@@ -14,7 +14,8 @@ type Turn interface {
 	Failed() bool
 	// Revert discards the effects so far, and reads the state from before the turn into state.
 	Revert(state proto.Message)
-	// Cache is a value that lives as long as the activation. It is not reverted if a turn fails.
+	// Cache is a value that lives as long as the activation. It is not reverted if a turn fails. It
+	// counts toward the node's limit of memory if it is [Sized].
 	Cache() *any
 	// RequireTaskOptions refuses the turn unless the cluster's feature level allows labeled tasks.
 	RequireTaskOptions()
@@ -27,6 +28,9 @@ type Turn interface {
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
 }
+
+// Sized is a value that estimates its memory.
+type Sized interface{ MemoryBytes() int }
 
 // Option marks an option that only a library's own Define takes.
 type Option interface{ LibraryOption() }

@@ -102,6 +102,8 @@ type Batch struct {
 	Detached, NotActivated bool
 	// OnWorker is set when the batch was passed to a worker.
 	OnWorker bool
+	// CacheBytes is [actors.Activation.CacheBytes] after the last turn.
+	CacheBytes int
 
 	instance *instance
 	replica  *actor.PID

@@ -67,6 +67,7 @@ func (r *Runner) Run(b *Batch) {
 			r.live = nil
 			return
 		}
+		b.CacheBytes = r.live.CacheBytes()
 		for _, c := range t.Effects.Timers {
 			if c.GetTimer() != nil && c.GetTimer().GetDue() == c.GetWasDue() {
 				changed = append(changed, c.GetName())

@@ -58,6 +58,7 @@ type activation struct {
 	backoff    turns.Backoff
 	warned     bool // of a large state
 	weight     int  // its share of Host.activeBytes
+	cacheBytes int  // the decoded journal of a workflow
 	// live is its state until the store has it; see liveRows.
 	live liveRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
@@ -109,7 +110,7 @@ func (as *activations) markIdle(a *activation) {
 	if !as.pool.Idle(a, as.env.Cfg.Steady()) {
 		return
 	}
-	as.setWeight(a, activationOverhead+stateCopies*len(a.state))
+	as.setWeight(a, activationOverhead+stateCopies*len(a.state)+a.cacheBytes)
 	for as.host.activeBytes > as.env.Cfg.Limits.ActivationBytes {
 		oldest, ok := as.pool.LeastRecent()
 		if !ok {
@@ -157,7 +158,7 @@ func (as *activations) passivate(a *activation) {
 // release stops the actor behind an activation. A batch that it still runs is lost.
 func (as *activations) release(a *activation) {
 	as.host.Turns.Passivate(&a.Activation)
-	a.warm = false
+	a.warm, a.cacheBytes = false, 0
 	as.live.publish(a)
 	if run := a.running; run != nil {
 		a.running = nil

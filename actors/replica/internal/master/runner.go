@@ -195,7 +195,7 @@ func (rn *runner) finished(run *turnRun) {
 		rn.env.Reached("turns ended after their mastership")
 		return
 	}
-	a.running = nil
+	a.running, a.cacheBytes = nil, run.CacheBytes
 	rn.active.pool.End(a)
 	if run.Detached {
 		rn.logSlowTurn(a, run)

@@ -58,6 +58,9 @@ const (
 // stepBytes is what a step counts for, besides its messages.
 const stepBytes = 256
 
+// decodedBytes is about what a step takes in memory, besides its [Size].
+const decodedBytes = 768
+
 // rows has the steps of the current round, by their positions.
 var rows = actors.NewBucket[*runpb.Step]("journal")
 
@@ -111,6 +114,9 @@ func key(position int) string { return actors.OrderedKey(uint64(position)) }
 func Size(s *runpb.Step) int {
 	return stepBytes + len(s.GetRequest().GetValue()) + len(s.GetResult().GetValue()) + len(s.GetUndo().GetRequest().GetValue())
 }
+
+// MemoryBytes estimates the memory of the decoded journal.
+func (j *Journal) MemoryBytes() int { return j.Bytes + len(j.Steps)*decodedBytes }
 
 // Add appends a step, gives it its ID and returns its position.
 func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
