@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 var (
@@ -143,4 +144,23 @@ func TestEndlessRunsAreCanceled(t *testing.T) {
 	}))
 	r := mustPass(t, cfg, startLoan)
 	mustContain(t, r.Coverage.String(), "a run of loan was still busy at the end, and was canceled")
+}
+
+func TestRunsOfSchedulesAndBehaviorsAreChecked(t *testing.T) {
+	slow.Test(t)
+	apply, decided := actors.NewCommand[integer, integer]("clerk", "Apply"), actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
+	cfg := tiny(
+		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Task(r, "score", score, m).Get() },
+			workflow.Schedule("often", wrapperspb.Int64(1), actors.Every(5*time.Second))),
+		actors.Define("clerk",
+			actors.On(apply, func(tx *actors.Tx[integer], m integer) (integer, error) {
+				loan.SendAndNotify(tx, tx.Actor().Key, m, decided) // repeated, and with other inputs
+				return m, nil
+			}),
+			actors.On(decided, func(*actors.Tx[integer], *runpb.Info) (integer, error) { return nil, nil })))
+	cfg.Clients = 1
+	r := mustPass(t, cfg, nil)
+	if missing := r.Coverage.Missing(); len(missing) > 0 || r.Coverage.Effects["timer loan.Tick"] == 0 {
+		t.Errorf("the coverage is not complete: %v\n%s", r.Coverage.Effects, r.Coverage)
+	}
 }
