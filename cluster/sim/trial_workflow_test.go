@@ -44,6 +44,9 @@ type tripCode struct {
 }
 
 func (code tripCode) run(r *workflow.Run, in number) (number, error) {
+	if in.GetValue() < 0 { // rounds that never wait take several turns
+		return trip.Continue(r, wrapperspb.Int64(in.GetValue()+1))
+	}
 	has := func(bit int64) bool { return in.GetValue()&bit != 0 }
 	ticket := func() number { return wrapperspb.Int64(r.Rand().Int64()) }
 	seat := ticket()
@@ -148,7 +151,7 @@ func trips(version uint32, first tripCode) []*actors.Behavior {
 func traveling(c *Client) {
 	ctx := c.Context()
 	for n := 0; c.Running(); n++ {
-		id, in := fmt.Sprint("t", c.Index(), ".", n), wrapperspb.Int64(c.rng.Int64N(tripPlans))
+		id, in := fmt.Sprint("t", c.Index(), ".", n), wrapperspb.Int64(c.rng.Int64N(tripPlans+4)-4)
 		_, _ = trip.Start(ctx, c, id, in)
 		for range c.rng.IntN(6) {
 			c.Sleep(random.Between(c.rng, 0, 1500*time.Millisecond))

@@ -155,6 +155,9 @@ type Entry struct {
 	time          int64
 }
 
+// Time is the entry's time, in nanoseconds since 1970.
+func (e *Entry) Time() int64 { return e.time }
+
 // Turn is one turn of an entry.
 type Turn struct {
 	*Entry

@@ -244,15 +244,20 @@ func (r *run) checkWatchers(c *change) *violation {
 			return violated(guaranteeChild, "reports {%v} to %s/%s, but has {%v}", got, s.GetKind(), s.GetKey(), info)
 		}
 	}
-	if info.GetEnded() && len(r.watchers) > 0 {
+	if info.GetEnded() && len(r.watchers) > 0 && !r.wakesAtOnce(c) {
 		return violated(guaranteeChild, "has ended as %s, and does not report that to %s/%s", info.GetStatus(), r.watchers[0].GetKind(), r.watchers[0].GetKey())
 	}
 	return nil
 }
 
+// wakesAtOnce reports whether the run's timer is due, as it is when its work does not fit into one turn.
+func (r *run) wakesAtOnce(c *change) bool {
+	return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= c.Time()
+}
+
 // checkProgress checks that something will give an open run its next turn. The simulation's end shows
 // that all tasks, sends and timers do.
-func (r *run) checkProgress(*change) *violation {
+func (r *run) checkProgress(c *change) *violation {
 	info := r.state.GetInfo()
 	if info == nil {
 		return nil
@@ -277,9 +282,7 @@ func (r *run) checkProgress(*change) *violation {
 		}
 	case !stopping && info.GetDeadline() != nil && !wakesBy(info.GetDeadline()):
 		return violated(guaranteeProgress, "has no timer for its deadline")
-	case len(r.steps) == 0 && wakesBy(r.state.GetRoundTime()), r.state.GetForced() && len(r.stored.Timers) > 0:
-		// It has split a long turn.
-	case !slices.ContainsFunc(r.steps, continues):
+	case !slices.ContainsFunc(r.steps, continues) && !r.wakesAtOnce(c):
 		return violated(guaranteeProgress, "is %s, but waits for no task, call, child, timer or signal", info.GetStatus())
 	}
 	return nil

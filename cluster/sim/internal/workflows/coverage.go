@@ -79,7 +79,7 @@ func (r *run) count(c *change) {
 			}
 		}
 	}
-	if c.answer != nil && r.effects[c.answer.stepID] != nil {
+	if c.answer != nil {
 		r.countAnswer(c, r.effects[c.answer.stepID].step)
 	}
 	switch info := r.state.GetInfo(); {

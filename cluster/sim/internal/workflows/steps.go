@@ -51,8 +51,10 @@ func (r *run) step(id string) *runpb.Step {
 
 // checkEffects checks that each task and send of a turn belongs to a step that may start.
 func (r *run) checkEffects(c *change) *violation {
-	if a := c.answer; a != nil && r.effects[a.stepID] != nil {
+	if a := c.answer; a != nil && r.effects[a.stepID] != nil && r.effects[a.stepID].running {
 		r.effects[a.stepID].running, r.effects[a.stepID].failed = false, a.failed
+	} else {
+		c.answer = nil // a late one must change no step
 	}
 	if canceled := c.Message.GetCanceledTasks(); len(canceled) > 0 {
 		for _, e := range r.effects {
