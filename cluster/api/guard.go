@@ -56,13 +56,19 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 		g.deny(w, r, p)
 		return
 	}
+	var other access.Rule
 	if m.OperatorRoute != "" {
-		if other, _ := access.RuleOf(m.OperatorRoute); c.Allows(other.Needs, on.Kind, on.Method) {
+		if other, _ = access.RuleOf(m.OperatorRoute); c.Allows(other.Needs, on.Kind, on.Method) {
 			rule = other
 		}
 	}
 	if !g.admits(r, c.Identity, rule, on) {
 		lacks := c.LacksActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
+		if m.OperatorRoute != "" && !c.EndUser() {
+			if instead := c.Lacks(other.Needs, on.Kind, on.Method); instead != lacks {
+				lacks = instead + ", or " + lacks
+			}
+		}
 		g.reject(r, c, m.Route, on, "lacks "+lacks)
 		g.deny(w, r, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
