@@ -98,7 +98,7 @@ func TestWorkflowsOverHTTP(t *testing.T) {
 		{"POST a?wait=1m", `"quick"`, 200, `StringValue","value":"fine"}`},
 		{"POST a", `"quick"`, 200, `"status":"completed"`},
 		{"POST a", `"other"`, 422, `"rejection":{"code":"already_started"`},
-		{"POST b?wait=1m", `"spam"`, 422, `{"code":"run_failed","message":"the run review/b has ended with the status failed at the step \"check\": no advertising"`},
+		{"POST b?wait=1m", `"spam"`, 422, `{"code":"run_failed","message":"the run review/b failed at step \"check\": no advertising"`},
 		{"GET b?wait=0", "", 422, `"run":{"id":"b","status":"failed"`},
 		{"GET b", "", 200, `"failure":{"code":"spam"`},
 		{"POST c%2Flive", `"text"`, 202, `"id":"c/live","status":"running"`},

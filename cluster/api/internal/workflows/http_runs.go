@@ -2,9 +2,11 @@ package workflows
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -144,10 +146,15 @@ func (h *HTTP) answerOutcome(w http.ResponseWriter, r *http.Request, q *request)
 	return p
 }
 
+// endVerbs has the statuses that are not verbs themselves.
+var endVerbs = map[string]string{"canceled": "was canceled", "timed_out": "timed out"}
+
 func failureText(kind string, info *runpb.Info) string {
-	text, failure := fmt.Sprintf("the run %s/%s has ended with the status %s", kind, info.GetId(), info.GetStatus()), info.GetFailure()
-	if failure.GetStep() != "" {
-		text += fmt.Sprintf(" at the step %q", failure.GetStep())
+	verb := cmp.Or(endVerbs[info.GetStatus()], info.GetStatus())
+	text, failure := fmt.Sprintf("the run %s/%s %s", kind, info.GetId(), verb), info.GetFailure()
+	// A wrapped error names its step itself.
+	if step := fmt.Sprintf("step %q", failure.GetStep()); failure.GetStep() != "" && !strings.Contains(failure.GetMessage(), step) {
+		text += " at " + step
 	}
 	if failure.GetMessage() != "" {
 		text += ": " + failure.GetMessage()
