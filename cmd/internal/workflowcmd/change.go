@@ -174,8 +174,12 @@ will not return.`,
 					return nil, err
 				}
 				info, err := (&change{run: run, path: "/cancel", body: string(body), ifUnknown: safeToRepeat}).send(ctx, r.Nodes)
-				if err == nil && info.Status == workflow.StatusParked {
+				switch {
+				case err != nil:
+				case info.Status == workflow.StatusParked:
 					env.Say("the cancellation is stored, but the run needs its code to act on it; if that will not return, add --force")
+				case info.Status == workflow.StatusCompleted:
+					env.Say("the cancellation came too late, so no step is undone")
 				}
 				return showChanged(run, info, ""), err
 			})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/runs"
@@ -24,8 +25,8 @@ func statusCommand(env *cli.Env) *cobra.Command {
 that is stuck, it shows the step, the reason and what to do. The exit code is
 0 whatever the status; scripts use 'ringmaster workflow wait'.
 
-With --follow, a line is printed for each change until the run ends. If the
-node goes down, it continues at the next address of --addr.`,
+--follow prints a line for each change until the run ends. If the node goes
+down, the command continues at the next address of --addr.`,
 		Example: "  ringmaster workflow status checkout/1001\n  ringmaster workflow status checkout/1001 --follow",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -59,7 +60,11 @@ func (t tasks) of(s *runs.Step) *api.TaskView {
 	return nil
 }
 
-const stepOpen = "open"
+const (
+	stepOpen = "open"
+	// waitingMax is the number of open steps at which a status stops listing them.
+	waitingMax = 10
+)
 
 // openTasks returns the tasks of open steps. They only add details, so an error is a warning.
 func openTasks(ctx context.Context, env *cli.Env, r runs.Reader, run runs.Ref, steps []*runs.Step) tasks {
@@ -110,6 +115,9 @@ func (s *status) text(p *term.Page) {
 		}
 		field(p, "waits for", text)
 	}
+	if len(info.Waiting) == waitingMax {
+		p.Linef("  there may be more; see: %s", s.run.Command("steps"))
+	}
 	s.outcomeText(p)
 }
 
@@ -127,8 +135,10 @@ func (s *status) outcomeText(p *term.Page) {
 	if result := messageText(info.Result); result != "" {
 		field(p, "result", detailCell(p, result))
 	}
-	if info.Failure != nil {
-		field(p, "failure", failureText(info.Failure))
+	if f := info.Failure; f != nil && f.Code == workflow.CodeCanceled && f.Step == "" {
+		field(p, "canceled", failureText(f))
+	} else if f != nil {
+		field(p, "failure", failureText(f))
 	}
 	if parked := info.Parked; parked != nil {
 		field(p, "parked", fmt.Sprintf("%s for %s (%s); next try %s", parked.Place(), term.Ago(parked.Since), parked.Code, until(parked.RetryTime)))
@@ -138,6 +148,9 @@ func (s *status) outcomeText(p *term.Page) {
 			p.Linef("to see the stack: %s", s.run.Command("steps"))
 		}
 		p.Linef("the run continues by itself once the nodes have code that fits")
+		if parked.Code == "mismatch" {
+			p.Linef("if a rollback parks other runs, let one function continue both with Run.NextStepIs")
+		}
 		p.Linef("to try now: %s", s.run.Command("retry"))
 		p.Linef("to end it without its code: %s --force", s.run.Command("cancel"))
 	} else if step := info.FailingCompensation(); step != nil {

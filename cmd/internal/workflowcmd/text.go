@@ -11,8 +11,12 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
-// detailRunesMax limits the last column of a table that is not wide.
-const detailRunesMax = 100
+const (
+	// detailRunesMax limits the last column of a table that is not wide.
+	detailRunesMax = 100
+	// namesMax limits the open steps that a summary names.
+	namesMax = 3
+)
 
 func detailCell(p *term.Page, text string) string {
 	if p.Wide {
@@ -66,8 +70,11 @@ func summary(info *runs.Info) string {
 		return fmt.Sprintf("%q fails: %s", step.Name, step.Failure)
 	case len(info.Waiting) > 0:
 		var names []string
-		for _, s := range info.Waiting {
+		for _, s := range info.Waiting[:min(len(info.Waiting), namesMax)] {
 			names = append(names, fmt.Sprintf("%q", s.Name))
+		}
+		if len(info.Waiting) > namesMax {
+			names = append(names, "and more")
 		}
 		return "waits for " + strings.Join(names, ", ")
 	case info.Failure != nil:
@@ -77,8 +84,11 @@ func summary(info *runs.Info) string {
 }
 
 func failureText(f *runs.Failure) string {
-	if f.Step == "" || strings.Contains(f.Message, fmt.Sprintf("step %q", f.Step)) {
+	switch {
+	case f.Step == "":
 		return f.String()
+	case strings.Contains(f.Message, fmt.Sprintf("step %q: %s", f.Step, f.Code)): // a wrapped error
+		return term.Printable(f.Message)
 	}
 	return fmt.Sprintf("step %q: %s", f.Step, f)
 }
