@@ -77,7 +77,11 @@ func (w *World) awaited(id actors.ActorID) []actors.ActorID {
 func (w *World) problemOf(id actors.ActorID) string {
 	info := w.openRun(id)
 	if p := info.GetParked(); p != nil && w.now.Sub(w.lastAction) >= parkedMax {
-		return fmt.Sprintf("%s is parked at step %q (%s): %s", id, p.GetStep(), p.GetCode(), p.GetReason())
+		place := ""
+		if p.GetStep() != "" {
+			place = fmt.Sprintf(" at step %q", p.GetStep())
+		}
+		return fmt.Sprintf("%s is parked%s (%s): %s", id, place, p.GetCode(), p.GetReason())
 	}
 	for _, step := range info.GetWaiting() {
 		if step.GetAttempts() >= attemptsMax {

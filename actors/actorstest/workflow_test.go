@@ -127,6 +127,7 @@ func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 		r.Sleep("nap", day)
 		panic("out of tea")
 	}
+	panicsAtOnce := func(*workflow.Run, Cents) (Text, error) { panic("out of tea") }
 	monthly := (&toy{}).behavior(actors.Schedule(add, "a", one(1), actors.Every(30*day)))
 	endless := workflow.Define(Checkout, renamed, actors.DoWith(charge, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts},
 		func(context.Context, Cents) (Text, error) { return nil, errors.New("503") }))
@@ -135,6 +136,7 @@ func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 		want      []string
 	}{
 		"parked":          {[]*actors.Behavior{define(panics)}, []string{`checkout/order-7 is parked at step "nap" (panic)`, "out of tea", "workflow_test.go"}},
+		"parked at once":  {[]*actors.Behavior{define(panicsAtOnce)}, []string{"checkout/order-7 is parked (panic)"}},
 		"parked child":    {[]*actors.Behavior{asChild(panics)}, []string{"checkout/part is parked", "checkout/order-7: running"}},
 		"signal":          {[]*actors.Behavior{define(waitForever)}, []string{`checkout/order-7 waits forever for step "approval" (signal Approve)`}},
 		"signal of child": {[]*actors.Behavior{asChild(waitForever)}, []string{`checkout/part waits forever for step "approval"`}},
