@@ -68,9 +68,12 @@ type Error struct {
 	Message string
 }
 
-// Error returns the step, the code and the message.
+// Error returns the step, the message, and the code unless it only says that something failed.
 func (e *Error) Error() string {
-	text := e.Code + ": " + e.Message
+	text := e.Message
+	if e.Code != actors.FailureError {
+		text = e.Code + ": " + text
+	}
 	if e.Step != "" {
 		text = fmt.Sprintf("step %q: %s", e.Step, text)
 	}

@@ -226,6 +226,13 @@ func (f *fixture) timeline() *runpb.Timeline {
 	return timeline
 }
 
+// The outcomes of runs that no step has failed: a status and a code.
+const (
+	endFailed   = workflow.StatusFailed + " " + actors.FailureError
+	endCanceled = workflow.StatusCanceled + " " + workflow.CodeCanceled
+	endTimedOut = workflow.StatusTimedOut + " " + workflow.CodeTimedOut
+)
+
 // wantEnd waits for the run, and checks its outcome, all effects, and that it leaves nothing open.
 func (f *fixture) wantEnd(want string, effects ...string) {
 	f.t.Helper()

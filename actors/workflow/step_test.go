@@ -63,7 +63,8 @@ func TestFailuresOfTasks(t *testing.T) {
 		"panic":     {func(*fixture) error { panic("oops") }, workflow.Error{Code: "panic", Message: "task flow.Flaky panicked: oops"}, 3},
 		"timeout": {
 			func(f *fixture) error { f.Advance(time.Minute); return context.DeadlineExceeded },
-			workflow.Error{Code: "timeout", Message: "the attempt timed out (TaskPolicy.Timeout)"}, 3,
+			workflow.Error{Code: "timeout", Message: "the attempt timed out (TaskPolicy.Timeout)"},
+			3,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,7 +89,7 @@ func TestErrorsOfTheFunction(t *testing.T) {
 		`the run failed: step "a": refused: not now`:                             func(err error) error { return err },
 		`the run failed: step "a": refused: booking: step "a": refused: not now`: func(err error) error { return fmt.Errorf("booking: %w", err) },
 		"the run failed: sold_out: no seats":                                     func(error) error { return actors.Reject("sold_out", "no seats") },
-		"the run failed: failed: not \uFFFD UTF-8":                               func(error) error { return errors.New("not \xff UTF-8") },
+		"the run failed: not \uFFFD UTF-8":                                       func(error) error { return errors.New("not \xff UTF-8") },
 	} {
 		f := newFixture(t, func(r *workflow.Run, _ Text) (Text, error) {
 			_, err := call(r, "a").Get()
@@ -172,7 +173,7 @@ func TestSleepBeyondTheRangeOfTimers(t *testing.T) {
 	f.wantSteps("duration open", "date open")
 	f.cancel()
 	f.Advance(100 * 365 * day)
-	f.wantEnd("canceled canceled")
+	f.wantEnd(endCanceled)
 }
 
 func TestNowAndRandAreTheSameInEveryReplay(t *testing.T) {
