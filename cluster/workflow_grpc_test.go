@@ -126,7 +126,7 @@ func (c runClient) checkErrors(ctx context.Context) {
 		{"StartRun", c.start("e", "text", -time.Second), codes.InvalidArgument, "", "below zero"},
 		{"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e"}, codes.InvalidArgument, "", "has no message"},
 		{"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e", Input: c.pack(wrapperspb.Bytes(nil))}, codes.InvalidArgument, "", "takes a google.protobuf.StringValue"},
-		{"GetRun", &runpb.GetRunRequest{Kind: "reveiw", Id: "a"}, codes.NotFound, "", `Did you mean "review"`},
+		{"GetRun", &runpb.GetRunRequest{Kind: "reviews", Id: "a"}, codes.NotFound, "", `Did you mean "review"`},
 		{"SignalRun", &runpb.SignalRunRequest{Kind: "review", Id: "a", Name: "Cancel"}, codes.NotFound, "", "review has Decide"},
 	} {
 		var trailer metadata.MD

@@ -3,6 +3,7 @@ package actorstest
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,7 +80,7 @@ func (e *explorer) explore(t *testing.T, faults []fault) {
 	for _, next := range x.nextFaults(e.explored) {
 		ok := t.Run(next.name, func(t *testing.T) {
 			t.Helper()
-			e.explore(t, append(faults[:len(faults):len(faults)], next))
+			e.explore(t, append(slices.Clip(faults), next))
 		})
 		if !ok {
 			return

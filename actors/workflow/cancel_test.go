@@ -55,7 +55,7 @@ func TestCancellationAndDeadlineAtEveryPoint(t *testing.T) {
 		"a, b, part, c, last", "a, b, part, c, last", "a, b, part, c, last",
 	}
 	for point, effects := range points {
-		for _, want := range []string{"canceled canceled", "timed_out timed_out"} {
+		for _, want := range []string{endCanceled, endTimedOut} {
 			t.Run(fmt.Sprint(want, " ", point), func(t *testing.T) {
 				f := started(t, saga, workflow.Deadline(day))
 				for range point {
@@ -63,7 +63,7 @@ func TestCancellationAndDeadlineAtEveryPoint(t *testing.T) {
 				}
 				f.Restart()
 				switch {
-				case want == "canceled canceled":
+				case want == endCanceled:
 					f.cancel()
 				case point == 3 || point == 7: // a sleep would end first
 					f.Downtime(day)
@@ -109,7 +109,7 @@ func TestFirstReasonToStopStays(t *testing.T) {
 	f.must(flow.Cancel(t.Context(), f, "top", &runpb.CancelRequest{Reason: "changed my mind"}))
 	f.must(flow.Cancel(t.Context(), f, "top", &runpb.CancelRequest{Reason: "again"}))
 	f.Advance(day)
-	f.wantEnd("canceled canceled", "undo a")
+	f.wantEnd(endCanceled, "undo a")
 	_, err := flow.Wait(t.Context(), f, "top")
 	wantRejection(t, err, workflow.CodeCanceled, "changed my mind")
 }
@@ -132,7 +132,7 @@ func TestCommitAfterTheLastCallCountsDuringACancellation(t *testing.T) {
 		return task(r, "mail").Get()
 	})
 	f.cancel()
-	f.wantEnd("canceled canceled", "ship")
+	f.wantEnd(endCanceled, "ship")
 }
 
 func TestFunctionNeverSeesAnInterruption(t *testing.T) {
@@ -142,14 +142,14 @@ func TestFunctionNeverSeesAnInterruption(t *testing.T) {
 		return say("got past the race"), nil
 	})
 	f.cancel()
-	f.wantEnd("canceled canceled")
+	f.wantEnd(endCanceled)
 	f.wantSteps("a interrupted", "limit interrupted", "ping interrupted", "race interrupted")
 }
 
 func TestOpenRunsKeepTheirDeadline(t *testing.T) {
 	f := started(t, receive(0), workflow.Deadline(day))
 	f.deploy(receive(0), workflow.Deadline(time.Hour))
-	f.wantEnd("timed_out timed_out", "busy")
+	f.wantEnd(endTimedOut, "busy")
 	f.wantElapsed(day)
 	_, err := flow.Wait(t.Context(), f, "top")
 	wantRejection(t, err, workflow.CodeTimedOut, "did not complete within 24h0m0s")
@@ -168,7 +168,7 @@ func TestForceEndsARunWhoseWatcherAndChildAreGone(t *testing.T) {
 	f.cancel()
 	f.wantParked("invalid", "", "CancelChild")
 	f.force()
-	f.wantEnd("canceled canceled")
+	f.wantEnd(endCanceled)
 }
 
 // Its cancellations and its notification are more than one turn may send.

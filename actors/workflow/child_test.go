@@ -43,7 +43,7 @@ func TestCancellationReachesGrandchildren(t *testing.T) {
 		return ping.Next(r, "forever").Get()
 	}))
 	f.After(day, func() { f.cancel() })
-	f.wantEnd("canceled canceled", "before", "child", "grandchild", "undo grandchild", "undo child", "undo before")
+	f.wantEnd(endCanceled, "before", "child", "grandchild", "undo grandchild", "undo child", "undo before")
 	f.wantSteps("before done", "child interrupted", "undo before done")
 	_, err := flow.Wait(t.Context(), f, "grandchild")
 	wantRejection(t, err, workflow.CodeCanceled, "canceled by its parent flow/child")
@@ -61,7 +61,7 @@ func TestChildThatCompletesDespiteTheCancellationIsCompensated(t *testing.T) {
 		return task(r, "never").Get()
 	}, func(r *workflow.Run, _ Text) (Text, error) { return call(r, "last").Get() }))
 	f.cancel()
-	f.wantEnd("canceled canceled", "last", "undo child")
+	f.wantEnd(endCanceled, "last", "undo child")
 }
 
 func TestCanceledChildEndsAfterItsCompensations(t *testing.T) {
@@ -88,7 +88,7 @@ func TestChildWithATakenIDLeavesThatRunAlone(t *testing.T) {
 		want := "failed child already_started"
 		if canceled {
 			f.cancel()
-			want = "canceled canceled"
+			want = endCanceled
 		}
 		f.wantEnd(want, "before", "undo before")
 		if info := f.must(flow.Status(t.Context(), f, "child")); info.GetStatus() != workflow.StatusRunning || info.GetParent() != "" {
@@ -114,10 +114,10 @@ func TestForceDoesNotWaitForAParkedChild(t *testing.T) {
 	f.Settle()
 	f.wantSteps("before done", "child open")
 	f.force()
-	f.wantEnd("canceled canceled", "before", "undo before")
+	f.wantEnd(endCanceled, "before", "undo before")
 
 	f.deploy(parentOf(tasks("never")))
-	if got := outcome(flow.Wait(t.Context(), f, "child")); got != "canceled canceled" {
+	if got := outcome(flow.Wait(t.Context(), f, "child")); got != endCanceled {
 		t.Errorf("the child ended with %q", got)
 	}
 	f.Settle()

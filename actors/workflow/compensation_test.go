@@ -33,7 +33,7 @@ func TestCompensationsRunOneByOneInReverseOrderOfStart(t *testing.T) {
 	if info := f.info(); len(f.Tasks()) != 1 || info.GetEnded() || info.GetFailure().GetMessage() != "giving up" {
 		t.Errorf("the run has the tasks %v and the status %v", f.Tasks(), info)
 	}
-	f.wantEnd("failed failed", "b", "plain", "a", "c", "undo c!", "undo c", "undo b", "undo a")
+	f.wantEnd(endFailed, "b", "plain", "a", "c", "undo c!", "undo c", "undo b", "undo a")
 }
 
 func TestOnlyStepsThatMayHaveHadAnEffectAreCompensated(t *testing.T) {
@@ -46,7 +46,7 @@ func TestOnlyStepsThatMayHaveHadAnEffectAreCompensated(t *testing.T) {
 		call(r, "open rejected call", undoTask("open rejected call"))
 	}))
 	f.failures = map[string]int{"failed task": 1, "rejected call": 1, "open rejected call": 1}
-	f.wantEnd("failed failed", "open call", "undo open call", "undo open task", "undo canceled task", "undo failed task")
+	f.wantEnd(endFailed, "open call", "undo open call", "undo open task", "undo canceled task", "undo failed task")
 }
 
 func TestCommitDropsEarlierCompensations(t *testing.T) {
@@ -56,7 +56,7 @@ func TestCommitDropsEarlierCompensations(t *testing.T) {
 		r.Commit("shipped")
 		task(r, "c", undoTask("c")).Get()
 	}))
-	f.wantEnd("failed failed", "a", "c", "undo c")
+	f.wantEnd(endFailed, "a", "c", "undo c")
 }
 
 func TestCompensationIsRetriedWithOneIDUntilItSucceeds(t *testing.T) {
@@ -72,7 +72,7 @@ func TestCompensationIsRetriedWithOneIDUntilItSucceeds(t *testing.T) {
 			t.Errorf("the run waits for %v", step)
 		}
 	})
-	f.wantEnd("failed failed", "a", "b", "undo b", "undo a")
+	f.wantEnd(endFailed, "a", "b", "undo b", "undo a")
 	f.wantElapsed(63*time.Second + 74*time.Minute + 3*time.Second)
 	steps := f.timeline().GetSteps()
 	if ids := slices.Compact(f.ids["undo b"]); len(ids) != 1 || ids[0] != steps[2].GetId() || ids[0] == f.ids["b"][0] {
@@ -90,7 +90,7 @@ func TestRetryRunsAFailedCompensationAtOnce(t *testing.T) {
 		f.RunTasks()
 		f.Settle()
 		f.must(f.retry(nil))
-		f.wantEnd("failed failed", "undo a")
+		f.wantEnd(endFailed, "undo a")
 		f.wantElapsed(0)
 	}
 }
@@ -99,7 +99,7 @@ func TestRetryCannotRepeatACallThatIsUnderWay(t *testing.T) {
 	f := started(t, failAfter(func(r *workflow.Run) { r.Compensate("a", undoCall("a")) }))
 	_, err := f.retry(nil)
 	wantRejection(t, err, workflow.CodeNothingToRetry, `step "undo a" is an open call`)
-	f.wantEnd("failed failed", "undo a")
+	f.wantEnd(endFailed, "undo a")
 }
 
 func TestSkipGivesUpOneCompensation(t *testing.T) {
@@ -113,7 +113,7 @@ func TestSkipGivesUpOneCompensation(t *testing.T) {
 	_, err := f.retry(&runpb.RetryRequest{Skip: true, Step: "undo b"})
 	wantRejection(t, err, workflow.CodeNothingToRetry, `no open step "undo b"`)
 	f.failures["undo b"] = 1 // its rejection arrives during the next compensation
-	f.wantEnd("failed failed", "undo a")
+	f.wantEnd(endFailed, "undo a")
 	f.wantSteps("a done", "b done", "c done", "undo c skipped", "undo b skipped", "undo a done")
 }
 
@@ -142,14 +142,14 @@ func TestCompensationsNeedNoFunction(t *testing.T) {
 	f.run("a")
 	f.cancel()
 	f.deploy(broken, workflow.Version(2))
-	f.wantEnd("canceled canceled", "a", "undo b", "undo a")
+	f.wantEnd(endCanceled, "a", "undo b", "undo a")
 }
 
 func TestCompensationOfAStepWithTheLongestName(t *testing.T) {
 	name := strings.Repeat("n", workflow.NameBytesMax)
 	f := started(t, tasks(name))
 	f.cancel()
-	f.wantEnd("canceled canceled", "undo "+name)
+	f.wantEnd(endCanceled, "undo "+name)
 }
 
 // An operator must be able to end a run whose compensations the program has lost.
@@ -174,10 +174,10 @@ func TestCompensationThatCannotStartFailsLikeAnyOther(t *testing.T) {
 		if skip {
 			wantFailure(f.must(f.retry(&runpb.RetryRequest{Skip: true})), 1, "Record")
 			f.must(f.retry(&runpb.RetryRequest{Skip: true}))
-			f.wantEnd("failed failed")
+			f.wantEnd(endFailed)
 			continue
 		}
 		f.Deploy(f.define(run), f.ledger())
-		f.wantEnd("failed failed", "undo b", "undo a")
+		f.wantEnd(endFailed, "undo b", "undo a")
 	}
 }

@@ -119,7 +119,7 @@ func TestResultIsVoidIfUnawaitedWorkIsInterrupted(t *testing.T) {
 		return in, nil
 	}, workflow.Deadline(day))
 	f.Advance(day)
-	f.wantEnd("timed_out timed_out", "undo mail")
+	f.wantEnd(endTimedOut, "undo mail")
 }
 
 func TestFutureCancel(t *testing.T) {

@@ -68,7 +68,7 @@ func TestFullJournalIsCompensated(t *testing.T) {
 	for i := range workflow.StepsMax {
 		want = append(want, fmt.Sprint("undo ", workflow.StepsMax-1-i))
 	}
-	f.wantEnd("canceled canceled", want...)
+	f.wantEnd(endCanceled, want...)
 }
 
 func TestJournalOfTooManyBytesParksTheRun(t *testing.T) {
@@ -122,7 +122,7 @@ func TestManyChildrenAreStartedAndCanceledAtOnce(t *testing.T) {
 	slow.Test(t)
 	const children = 501
 	for want, after := range map[string]func(r *workflow.Run, all []*workflow.Future[Text]) error{
-		"failed failed": func(*workflow.Run, []*workflow.Future[Text]) error { return errors.New("no") },
+		endFailed: func(*workflow.Run, []*workflow.Future[Text]) error { return errors.New("no") },
 		"in": func(r *workflow.Run, all []*workflow.Future[Text]) error {
 			for _, child := range all[1:] {
 				child.Cancel()

@@ -25,7 +25,7 @@ func TestCancellationEndsAParentWhoseChildWasDeleted(t *testing.T) {
 			f.must(flow.Start(t.Context(), f, "child", say("in")))
 		}
 		f.cancel()
-		f.wantEnd("canceled canceled", "before", "undo before")
+		f.wantEnd(endCanceled, "before", "undo before")
 		f.wantSteps("before done", "child interrupted", "undo before done")
 		if info, _ := flow.Status(t.Context(), f, "child"); replaced != (info.GetStatus() == workflow.StatusRunning) {
 			t.Errorf("the child's ID has the run %v", info)
@@ -52,7 +52,7 @@ func TestEndUsersCannotForceOrSkip(t *testing.T) {
 	f.must(flow.Cancel(t.Context(), ann, "top", nil))
 	_, err = flow.Retry(t.Context(), ann, "top", &runpb.RetryRequest{Skip: true})
 	wantRejection(t, err, "operators_only", "skip")
-	f.wantEnd("canceled canceled", "undo a")
+	f.wantEnd(endCanceled, "undo a")
 }
 
 // A parked run learns of its deadline only at its next try, up to five minutes later.

@@ -217,8 +217,8 @@ func TestOnlyTheTimelineHasTheStackOfAPanic(t *testing.T) {
 
 func TestParkedRunNeedsCodeOrForceToStop(t *testing.T) {
 	for want, stop := range map[string]func(f *fixture){
-		"canceled canceled":   func(f *fixture) { f.cancel() },
-		"timed_out timed_out": func(f *fixture) { f.Advance(2 * time.Hour) },
+		endCanceled: func(f *fixture) { f.cancel() },
+		endTimedOut: func(f *fixture) { f.Advance(2 * time.Hour) },
 	} {
 		for _, forced := range []bool{false, true} {
 			f := started(t, tasks("a", "b"), workflow.Deadline(time.Hour))

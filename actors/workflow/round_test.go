@@ -54,7 +54,7 @@ func TestShorterRoundLeavesNoOldSteps(t *testing.T) {
 	f.Restart()
 	f.wantSteps("a open")
 	f.cancel()
-	f.wantEnd("canceled canceled", "x", "y", "z", "undo a")
+	f.wantEnd(endCanceled, "x", "y", "z", "undo a")
 }
 
 func TestRoundEndsAfterItsOpenWork(t *testing.T) {
@@ -94,7 +94,7 @@ func TestDeadlineCoversAllRounds(t *testing.T) {
 		r.Sleep("nap", 5*time.Hour)
 		return flow.Continue(r, in)
 	}, workflow.Deadline(day))
-	f.wantEnd("timed_out timed_out")
+	f.wantEnd(endTimedOut)
 	f.wantElapsed(day)
 }
 

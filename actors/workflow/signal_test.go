@@ -106,7 +106,7 @@ func TestRejectedSignals(t *testing.T) {
 	wantRejection(t, send(large), workflow.CodeTooLarge, "the signal has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows")
 	f.cancel()
 	wantRejection(t, send("late"), workflow.CodeEnded, "its status is compensating")
-	f.wantEnd("canceled canceled", "undo a")
+	f.wantEnd(endCanceled, "undo a")
 	wantRejection(t, send("later"), workflow.CodeEnded, "its status is canceled")
 }
 

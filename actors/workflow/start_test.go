@@ -149,7 +149,7 @@ func TestBehaviorStartsAndCancelsRuns(t *testing.T) {
 		flow.SendCancel(tx, "unknown", "")
 	})
 	f.Settle()
-	f.wantEnd("canceled canceled", "undo a")
+	f.wantEnd(endCanceled, "undo a")
 }
 
 func TestEachWatcherIsNotifiedOnce(t *testing.T) {

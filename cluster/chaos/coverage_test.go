@@ -16,8 +16,10 @@ func TestSkippedKindsMakeARunIncomplete(t *testing.T) {
 	c := expectedCoverage(Config{Behaviors: behaviors, Workloads: possibleWorkloads(behaviors), allKinds: true})
 	r := &Result{Sound: true, Coverage: c, Missing: c.Missing()}
 	got := r.Verdict() + "\n" + c.String()
-	for _, want := range []string{"incomplete: ", "counter.Add never ran", "histories of limiter were not checked", "the clock",
-		"histories of approval were not checked: it is a workflow"} {
+	for _, want := range []string{
+		"incomplete: ", "counter.Add never ran", "histories of limiter were not checked", "the clock",
+		"histories of approval were not checked: it is a workflow",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in:\n%s", want, got)
 		}

@@ -96,22 +96,34 @@ func TestWorkflowBugsAreFound(t *testing.T) {
 		second func(r *workflow.Run, m integer)
 		want   []string
 	}{
-		"panic": {func(*workflow.Run, integer) { panic("no rate") },
-			[]string{`is parked at step "first" (panic)`, "no rate", "TestWorkflowBugsAreFound.func", "workflows_test.go:"}},
-		"duplicate": {func(r *workflow.Run, _ integer) { r.Sleep("first", time.Second) },
-			[]string{`is parked at step "first" (duplicate_step)`}},
-		"steps from a variable": {func(r *workflow.Run, _ integer) { calls++; r.Sleep(fmt.Sprint("nap ", calls), time.Second) },
-			[]string{`is parked at step "nap `, "the function is not deterministic"}},
-		"request from the clock": {func(r *workflow.Run, _ integer) {
-			workflow.Task(r, "second", score, wrapperspb.Int64(time.Now().UnixNano()))
+		"panic": {
+			func(*workflow.Run, integer) { panic("no rate") },
+			[]string{`is parked at step "first" (panic)`, "no rate", "TestWorkflowBugsAreFound.func", "workflows_test.go:"},
 		},
-			[]string{"handlers are deterministic"}},
-		"unknown kind": {func(r *workflow.Run, m integer) { workflow.Call(r, "lend", lend, "main", m) },
-			[]string{`is parked at step "lend" (invalid)`, "vault"}},
-		"overflow": {func(r *workflow.Run, m integer) {
-			workflow.Task(r, "second", score, wrapperspb.Int64(m.GetValue()+m.GetValue()))
+		"duplicate": {
+			func(r *workflow.Run, _ integer) { r.Sleep("first", time.Second) },
+			[]string{`is parked at step "first" (duplicate_step)`},
 		},
-			[]string{"numbers do not overflow"}},
+		"steps from a variable": {
+			func(r *workflow.Run, _ integer) { calls++; r.Sleep(fmt.Sprint("nap ", calls), time.Second) },
+			[]string{`is parked at step "nap `, "the function is not deterministic"},
+		},
+		"request from the clock": {
+			func(r *workflow.Run, _ integer) {
+				workflow.Task(r, "second", score, wrapperspb.Int64(time.Now().UnixNano()))
+			},
+			[]string{"handlers are deterministic"},
+		},
+		"unknown kind": {
+			func(r *workflow.Run, m integer) { workflow.Call(r, "lend", lend, "main", m) },
+			[]string{`is parked at step "lend" (invalid)`, "vault"},
+		},
+		"overflow": {
+			func(r *workflow.Run, m integer) {
+				workflow.Task(r, "second", score, wrapperspb.Int64(m.GetValue()+m.GetValue()))
+			},
+			[]string{"numbers do not overflow"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {

@@ -74,7 +74,7 @@ func TestFilters(t *testing.T) {
 	}
 	for want, q := range map[string]runlist.Query{"no status": {Statuses: []string{"running or x"}}, "previous page": {After: "o-17"}} {
 		var last error
-		for _, last = range q.Entries(t.Context(), w.ListActors) { //nolint:revive // only the last element counts
+		for _, last = range q.Entries(t.Context(), w.ListActors) { // only the last element counts
 		}
 		if actors.CodeOf(last) != actors.CodeInvalid || !strings.Contains(last.Error(), want) {
 			t.Errorf("%+v: %v", q, last)

@@ -105,7 +105,7 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		op = below[rest[0]]
 		allow = op.httpMethod
 	case len(rest) == 2 && rest[0] == "signal":
-		if _, u := wf.signal(rest[1]); u != nil {
+		if u := wf.checkSignal(rest[1]); u != nil {
 			return op, respond.NotFound(u)
 		}
 		op, allow = operation{routing.SignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost

@@ -79,12 +79,12 @@ func (g *Registry) isElsewhere(kind string) bool {
 	return g.kinds.Get(kind) == nil && len(g.kinds.NodesWith(kind)) > 0
 }
 
-// signal finds only signals, so that no request for one cancels or retries a run.
-func (wf *workflow) signal(name string) (*dispatch.Method, *respond.UnknownName) {
+// checkSignal accepts only signals, so that no request for one cancels or retries a run.
+func (wf *workflow) checkSignal(name string) *respond.UnknownName {
 	if !slices.Contains(wf.signals, name) {
-		return nil, respond.Unknown("signal", name, wf.kind+" has", wf.signals)
+		return respond.Unknown("signal", name, wf.kind+" has", wf.signals)
 	}
-	return wf.methods[name], nil
+	return nil
 }
 
 func (wf *workflow) view() views.WorkflowView {

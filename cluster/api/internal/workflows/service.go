@@ -143,7 +143,7 @@ func (s *Service) request(ctx context.Context, in rpc) (*request, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, u := wf.signal(in.method); in.isSignal && u != nil {
+	if u := wf.checkSignal(in.method); in.isSignal && u != nil {
 		return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 	}
 	if in.wait < 0 {
