@@ -79,6 +79,28 @@ func TestGeneratedRunsReachDeepSteps(t *testing.T) {
 	}
 }
 
+// Each turn of a run reads its journal, so a few wide runs would take most of a simulation's time.
+func TestGeneratedFanOutsAreMostlySmall(t *testing.T) {
+	slow.Test(t)
+	cfg := tiny(loanOf(func(r *workflow.Run, n integer) (integer, error) {
+		if n.GetValue() > 200 {
+			return nil, actors.Reject("too_wide", "the limit is 200")
+		}
+		var all []workflow.Pending
+		for i := range n.GetValue() {
+			all = append(all, workflow.Task(r, fmt.Sprint(i), score, n))
+		}
+		return n, workflow.All(r, all...)
+	}))
+	cfg.Duration = 10 * time.Second
+	sim.PretendWorks(cfg.Behaviors...)
+	r := mustPass(t, cfg, nil)
+	tasks, runs := r.Coverage.Effects["task loan.Score"], r.Coverage.Effects["completion of loan"]
+	if runs == 0 || tasks > 20*runs {
+		t.Errorf("%d runs have completed, with %d tasks", runs, tasks)
+	}
+}
+
 func TestRunsThatNeverCompleteAreIncomplete(t *testing.T) {
 	slow.Test(t)
 	r := mustPass(t, tiny(loanOf(func(*workflow.Run, integer) (integer, error) { return nil, actors.Reject("no", "never") }, workflow.Accept(approve))), nil)

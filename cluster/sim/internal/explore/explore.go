@@ -129,6 +129,7 @@ func (e *Explorer) Next(now time.Time) (Request, bool) {
 			}
 		}
 	}
+	best = e.narrowed(a, best)
 	e.findLimits(a, best)
 	e.choose(a, best)
 	return a.last, true

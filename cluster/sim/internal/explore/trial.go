@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
 )
 
 // trial is a candidate for a request, and what it would reach.
@@ -21,6 +22,8 @@ type trial struct {
 	features          []feature
 	// score is higher for rarer features.
 	score float64
+	// steps is the number of steps of the largest run that it starts.
+	steps int
 }
 
 func (t *trial) input(e *Explorer, payload []byte) actors.Input {
@@ -42,12 +45,18 @@ func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial
 	s := e.runAhead(a, t.input(e, t.payload))
 	t.accepted, t.changed = s.accepted(), s.changed()
 	t.features = s.features()
+	if m.Name == workflows.Start {
+		t.steps = s.ahead.steps
+	}
 	outcome := t.features[0]
 	for _, send := range s.Sends[:min(len(s.Sends), sendsFollowed)] {
 		to := e.actor(actors.ActorID{Kind: send.GetKind(), Key: send.GetKey()})
 		if handler, ok := e.behaviors[to.id.Kind].Method(send.GetMethod()); ok {
 			in := actors.Input{Method: handler, Payload: send.GetPayload(), Now: e.now, Seed: t.seed, From: a.id, CorrelationID: send.GetCorrelationId()}
 			t.features = append(t.features, outcome.with(uint64(e.run(to.id, &to.state, in).outcome())))
+			if handler.Name == workflows.Launch && e.kind(to.id.Kind) != nil && !e.kind(m.Kind).workflow {
+				t.steps = max(t.steps, e.runAhead(to, in).ahead.steps)
+			}
 		}
 	}
 	for _, f := range t.features {

@@ -28,6 +28,8 @@ const (
 	startEvery = 300 * time.Millisecond
 	// turnsAhead limits the turns for which a candidate is followed.
 	turnsAhead = 24
+	// A run with more than wideSteps steps is wide. narrowCandidates limits the search for one with fewer.
+	wideSteps, narrowCandidates = 50, 4
 )
 
 func (k *kind) method(name string) *method {
@@ -113,8 +115,22 @@ type course struct {
 	// reason is the message of its failure. refused: it fails before its first step.
 	reason  string
 	refused bool
-	// bytes is the size of its writes to the journal.
-	bytes int
+	// bytes is the size of its writes to the journal, and steps the number of its steps.
+	bytes, steps int
+}
+
+// narrowed usually replaces a candidate that starts a wide run. Each step's turn reads the whole
+// journal, so a run's cost grows with the square of its steps, and its chance to stay falls with it.
+func (e *Explorer) narrowed(a *actor, best *trial) *trial {
+	if best.steps <= wideSteps || e.Rand.IntN(best.steps*best.steps) < wideSteps*wideSteps {
+		return best
+	}
+	for i := 0; i < narrowCandidates && best.steps > wideSteps; i++ {
+		if t := e.try(a, best.method, e.candidate(a, best.method)); t.accepted && t.steps < best.steps {
+			best = t
+		}
+	}
+	return best
 }
 
 // runAhead runs a request. If that starts or signals a run, it continues with a copy of the run
@@ -140,10 +156,13 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 		if info = workflows.State(state).GetInfo(); info.GetRound() != round || info.GetStatus() != workflows.Running || len(info.GetWaiting()) == 0 {
 			break
 		}
+		if len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps {
+			break // the remaining turns would not get past a fan-out
+		}
 		in = e.endOf(a.id, state, oneOf(r, info.GetWaiting()), in, r)
 		s = e.run(a.id, state, in)
 	}
-	first.ahead.reason = info.GetFailure().GetMessage()
+	first.ahead.reason, first.ahead.steps = info.GetFailure().GetMessage(), int(info.GetSteps())
 	first.ahead.refused = info.GetEnded() && info.GetFailure() != nil && info.GetSteps() == 0
 	first.ahead.path = feature(1).withText(info.GetStatus()).withText(info.GetFailure().GetCode()).withText(wording(first.ahead.reason))
 	slices.Sort(sorts)

@@ -222,7 +222,7 @@ func (r *run) checkParked(c *change) *violation {
 // checkWatchers checks that each parent and each behavior that waits for the run gets its end once.
 func (r *run) checkWatchers(c *change) *violation {
 	info, joined := r.state.GetInfo(), ""
-	if c.accepted && c.Method == launch {
+	if c.accepted && c.Method == Launch {
 		if m := decode(&runpb.Launch{}, c.Payload()); m.GetNotify() != "" {
 			from := c.Origin.Actor
 			r.watchers = append(r.watchers, &runpb.Watcher{Kind: from.Kind, Key: from.Key, Method: m.GetNotify(), StepId: m.GetStepId()})

@@ -93,7 +93,7 @@ func (r *run) sent(c *change, s *messages.Send) *violation {
 	case s.GetReplyTo() != "":
 		target.Type, target.Method = Call, s.GetMethod()
 		return r.started(c, s.GetCorrelationId(), 0, target, s.GetPayload())
-	case s.GetMethod() == launch && r.state.GetInfo() != nil: // the actor of a schedule is not a run
+	case s.GetMethod() == Launch && r.state.GetInfo() != nil: // the actor of a schedule is not a run
 		target.Type = Child
 		return r.started(c, s.GetCorrelationId(), 0, target, decode(&runpb.Launch{}, s.GetPayload()).GetInput())
 	}

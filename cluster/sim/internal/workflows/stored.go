@@ -23,8 +23,9 @@ const (
 	// ChildEnded takes the end of a child.
 	ChildEnded = "ChildEnded"
 	// Wake takes the run's timer.
-	Wake        = "Wake"
-	launch      = "Launch"
+	Wake = "Wake"
+	// Launch starts a run for another actor.
+	Launch      = "Launch"
 	cancelChild = "CancelChild"
 )
 
