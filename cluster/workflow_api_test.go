@@ -204,6 +204,7 @@ func TestPermissionsForRuns(t *testing.T) {
 	s.expect("admin", httpRequest("POST "+reviews+"e?wait=1m", `"error"`), 422, secretText)
 	s.expect("viewer", httpRequest("GET "+reviews+"p/timeline", ""), 403, "needs permission to read actor states (read_state), or the role caller")
 	s.expect("viewer", httpRequest("POST "+reviews+"p/cancel", ""), 403, "needs the role operator, or the role caller")
+	s.expect("neighbor", httpRequest("GET "+reviews+"p", ""), 403, `not only diary"`)
 	for _, test := range []struct{ line, allowed, seeCause string }{
 		{"GET ", "viewer support operator", "support"},
 		{"GET p", "support", "support"},

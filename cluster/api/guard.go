@@ -65,7 +65,9 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 	if !g.admits(r, c.Identity, rule, on) {
 		lacks := c.LacksActor(rule.Needs, actors.ActorID{Kind: on.Kind, Key: on.Key}, on.Method)
 		if m.OperatorRoute != "" && !c.EndUser() {
-			if instead := c.Lacks(other.Needs, on.Kind, on.Method); instead != lacks {
+			if instead := c.Lacks(other.Needs, on.Kind, on.Method); c.Has(other.Needs) {
+				lacks = instead // another role would not widen its scope
+			} else {
 				lacks = instead + ", or " + lacks
 			}
 		}
