@@ -88,10 +88,12 @@ func (c *Costs) slow(kind string, b *Batch) bool {
 func kibibytes(s *Start) int64 { return int64(len(s.Stored.State)>>10) + 1 }
 
 // A worker pays off if a turn takes at least slowTurn, or a batch at least slowBatch. Below that,
-// switching goroutines costs the loop more than it saves.
+// switching goroutines costs the loop more than it saves. A turn of verySlowTurn is more than what
+// cold caches make of a fast one.
 const (
-	slowTurn  = int64(50 * time.Microsecond)
-	slowBatch = int64(time.Millisecond)
+	slowTurn     = int64(50 * time.Microsecond)
+	verySlowTurn = 4 * slowTurn
+	slowBatch    = int64(time.Millisecond)
 )
 
 // Cost is how long one method takes.
@@ -100,7 +102,7 @@ type Cost struct {
 	count, total atomic.Int64
 	// mean is a moving average without the outliers that the machine causes.
 	mean atomic.Int64
-	// share is the recent share of slow turns, of fullShare. A method that is often slow
+	// share is the recent share of very slow turns, of fullShare. A method that often has one
 	// runs on workers, even if most of its turns are fast.
 	share atomic.Int64
 }
@@ -113,15 +115,17 @@ func (c *Cost) Times() (count int64, total time.Duration) {
 	return c.count.Load(), time.Duration(c.total.Load())
 }
 
-// slow reports whether a turn should not run on the loop, because more than one in 16 recent
-// turns was slow. A method that never ran could block it, so it counts as slow.
-func (c *Cost) slow() bool { return c.count.Load() == 0 || c.share.Load() > fullShare/16 }
+// slow reports whether a turn should not run on the loop, because recent turns were slow on
+// average, or more than one in 16 was very slow. A method that never ran could block it, so it counts as slow.
+func (c *Cost) slow() bool {
+	return c.count.Load() == 0 || c.mean.Load() >= slowTurn || c.share.Load() > fullShare/16
+}
 
 // add records a measured time. Concurrent calls may lose an update of the averages.
 func (c *Cost) add(took int64) {
 	c.total.Add(took)
 	var slow int64
-	if took >= slowTurn {
+	if took >= verySlowTurn {
 		slow = fullShare
 	}
 	if c.count.Add(1) == 1 {

@@ -22,6 +22,13 @@ func TestCostOfAMethod(t *testing.T) {
 				c.add(slow)
 			}
 		}, true},
+		{"always a little slow", func(c *Cost) { repeat(c, 100, 2*slowTurn) }, true},
+		{"fast, but often with cold caches", func(c *Cost) {
+			for range 50 {
+				repeat(c, 7, slowTurn/2)
+				c.add(2 * slowTurn)
+			}
+		}, false},
 		{"blocked the loop", func(c *Cost) { repeat(c, 100, fast); c.block() }, true},
 		{"fast again", func(c *Cost) { repeat(c, 100, slow); repeat(c, 300, fast) }, false},
 	} {

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/bigstack"
 	"github.com/ringmaster/ringmaster/internal/follow"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -71,14 +70,14 @@ func (t *topic) newCall(f *feed, from follow.Cursor, wait time.Duration) *messag
 func (t *topic) submit(f *feed, call *messages.Call, done func(*feed, *messages.Call, *messages.Reply)) {
 	t.engine.Submit(call, func(r *messages.Reply) {
 		// The engine's loop must wait neither for the lock nor for the followers.
-		bigstack.Go(func() {
+		go func() {
 			t.mu.Lock()
 			defer t.unlockAndWake()
 			if !f.removed {
 				done(f, call, r)
 				t.advance(f)
 			}
-		})
+		}()
 	})
 }
 
