@@ -114,5 +114,8 @@ func (t *turn) Task() TaskInfo {
 // It is nil for sends that were rejected before the upgrade to this version was finalized.
 func (t *turn) Failure() *messages.Rejection {
 	t.check("Failure")
+	if t.failure == nil {
+		return nil
+	}
 	return proto.CloneOf(t.failure) // the original is part of the log entry
 }

@@ -32,7 +32,7 @@ func (f *paddedLog) Write(p []byte) (int, error) {
 func (f *paddedLog) SyncData() error {
 	if added := f.end - f.synced; added > 0 && added <= smallSync {
 		if f.smallSyncs++; f.smallSyncs > unpaddedSyncs && f.end > f.size {
-			if _, err := f.WriteAt(make([]byte, paddingBytes), f.end); err != nil {
+			if _, err := f.WriteAt(padding[:], f.end); err != nil {
 				return err
 			}
 			f.size = f.end + paddingBytes
@@ -41,3 +41,6 @@ func (f *paddedLog) SyncData() error {
 	f.synced = f.end
 	return f.File.SyncData()
 }
+
+// padding is only read.
+var padding [paddingBytes]byte

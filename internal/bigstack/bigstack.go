@@ -5,8 +5,8 @@
 // goroutine's work. An empty stack grows in one cheap step.
 package bigstack
 
-// frameBytes makes the runtime choose a stack of 8 KiB.
-const frameBytes = 5 << 10
+// frameBytes makes the runtime choose a stack of 16 KiB.
+const frameBytes = 10 << 10
 
 // Go runs f on a new goroutine.
 func Go(f func()) {

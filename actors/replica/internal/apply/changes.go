@@ -48,6 +48,7 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{},
 		sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
 	}
+	c.ops.points = make([]listedOp, 0, pt.changedRows)
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
 	}
@@ -198,7 +199,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 		}
 	}
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
-	c.pt.changedActors = len(c.states)
+	c.pt.changedActors, c.pt.changedRows = len(c.states), len(c.ops.points)
 	for _, client := range slices.Sorted(maps.Keys(c.sessions)) {
 		ops = append(ops, rows.PutMessage(rows.SessionKey(c.space, client), c.sessions[client].row()))
 	}

@@ -32,8 +32,8 @@ type Partition struct {
 
 	env       *shared.Env
 	unwritten *Unwritten
-	// changedActors is the number of actors in the last write of rows.
-	changedActors int
+	// changedActors and changedRows count the actors and the other operations in the last write of rows.
+	changedActors, changedRows int
 }
 
 func newPartitions(env *shared.Env, base *messages.AppliedRow, unwritten *Unwritten) []*Partition {
