@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -120,7 +119,7 @@ func (h handlers) launch(tx journal.Tx, m *runpb.Launch) (*emptypb.Empty, error)
 
 // tick runs at the actor of a schedule.
 func (h handlers) tick(tx journal.Tx, m *runpb.Launch) (*emptypb.Empty, error) {
-	h.methods.launch().Send(tx, m.GetSchedule()+"-"+tx.Due().Format(time.RFC3339Nano), &runpb.Launch{Input: m.GetInput()})
+	h.methods.launch().Send(tx, m.GetSchedule()+"-"+tx.Due().Format("2006-01-02T15:04:05.999Z07:00"), &runpb.Launch{Input: m.GetInput()})
 	return nil, nil
 }
 
