@@ -51,6 +51,8 @@ type Behavior struct {
 	turnLimit, idleAfter time.Duration
 
 	stateBytesMax, replyBytesMax, valueBytesMax, effectsBytesMax, timersMax int
+	// hints are set by a library, right after Define.
+	hints library.Hints
 	// buffers holds *[]byte for encodings that are only compared.
 	buffers *sync.Pool
 	// faults is nil outside simulations.

@@ -10,6 +10,9 @@ import (
 // ForLibrary gives package workflow access to a turn. It is for the engine.
 func ForLibrary(tx Turn) library.Turn { return libraryTurn{inTurn(tx, "ForLibrary")} }
 
+// Hints returns what package workflow has promised about the behavior. It is for the engine.
+func (b *Behavior) Hints() *library.Hints { return &b.hints }
+
 // CacheBytes estimates the memory that a library keeps with the activation. It is for the engine.
 func (a *Activation) CacheBytes() int {
 	if cache, ok := a.cache.(library.Sized); ok {

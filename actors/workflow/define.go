@@ -3,12 +3,14 @@ package workflow
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -78,6 +80,10 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	if d.behavior.Version() != 1 {
 		d.fail("actors.Version would prevent rollbacks; use workflow.Version")
 	}
+	*d.behavior.Hints() = library.Hints{
+		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
+		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
+	}
 	return d.behavior
 }
 
@@ -146,6 +152,9 @@ func Accept[M proto.Message](s Signal[M]) actors.Option {
 	}}
 }
 
+// schedulePrefix starts the key of the actor that has a schedule's timer.
+const schedulePrefix = "schedule:"
+
 // Schedule starts a run with this input at each due time, exactly once in the cluster. It takes the
 // options of [actors.Schedule]. A run's ID is the name and the time, such as
 // nightly-2029-07-02T03:00:00Z. A run starts even if the previous one is still open.
@@ -163,6 +172,6 @@ func Schedule[In proto.Message](name string, in In, options ...actors.SendOption
 			d.fail("Schedule(%q): %s", name, tooLarge("the input", len(input.GetValue())))
 		}
 		tick := &runpb.Launch{Input: input.GetValue(), Schedule: name}
-		d.options = append(d.options, actors.Schedule(d.methods.tick(), "schedule:"+name, tick, append(slices.Clip(options), actors.Named(name))...))
+		d.options = append(d.options, actors.Schedule(d.methods.tick(), schedulePrefix+name, tick, append(slices.Clip(options), actors.Named(name))...))
 	}}
 }

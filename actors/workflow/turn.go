@@ -244,6 +244,9 @@ func (t *turn) save(parked *runpb.Parked) {
 	info.Parked = parked
 	info.Waiting = t.waiting()
 	t.journal.Save(t.tx)
+	if parked != nil || info.GetEnded() {
+		t.state.Wake = 0 // callers that wait learn of it only if the timer is set, even to the same time
+	}
 	t.setTimer(t.wakeTime())
 }
 

@@ -29,6 +29,15 @@ type Turn interface {
 	Tracing() Tracing
 }
 
+// Hints are promises about a library's behavior that save the engine work. The zero value promises nothing.
+type Hints struct {
+	// TimersNeedState reports whether the actor with this key has no timers unless it has a state.
+	TimersNeedState func(key string) bool
+	// EmptyUntilTimers names a query. Once its reply is empty, it stays empty until a turn changes
+	// the actor's timers or deletes the actor.
+	EmptyUntilTimers string
+}
+
 // Sized is a value that estimates its memory.
 type Sized interface{ MemoryBytes() int }
 

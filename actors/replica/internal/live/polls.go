@@ -45,6 +45,8 @@ type actor struct {
 	queries []*query
 	// changed is the newest entry that changed the actor since it has had queries.
 	changed uint64
+	// timersChanged is the newest of those entries that changed its timers or deleted it.
+	timersChanged uint64
 	// due are the queries that wait for a round.
 	due     []*query
 	running int
@@ -148,12 +150,15 @@ func (ps *Polls) Committed(e *messages.Entry, index uint64) {
 			continue
 		}
 		a := ps.actors[actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}]
-		if a == nil || a.changed == index {
+		timers := len(t.GetTimers()) > 0 || t.GetState().GetDeleted()
+		if a == nil || a.changed == index && (!timers || a.timersChanged == index) {
 			continue
 		}
-		a.changed = index
+		if a.changed = index; timers {
+			a.timersChanged = index
+		}
 		for _, q := range a.queries {
-			if len(q.polls) > 0 && !q.running {
+			if len(q.polls) > 0 && !q.running && (timers || !q.untilTimers) {
 				ps.schedule(q) // finish does that for a running one
 			}
 		}

@@ -38,6 +38,9 @@ type query struct {
 	digest           []byte
 	index            uint64
 	byTime, byCaller bool
+	// untilTimers is set if only a change of the actor's timers can change that value. So the steps of
+	// a workflow's run cost nothing for a caller that waits for its end.
+	untilTimers bool
 	// value is that value, for a short time after the tick at which it was evaluated.
 	value     *messages.Reply
 	evaluated uint64
@@ -86,7 +89,12 @@ func (p *poll) digest() []byte { return p.req.Call.GetFollow().GetDigest() }
 func (p *poll) has(q *query) bool { return q.digest != nil && bytes.Equal(p.digest(), q.digest) }
 
 // current reports whether the newest value holds on the applied state.
-func (q *query) current() bool { return q.digest != nil && q.index >= q.actor.changed }
+func (q *query) current() bool {
+	if q.untilTimers {
+		return q.index >= q.actor.timersChanged
+	}
+	return q.digest != nil && q.index >= q.actor.changed
+}
 
 // keep drops the polls for which stay is false.
 func (q *query) keep(stay func(*poll) bool) {

@@ -106,6 +106,7 @@ func (ps *Polls) finish(q *query, r round, reply *messages.Reply) {
 	case r.evaluate:
 		q.digest, q.index, q.evaluated = follow.Digest(reply), reply.GetIndex(), ps.env.Tick
 		q.byTime, q.byCaller = reply.GetDependsOnTime(), reply.GetDependsOnCaller()
+		q.untilTimers = ps.holdsUntilTimers(q, reply)
 		ps.env.ReachedIf(!q.current(), "an actor changed while its live query ran")
 		if ps.env.Planted("live-wakeup-lost") {
 			q.actor.changed = min(q.actor.changed, q.index)
@@ -119,6 +120,14 @@ func (ps *Polls) finish(q *query, r round, reply *messages.Reply) {
 	case len(q.polls) > 0:
 		ps.schedule(q) // a change has overtaken the check
 	}
+}
+
+func (ps *Polls) holdsUntilTimers(q *query, value *messages.Reply) bool {
+	if value.GetCode() != messages.Code_CODE_OK || len(value.GetPayload()) > 0 {
+		return false
+	}
+	b := ps.env.Cfg.Behaviors[q.key.actor.Kind]
+	return b != nil && b.Hints().EmptyUntilTimers == q.key.method
 }
 
 // publish answers the polls that a round has served, and schedules another round if any needs one.

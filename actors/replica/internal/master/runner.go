@@ -117,7 +117,9 @@ func (rn *runner) start(a *activation) {
 // turns that can't run.
 func (rn *runner) activate(a *activation, run *turnRun) {
 	row, err := rn.takeState(a)
-	if err == nil {
+	if needState := a.Behavior.Hints().TimersNeedState; len(row.GetState()) == 0 && needState != nil && needState(a.ID.Key) {
+		a.timers = nil // which saves each new actor a scan of the store
+	} else if err == nil {
 		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
 	}
 	if err != nil {
