@@ -28,9 +28,10 @@ type plan struct {
 // These factors trade the latency of single turns for fewer rounds. They are orders of magnitude,
 // not derived values; compare BenchmarkHandlers before and after a change.
 const (
-	// backlogFactor times Limits.GatherMax, 48 ms by default, is the longest that turns of slow
-	// handlers wait. That is just below a tick, at which their batches end anyway.
+	// backlogFactor times Limits.GatherMax is the longest that turns of slow handlers wait, up to
+	// backlogMax. That is just below a tick, at which their batches end anyway.
 	backlogFactor = 12
+	backlogMax    = int64(48 * time.Millisecond)
 	// returnFactor times the latency is how long callers take to return to the workers: one commit
 	// for their last round, and about two for the reply and the next request.
 	returnFactor = 3
@@ -59,11 +60,12 @@ func (p *plan) collect(turns int, urgent bool, now int64) {
 // of actors that wait for a worker.
 func (p *plan) startsAt(backlog int) int64 {
 	since, most := p.since, int64(p.limits.GatherMax)
+	slowMost := max(min(backlogFactor*most, backlogMax), most)
 	halfAreBack := 2*p.collected >= p.concurrency
 	switch {
 	case backlog == 0 && !p.urgent && !halfAreBack:
 		// The callers of the last round will soon keep the workers busy again.
-		return since + min(returnFactor*p.latency, backlogFactor*most)
+		return since + min(returnFactor*p.latency, slowMost)
 	case backlog == 0:
 	case p.collected >= drainFactor*backlog && halfAreBack:
 		return since // the workers will soon need the next requests of these callers
@@ -72,7 +74,7 @@ func (p *plan) startsAt(backlog int) int64 {
 	default:
 		// Their next requests would only wait for a worker, and each round takes processor
 		// time from the handlers.
-		return since + backlogFactor*most
+		return since + slowMost
 	}
 	if p.latency < int64(p.limits.GatherAbove) || p.collected >= p.concurrency || p.inFlight == 0 && halfAreBack {
 		return since // commits are fast, or most recent callers are back

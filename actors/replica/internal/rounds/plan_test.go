@@ -23,7 +23,7 @@ func TestRoundStart(t *testing.T) {
 		{name: "few callers are back", last: 20, took: 2 * ms, fast: 9, want: 12 * ms},
 		{name: "half are back", last: 20, took: 2 * ms, fast: 10, want: 10 * ms},
 		{name: "a round is in flight", last: 20, inFlight: 10, took: 2 * ms, fast: 10, want: 12 * ms},
-		{name: "a partition is stuck", last: 20, inFlight: 19, took: time.Hour, fast: 1, want: 14 * ms},
+		{name: "a partition is stuck", last: 20, inFlight: 19, took: time.Hour, fast: 1, want: 22 * ms},
 		{name: "workers are behind", last: 20, took: 2 * ms, slow: 5, backlog: 15, want: 48 * ms},
 		{name: "the last slow turns", last: 20, took: 2 * ms, slow: 5, want: 6 * ms},
 		{name: "a lone slow caller", last: 1, took: 2 * ms, slow: 1, want: 0},

@@ -22,7 +22,7 @@ type Limits struct {
 	// never.
 	GatherAbove time.Duration
 	// GatherMax limits that wait, which is the time to commit. Results of slow handlers wait
-	// up to twelve times as long while more of them are queued for a worker. Default 4 ms.
+	// up to twelve times as long, at most 48 ms, while more of them are queued for a worker. Default 12 ms.
 	GatherMax time.Duration
 	// EntryBytes is the size at which a log entry is closed and the next one opened.
 	// Default 512 KiB.
@@ -185,7 +185,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.HeartbeatTicks, 3)
 	set(&l.RoundsInFlight, 2)
 	set(&l.GatherAbove, time.Millisecond)
-	set(&l.GatherMax, 4*time.Millisecond)
+	set(&l.GatherMax, 12*time.Millisecond)
 	set(&l.EntryBytes, 512<<10)
 	set(&l.QueuedRequests, 8192)
 	set(&l.Activations, 4096)
