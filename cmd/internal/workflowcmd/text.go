@@ -87,7 +87,7 @@ func failureText(f *runs.Failure) string {
 	switch {
 	case f.Step == "":
 		return f.String()
-	case strings.Contains(f.Message, fmt.Sprintf("step %q: %s", f.Step, f.Code)): // a wrapped error
+	case strings.Contains(f.Message, fmt.Sprintf("step %q: ", f.Step)): // a wrapped error names its step and code itself
 		return term.Printable(f.Message)
 	}
 	return fmt.Sprintf("step %q: %s", f.Step, f)
