@@ -58,7 +58,12 @@ func jsonOf(into proto.Message, payload []byte) string {
 	if err := proto.Unmarshal(payload, into); err != nil {
 		return err.Error()
 	}
-	text, err := protojson.Marshal(into)
+	return jsonText(into)
+}
+
+// jsonText returns a message on one line.
+func jsonText(msg proto.Message) string {
+	text, err := protojson.Marshal(msg)
 	if err != nil {
 		return err.Error()
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -26,7 +27,7 @@ const (
 // openRun returns the status of a run, or nil if the actor is not a run or has ended.
 func (w *World) openRun(id actors.ActorID) *runpb.Info {
 	s, run := w.subjects[id], &runpb.Run{}
-	if s == nil || !s.isWorkflow() || proto.Unmarshal(s.stored.State, run) != nil || run.GetInfo().GetEnded() {
+	if s == nil || !runlist.IsWorkflow(s.behavior) || proto.Unmarshal(s.stored.State, run) != nil || run.GetInfo().GetEnded() {
 		return nil
 	}
 	return run.GetInfo()

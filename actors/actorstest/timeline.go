@@ -7,26 +7,21 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // messageRunesMax limits a message in a printed timeline, so that a step fits on about one line.
 const messageRunesMax = 80
 
-// isWorkflow reports whether the actor is a run of a workflow, or could become one.
-func (a *actorRecord) isWorkflow() bool {
-	return a.behavior.State().Descriptor() == (*runpb.Run)(nil).ProtoReflect().Descriptor()
-}
-
 // timeline returns all pages of a run's timeline, or nil if the actor is not a run. It draws no
 // random number, so that looking at a run does not change what happens next.
 func (w *World) timeline(s *actorRecord) *runpb.Timeline {
-	if s == nil || !s.isWorkflow() || w.running != nil {
+	if s == nil || !runlist.IsWorkflow(s.behavior) || w.running != nil {
 		return nil
 	}
 	m, ok := s.behavior.Method("Timeline")
@@ -108,10 +103,4 @@ func messageText(packed *anypb.Any) string {
 		return string(text[:messageRunesMax]) + "..."
 	}
 	return string(text)
-}
-
-// jsonText returns a message of a timeline on one line.
-func jsonText(msg proto.Message) string {
-	encoded, _ := protojson.Marshal(msg) // a timeline has only messages with a JSON form
-	return compact(encoded)
 }

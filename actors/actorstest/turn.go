@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -104,7 +105,7 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if err != nil {
 		return actors.ToReply(err)
 	}
-	explored := w.trial != nil && s.isWorkflow() && (in.Method == nil || !in.Method.Query)
+	explored := w.trial != nil && runlist.IsWorkflow(s.behavior) && (in.Method == nil || !in.Method.Query)
 	if explored {
 		w.checkReplay(s, in, effects)
 	}

@@ -31,7 +31,7 @@ var importRules = []importRule{
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
-	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
+	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
