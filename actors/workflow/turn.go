@@ -74,10 +74,13 @@ func newTurn(d *definition, tx journal.Tx) *turn {
 	return t
 }
 
+// lastTime is the end of the range of timers.
+var lastTime = time.Date(2262, time.January, 1, 0, 0, 0, 0, time.UTC)
+
 // stamp converts a time. It limits it to the range of timers.
 func stamp(t time.Time) *timestamppb.Timestamp {
-	if last := time.Date(2262, time.January, 1, 0, 0, 0, 0, time.UTC); t.After(last) {
-		t = last
+	if t.After(lastTime) {
+		t = lastTime
 	}
 	return timestamppb.New(t)
 }
