@@ -63,6 +63,7 @@ func newSession(t *testing.T, dir, bin string) *session {
 	s.bash.Dir = dir
 	s.bash.Env = append(os.Environ(),
 		"PATH="+bin+string(filepath.ListSeparator)+os.Getenv("PATH"),
+		"TMPDIR="+t.TempDir(), // a page may leave data directories there
 		"RINGMASTER_LISTEN="+home, "RINGMASTER_ADDR="+home, "NO_COLOR=1")
 	in, err := s.bash.StdinPipe()
 	if err != nil {
