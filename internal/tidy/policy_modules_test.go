@@ -196,7 +196,7 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/tools",
-		[]string{"cmd/ringvet", "cmd/ringvet/analyzer", "internal/released/generate"},
+		[]string{"cmd/ringvet", "cmd/ringvet/analyzer", "internal/released/generate", "internal/tidy"},
 		nil,
 		"the framework of go vet: packages loaded with types, facts, and drivers",
 	},
