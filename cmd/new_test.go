@@ -72,5 +72,5 @@ func goRuns(t *testing.T, args ...string) string {
 
 // offline is an environment in which the go command uses no network.
 func offline() []string {
-	return append(os.Environ(), "GOFLAGS=-mod=readonly", "GOPROXY=off", "GOWORK=off")
+	return append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=readonly", "GOPROXY=off", "GOWORK=off")
 }

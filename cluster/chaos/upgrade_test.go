@@ -30,7 +30,7 @@ func TestUpgrade(t *testing.T) {
 		t.Skip("it builds releases from the history of the repository: make upgrade")
 	}
 	newer := filepath.Join(t.TempDir(), "newer")
-	execute(t, filepath.Join("..", ".."), "go", "build", "-trimpath", "-o", newer, "./cmd/ringmaster")
+	execute(t, filepath.Join("..", ".."), "go", "build", "-o", newer, "./cmd/ringmaster")
 	if *upgradeProgram != "" {
 		upgradeCluster(t, *upgradeProgram, newer)
 		return
@@ -119,7 +119,7 @@ func buildRelease(t *testing.T, dir, commit string) string {
 	}
 	execute(t, filepath.Join("..", ".."), "git", "archive", "-o", packed, commit)
 	execute(t, source, "tar", "-xf", packed)
-	execute(t, source, "go", "build", "-trimpath", "-o", program, "./cmd/ringmaster")
+	execute(t, source, "go", "build", "-o", program, "./cmd/ringmaster")
 	return program
 }
 
