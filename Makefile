@@ -4,7 +4,8 @@
 .PHONY: all help build builds release image deploy package profile test clients chat nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
-GOLANGCI_LINT := $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+# Most of its linters never run here, and they compile faster without inlining.
+GOLANGCI_LINT := $(GO) run -gcflags='github.com/...=-l -dwarf=false' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 BUF           := npx --yes @bufbuild/buf@1.75.0
 # The generator must be of the version that go.mod links.
 PROTOBUF      := $(shell $(GO) list -m -f '{{.Version}}' google.golang.org/protobuf 2>/dev/null)
