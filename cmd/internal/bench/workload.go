@@ -114,15 +114,18 @@ func registerWorkload(b *actors.Behavior, valueBytes int) (*Workload, error) {
 	return w, nil
 }
 
-// appendValue appends the n-th value of a key: its number, padded with dots.
+// appendValue appends the n-th value of a key: its number, padded with letters. The letters differ
+// from those of the previous value, or the log would store only the changed number.
 func appendValue(buf []byte, n int64, size int) []byte {
-	from := len(buf)
+	end := len(buf) + size
 	buf = strconv.AppendInt(buf, n, 10)
-	for len(buf) < from+size {
-		buf = append(buf, '.')
+	for from := int(n % int64(len(letters))); len(buf) < end; from = 0 {
+		buf = append(buf, letters[from:min(len(letters), from+end-len(buf))]...)
 	}
 	return buf
 }
+
+const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 // checkRegister expects that the version counts the writes, and that the value is from the
 // last acknowledged write or from one with an unknown outcome.
