@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions without being installed.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients chat nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients chat nats protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # Most of its linters never run here, and they compile faster without inlining.
@@ -175,6 +175,11 @@ bench: ## run the benchmarks
 
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
 	$(GO) test ./internal/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
+
+writebench: build ## compare writes with etcd and Restate, with the flags ARGS; ARGS=-help lists them
+	cd internal/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-counter .
+	cd internal/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
+	@exec $(TMP)/writebench $(ARGS)
 
 peerbench: ## compare slow handlers with Proto.Actor's virtual actors, on three processes each
 	cd internal/peerbench && $(GO) run -mod=mod .

@@ -1,0 +1,77 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+var etcd = &system{name: "etcd", start: startEtcd}
+
+func startEtcd(ctx context.Context, o options, c *cluster) error {
+	addresses, peers := c.listeners(0), c.listeners(1)
+	var members []string
+	for i, peer := range peers {
+		members = append(members, nodeName(i)+"=http://"+peer)
+	}
+	for i, address := range addresses {
+		err := c.spawn(nodeName(i), o.etcd, "--name", nodeName(i), "--data-dir", filepath.Join(c.dir, nodeName(i)),
+			"--listen-client-urls", "http://"+address, "--advertise-client-urls", "http://"+address,
+			"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
+			"--initial-cluster", strings.Join(members, ","), "--log-level", "error",
+			// etcd keeps every revision, so a long run of large values exceeds the default quota.
+			"--quota-backend-bytes", strconv.FormatInt(8<<30, 10))
+		if err != nil {
+			return err
+		}
+	}
+	// Clients call the leader, which saves etcd the forwarding.
+	return c.await(ctx, func(ctx context.Context) error {
+		for _, address := range addresses {
+			body, err := fetch(ctx, "http://"+address+"/v3/maintenance/status", "{}")
+			if err != nil {
+				return err
+			}
+			var status struct {
+				Leader, Version string
+				Header          struct {
+					Member string `json:"member_id"`
+				}
+			}
+			if err := json.Unmarshal(body, &status); err != nil {
+				return err
+			}
+			if status.Leader == status.Header.Member {
+				c.addresses, c.version = []string{address}, status.Version
+			}
+		}
+		if c.addresses == nil {
+			return errors.New("no leader")
+		}
+		return nil
+	})
+}
+
+func writeEtcd(ctx context.Context, addresses []string, callers []*caller) error {
+	var conns []*clientv3.Client
+	for range connections {
+		conn, err := clientv3.New(clientv3.Config{Endpoints: addresses, Logger: zap.NewNop()})
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		conns = append(conns, conn)
+	}
+	return runBlocking(ctx, callers, func(ctx context.Context, caller, key int, value string) error {
+		_, err := conns[caller%len(conns)].Put(ctx, strconv.Itoa(key), value)
+		return err
+	})
+}

@@ -1,0 +1,127 @@
+//go:build linux
+
+// Writebench measures the durable writes of Ringmaster, etcd and Restate, and prints the tables
+// of docs/scale.md. Each run starts a new cluster of three processes. Run it with "make writebench".
+//
+// It is a module of its own, so that Ringmaster does not depend on etcd's client.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const defaultRows = "go/64/256,go/64/1024,grpc/64/256,typed/64/256,go/1KiB/256,go/4KiB/256,go/64KiB/64,counter/0/256"
+
+// options are the values of the flags.
+type options struct {
+	rows             string
+	runs, keys       int
+	warmup, duration time.Duration
+	alone            bool
+	dir              string
+	// The servers, and the program with Restate's handler.
+	program, etcd, restate, restateHandler string
+	nodeFlags                              []string
+}
+
+func main() {
+	if err := run(); err != nil {
+		fmt.Fprintln(os.Stderr, "writebench:", err)
+		os.Exit(1)
+	}
+}
+
+func parseFlags() (options, error) {
+	self, err := os.Executable()
+	bin := filepath.Dir(self)
+	var o options
+	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/VALUE/CALLERS, separated by commas; the clients are\n"+
+		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
+	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
+	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers write to")
+	flag.DurationVar(&o.warmup, "warmup", 2*time.Second, "time under load before a measurement")
+	flag.DurationVar(&o.duration, "duration", 6*time.Second, "length of a measurement")
+	flag.BoolVar(&o.alone, "alone", false, "measure only the rows, not what they are compared with")
+	flag.StringVar(&o.dir, "dir", bin, "directory on the disk to measure")
+	flag.StringVar(&o.program, "program", filepath.Join(bin, "ringmaster"), "Ringmaster's program")
+	flag.StringVar(&o.etcd, "etcd", filepath.Join(bin, "etcd"), "etcd's server")
+	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
+	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-counter"), "the counter for Restate")
+	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
+		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
+		return nil
+	})
+	flag.Parse()
+	switch {
+	case flag.NArg() > 0:
+		return o, fmt.Errorf("unexpected argument %q: select rows with -rows, and quote the value of -node-flags", flag.Arg(0))
+	case o.runs < 1 || o.keys < 1 || o.duration <= 0:
+		return o, errors.New("-runs, -keys and -duration must be positive")
+	}
+	return o, errors.Join(err, checkDisk(o.dir))
+}
+
+func run() error {
+	o, err := parseFlags()
+	if err != nil {
+		return err
+	}
+	rows, err := parseRows(o.rows, o.alone)
+	if err != nil {
+		return err
+	}
+	if _, err := exec.LookPath(o.restate); err != nil {
+		rows = slices.DeleteFunc(rows, func(r row) bool {
+			if r.base.client != restateCounter {
+				return false
+			}
+			fmt.Fprintf(os.Stderr, "skipping %v: %v. Install Restate's server, or name it with -restate.\n", r.job, err)
+			return true
+		})
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	debug.SetGCPercent(400) // as in "ringmaster bench"
+	measured, err := measureAll(ctx, o, jobsOf(rows))
+	printTables(os.Stdout, o, rows, measured)
+	return err
+}
+
+// measureAll runs each job once per round. Only one cluster is up at a time, because an idle one
+// uses the processors, too. A failed run does not stop the others.
+func measureAll(ctx context.Context, o options, jobs []job) (results, error) {
+	measured := results{}
+	var errs []error
+	for round := 1; round <= o.runs; round++ {
+		for _, j := range jobs {
+			began := time.Now()
+			r, err := measure(ctx, o, j)
+			switch {
+			case ctx.Err() != nil:
+				return measured, errors.New("interrupted: the tables have only the finished runs")
+			case err != nil:
+				fmt.Fprintf(os.Stderr, "run %d of %d, %v: %v\n", round, o.runs, j, err)
+				errs = append(errs, fmt.Errorf("run %d of %v failed, and is missing from the tables", round, j))
+			default:
+				fmt.Fprintf(os.Stderr, "run %d of %d, %v, in %.0f s: %v\n", round, o.runs, j, time.Since(began).Seconds(), r)
+				measured[j] = append(measured[j], r)
+			}
+		}
+		// The systems take turns going first, so that a drift of the machine's speed favors neither.
+		slices.Reverse(jobs)
+	}
+	return measured, errors.Join(errs...)
+}

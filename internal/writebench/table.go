@@ -1,0 +1,134 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// results has the finished runs of each job.
+type results map[job][]result
+
+// printTables prints a Markdown table for each client that rows are compared with.
+func printTables(w io.Writer, o options, rows []row, measured results) {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
+		return len(measured[r.job]) == 0 || r.base.client != nil && len(measured[r.base]) == 0
+	})
+	if len(rows) == 0 {
+		return
+	}
+	fmt.Fprintf(w, "Medians of %d × %v after a warm-up of %v, with %s keys and %d cores.", o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
+	if len(o.nodeFlags) > 0 {
+		fmt.Fprintf(w, " Ringmaster runs with `%s`.", strings.Join(o.nodeFlags, " "))
+	}
+	fmt.Fprintln(w)
+	var printed []*client
+	for _, first := range rows {
+		base := first.base.client
+		if slices.Contains(printed, base) {
+			continue
+		}
+		printed = append(printed, base)
+		printHeader(w, base, measured[first.base])
+		for _, r := range rows {
+			if r.base.client == base {
+				printRow(w, r, measured)
+			}
+		}
+	}
+}
+
+func printHeader(w io.Writer, base *client, runs []result) {
+	rates, alignment := "rate", "---"
+	if base != nil {
+		ours, theirs := "Ringmaster", strings.TrimSpace(base.label+" "+runs[0].version)
+		if base.system == ringmaster {
+			ours, theirs = "this client", base.label+" client"
+		}
+		rates, alignment = ours+" | "+theirs+" | ratio", "---|---|---:"
+	}
+	fmt.Fprintf(w, "\n| client | value | callers | %s | CPU per write, µs | written per byte | peak RSS, MiB |\n", rates)
+	fmt.Fprintf(w, "|---|---:|---:|%s|---:|---:|---:|\n", alignment)
+}
+
+func printRow(w io.Writer, r row, measured results) {
+	sides := []result{median(measured[r.job])}
+	if r.base.client != nil {
+		sides = append(sides, median(measured[r.base]))
+	}
+	cells := []string{r.job.client.label, valueLabel(r.job), grouped(r.job.callers)}
+	var cpu, written, peak []string
+	for _, s := range sides {
+		latency := "p99 " + rounded(s.p99Millis, 2)
+		if r.job.callers == 1 {
+			latency = "p50 " + rounded(s.p50Millis, 2)
+		}
+		cells = append(cells, rounded(s.perSecond, 3)+"/s, "+latency+" ms")
+		cpu, written, peak = append(cpu, rounded(s.cpuMicros, 2)), append(written, rounded(s.written, 2)), append(peak, rounded(s.peakMiB, 2))
+	}
+	if len(sides) > 1 {
+		cells = append(cells, rounded(sides[0].perSecond/sides[1].perSecond, 2))
+	}
+	if r.job.client.counts {
+		written = nil
+	}
+	cells = append(cells, strings.Join(cpu, " / "), strings.Join(written, " / "), strings.Join(peak, " / "))
+	fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | "))
+}
+
+// median returns the median of each figure.
+func median(runs []result) result {
+	of := func(figure func(result) float64) float64 {
+		var all []float64
+		for _, r := range runs {
+			all = append(all, figure(r))
+		}
+		slices.Sort(all)
+		return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
+	}
+	return result{
+		perSecond: of(func(r result) float64 { return r.perSecond }),
+		p50Millis: of(func(r result) float64 { return r.p50Millis }),
+		p99Millis: of(func(r result) float64 { return r.p99Millis }),
+		cpuMicros: of(func(r result) float64 { return r.cpuMicros }),
+		written:   of(func(r result) float64 { return r.written }),
+		peakMiB:   of(func(r result) float64 { return r.peakMiB }),
+	}
+}
+
+func valueLabel(j job) string {
+	switch {
+	case j.client.counts:
+		return "a counter"
+	case j.valueBytes%1024 == 0:
+		return grouped(j.valueBytes/1024) + " KiB"
+	}
+	return grouped(j.valueBytes) + " bytes"
+}
+
+// rounded returns a number with the given significant digits, or three if it has that many before the point.
+func rounded(x float64, digits int) string {
+	if x <= 0 {
+		return "0"
+	}
+	before := int(math.Floor(math.Log10(x))) + 1
+	if before < digits {
+		return strconv.FormatFloat(x, 'f', digits-before, 64)
+	}
+	unit := math.Pow10(max(0, before-3))
+	return grouped(int(math.Round(x/unit) * unit))
+}
+
+// grouped returns a number with commas between its thousands.
+func grouped(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", grouped(n/1000), n%1000)
+}
