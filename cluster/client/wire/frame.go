@@ -84,30 +84,9 @@ const (
 	fieldRoute   = 2
 )
 
-// AppendCall appends a call to the body of a frame.
-func AppendCall(buf []byte, c *messages.Call) ([]byte, error) {
-	return appendMessage(buf, fieldCalls, c)
-}
-
-// AppendReply appends a reply to the body of a frame.
-func AppendReply(buf []byte, r *messages.Reply) ([]byte, error) {
-	return appendMessage(buf, fieldReplies, r)
-}
-
-// AppendRoute appends a route to the body of a frame.
-func AppendRoute(buf []byte, r *messages.Route) ([]byte, error) {
-	return appendMessage(buf, fieldRoute, r)
-}
-
-func appendMessage(buf []byte, field protowire.Number, m proto.Message) ([]byte, error) {
-	buf = protowire.AppendTag(buf, field, protowire.BytesType)
-	buf = protowire.AppendVarint(buf, uint64(proto.Size(m)))
-	return proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(buf, m)
-}
-
 // DecodeCalls visits the calls of a frame's body in order. It stops at the first error.
 func DecodeCalls(body []byte, visit func(*messages.Call)) error {
-	count := 0
+	count, calls := 0, callDecoder{}
 	return eachField(body, func(field protowire.Number, value []byte) error {
 		if field != fieldCalls {
 			return nil
@@ -115,8 +94,8 @@ func DecodeCalls(body []byte, visit func(*messages.Call)) error {
 		if count++; count > callsPerFrameMax {
 			return fmt.Errorf("the frame has more than %d calls", callsPerFrameMax)
 		}
-		c := new(messages.Call)
-		if err := proto.Unmarshal(value, c); err != nil {
+		c, err := calls.decode(value)
+		if err != nil {
 			return fmt.Errorf("call %d of the frame is malformed: %w", count, err)
 		}
 		visit(c)
@@ -127,11 +106,12 @@ func DecodeCalls(body []byte, visit func(*messages.Call)) error {
 // DecodeReplies visits the replies and routes of a frame's body in order. It stops at
 // the first error.
 func DecodeReplies(body []byte, reply func(*messages.Reply), route func(*messages.Route)) error {
+	var replies replyDecoder
 	return eachField(body, func(field protowire.Number, value []byte) error {
 		switch field {
 		case fieldReplies:
-			r := new(messages.Reply)
-			if err := proto.Unmarshal(value, r); err != nil {
+			r, err := replies.decode(value)
+			if err != nil {
 				return fmt.Errorf("a reply of the frame is malformed: %w", err)
 			}
 			reply(r)
