@@ -30,7 +30,7 @@ const (
 	linkBacklogMax = 32 << 20
 	// bufferKeptMax is the size up to which a written buffer is reused. A larger one results from
 	// a burst, and is released.
-	bufferKeptMax = 1 << 20
+	bufferKeptMax = 8 << 20
 	// pingAfter is how long a link with calls in flight may be silent before the client
 	// sends a ping; pingIdle applies to a link without calls.
 	pingAfter = 500 * time.Millisecond
@@ -44,6 +44,9 @@ const (
 	// more than a busy machine needs.
 	brokenAfter = 2 * time.Second
 )
+
+// buffers has written buffers for reuse. Garbage collections empty it, so idle links hold none.
+var buffers sync.Pool
 
 // link is a connection to a node. Callers append frames to a buffer, a writer sends the
 // whole buffer at once, and a reader settles the calls that were answered.
@@ -140,6 +143,8 @@ func (l *link) uncork() {
 func (l *link) openFrame() {
 	if len(l.unsent) > 0 {
 		wire.EndFrame(l.unsent, l.frame)
+	} else if spare, ok := buffers.Get().(*[]byte); ok {
+		l.unsent = (*spare)[:0]
 	}
 	l.unsent, l.frame = wire.BeginFrame(l.unsent)
 }
@@ -212,7 +217,6 @@ func (l *link) onRoute(r *messages.Route) {
 
 // write sends queued frames until the link is closed.
 func (l *link) write() {
-	var spare []byte
 	for range l.wake {
 		l.mu.Lock()
 		if l.closed {
@@ -225,14 +229,14 @@ func (l *link) write() {
 		}
 		wire.EndFrame(l.unsent, l.frame)
 		full := l.unsent
-		l.unsent = spare[:0]
+		l.unsent = nil
 		l.mu.Unlock()
 		if _, err := l.conn.Write(full); err != nil {
 			l.close() // the reader reports the error
 			return
 		}
-		if spare = full; cap(spare) > bufferKeptMax {
-			spare = nil
+		if cap(full) <= bufferKeptMax {
+			buffers.Put(&full)
 		}
 	}
 }
