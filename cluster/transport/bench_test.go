@@ -112,7 +112,7 @@ func BenchmarkEncode(b *testing.B) {
 	m := smallCall()
 	b.ReportAllocs()
 	for i := range b.N {
-		q.push("calls", "coordinator/7", m)
+		q.push("calls", "coordinator/7", m, nil)
 		if i%1000 == 999 {
 			q.done(q.take())
 		}

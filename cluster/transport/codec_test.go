@@ -135,7 +135,7 @@ func TestRecordsOfAllSizes(t *testing.T) {
 	q := queue{types: mustTypes(t), pool: &chunkPool{}, bytesMax: 1 << 30, frameMax: 16 << 20, wake: make(chan struct{}, 1)}
 	sizes := []int{0, 1, 100, 127, 128, 300_000, 5, 1 << 20, 3 << 20, 6 << 20, 10}
 	for _, n := range sizes {
-		if r := q.push("raft", "", &messages.RaftBatch{Frames: bytes.Repeat([]byte{7}, n)}); r != 0 {
+		if r := q.push("raft", "", &messages.RaftBatch{Frames: bytes.Repeat([]byte{7}, n)}, nil); r != 0 {
 			t.Fatal(r)
 		}
 	}
@@ -143,7 +143,7 @@ func TestRecordsOfAllSizes(t *testing.T) {
 	if b.count != len(sizes) || q.queued() != b.bytes {
 		t.Errorf("took %d messages of %d bytes, the queue counts %d bytes", b.count, b.bytes, q.queued())
 	}
-	r := newRecordReader(bytes.NewReader(bytes.Join(b.chunks, nil)), 16<<20, readBuffer)
+	r := newRecordReader(bytes.NewReader(bytes.Join(b.appendTo(nil), nil)), 16<<20, readBuffer)
 	dec := decoder{types: q.types.types, elementsMax: 65536}
 	for _, n := range sizes {
 		kind, body, err := r.next()

@@ -24,7 +24,7 @@
 // # Path of a message
 //
 //  1. The sender's own goroutine encodes the message, in a small envelope, into a chunk of the
-//     lane's queue.
+//     lane's queue. Large log entries are not copied: the chunk refers to them.
 //  2. The lane's writer writes all queued chunks with one system call.
 //  3. The reader at the other end decodes each envelope and posts it to the target's mailbox.
 //

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/splice"
 )
 
 // Reason is why a message was dropped before it was sent.
@@ -73,7 +75,7 @@ const logPause = 10 * time.Second
 
 // logUnsendable logs a message that can never be sent, because its sender receives no
 // error.
-func (p *peer) logUnsendable(r Reason, target string, m proto.Message) {
+func (p *peer) logUnsendable(r Reason, target string, m proto.Message, frames *splice.Buffer) {
 	if !r.permanent() {
 		return
 	}
@@ -81,9 +83,13 @@ func (p *peer) logUnsendable(r Reason, target string, m proto.Message) {
 	if last != 0 && now-last < int64(logPause) || !p.logged[r].CompareAndSwap(last, now) {
 		return
 	}
+	size := proto.Size(m)
+	if frames != nil {
+		size += frames.Len()
+	}
 	p.t.config.Logger.Error("message can never be sent; dropped",
 		"peer", p.id, "target", target, "reason", r.String(), "type", string(m.ProtoReflect().Descriptor().FullName()),
-		"bytes", proto.Size(m), "limit", p.t.config.FrameBytes)
+		"bytes", size, "limit", p.t.config.FrameBytes)
 }
 
 // Drop describes messages that were dropped on the sending side.

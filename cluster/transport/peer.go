@@ -8,6 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // peerState is the last state that was passed to Notify.
@@ -45,7 +48,10 @@ type peer struct {
 	rtt    atomic.Int64
 }
 
-var _ actor.Process = (*peer)(nil)
+var (
+	_ actor.Process = (*peer)(nil)
+	_ splice.Sender = (*peer)(nil)
+)
 
 // SendUserMessage implements actor.Process: it sends a message to an actor on this peer.
 func (p *peer) SendUserMessage(pid *actor.PID, message any) {
@@ -63,15 +69,24 @@ func (p *peer) SendUserMessage(pid *actor.PID, message any) {
 		}
 		sender = from.GetId()
 	}
+	p.send(pid.GetId(), sender, m, nil)
+}
+
+// SendFrames implements splice.Sender.
+func (p *peer) SendFrames(target, sender string, m *messages.RaftBatch, frames *splice.Buffer) {
+	p.send(target, sender, m, frames)
+}
+
+func (p *peer) send(target, sender string, m proto.Message, frames *splice.Buffer) {
 	kind := p.t.config.Lane(m)
 	l := p.lane(kind)
 	if l == nil {
-		p.drop(Drop{Lane: kind, Reason: DropClosed, Count: 1, Target: pid.GetId()})
+		p.drop(Drop{Lane: kind, Reason: DropClosed, Count: 1, Target: target})
 		return
 	}
-	if reason := l.queue.push(pid.GetId(), sender, m); reason != 0 {
-		p.drop(Drop{Lane: kind, Reason: reason, Count: 1, Target: pid.GetId()})
-		p.logUnsendable(reason, pid.GetId(), m)
+	if reason := l.queue.push(target, sender, m, frames); reason != 0 {
+		p.drop(Drop{Lane: kind, Reason: reason, Count: 1, Target: target})
+		p.logUnsendable(reason, target, m, frames)
 	}
 }
 

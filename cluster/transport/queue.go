@@ -4,7 +4,10 @@ import (
 	"encoding/binary"
 	"sync"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/splice"
 )
 
 // chunkSize is the size of a queue's chunks: large enough that a write usually needs only one.
@@ -14,20 +17,20 @@ const chunkSize = 256 << 10
 // chunkPool reuses chunks among the queues of a transport.
 type chunkPool struct{ pool sync.Pool }
 
-func (p *chunkPool) get(size int) []byte {
-	if size > chunkSize {
-		return make([]byte, 0, size)
+func (p *chunkPool) get(size int) *splice.Buffer {
+	if size <= chunkSize {
+		if c, ok := p.pool.Get().(*splice.Buffer); ok {
+			return c
+		}
 	}
-	if c, ok := p.pool.Get().(*[]byte); ok {
-		return (*c)[:0]
-	}
-	return make([]byte, 0, chunkSize)
+	return &splice.Buffer{Own: make([]byte, 0, max(size, chunkSize))}
 }
 
-func (p *chunkPool) put(chunks [][]byte) {
+func (p *chunkPool) put(chunks []*splice.Buffer) {
 	for _, c := range chunks {
-		if cap(c) == chunkSize {
-			p.pool.Put(&c)
+		if cap(c.Own) == chunkSize {
+			c.Reset()
+			p.pool.Put(c)
 		}
 	}
 }
@@ -44,7 +47,7 @@ type queue struct {
 
 	mu     sync.Mutex
 	enc    encoder
-	chunks [][]byte
+	chunks []*splice.Buffer
 	count  int
 	// bytes counts queued messages, and those that were taken but not returned yet.
 	bytes int
@@ -54,13 +57,28 @@ type queue struct {
 
 // batch is what a writer took from a queue.
 type batch struct {
-	chunks [][]byte
+	chunks []*splice.Buffer
 	count  int
 	bytes  int
 }
 
-// push encodes a message into the queue. A non-zero reason means that it was dropped.
-func (q *queue) push(target, sender string, m proto.Message) Reason {
+// appendTo appends the bytes of a batch, which are valid until queue.done.
+func (b batch) appendTo(buffers [][]byte) [][]byte {
+	for _, c := range b.chunks {
+		for part := range c.Parts() {
+			buffers = append(buffers, part)
+		}
+	}
+	return buffers
+}
+
+// fieldFrames is the number of RaftBatch.frames.
+const fieldFrames = 1
+
+// push encodes a message into the queue. A non-zero reason means that it was dropped. frames is nil,
+// or the Frames of a RaftBatch that has none; the queue refers to its shared parts until they are
+// written, and counts them.
+func (q *queue) push(target, sender string, m proto.Message, frames *splice.Buffer) Reason {
 	number := q.types.number(m)
 	if number == 0 {
 		return DropType
@@ -68,7 +86,11 @@ func (q *queue) push(target, sender string, m proto.Message) Reason {
 	if !nameOK(target) || len(sender) > nameMax {
 		return DropInvalid
 	}
-	size := proto.Size(m)
+	size, shared := proto.Size(m), 0
+	if frames != nil {
+		size += protowire.SizeTag(fieldFrames) + protowire.SizeBytes(frames.Len())
+		shared = frames.Len() - len(frames.Own)
+	}
 	// The maximum size of the record, with both names in full.
 	most := size + len(target) + len(sender) + recordOverhead
 	if most > q.frameMax {
@@ -83,16 +105,15 @@ func (q *queue) push(target, sender string, m proto.Message) Reason {
 	if q.bytes+most > q.bytesMax {
 		return DropFull
 	}
-	last := q.room(most)
+	last := q.room(most - shared)
 	var scratch [2*nameMax + recordOverhead]byte
 	header := q.enc.header(scratch[:0], number, target, sender)
-	b, ok := appendEnvelope(*last, header, m, size)
-	if !ok {
+	before := last.Len()
+	if !appendEnvelope(last, header, m, frames, size) {
 		q.enc.undo()
 		return DropInvalid
 	}
-	q.bytes += len(b) - len(*last)
-	*last = b
+	q.bytes += last.Len() - before
 	if q.count++; q.count == 1 {
 		select {
 		case q.wake <- struct{}{}:
@@ -107,24 +128,33 @@ func (q *queue) push(target, sender string, m proto.Message) Reason {
 const recordOverhead = 4*binary.MaxVarintLen64 + 8
 
 // room returns a chunk with space for size more bytes.
-func (q *queue) room(size int) *[]byte {
+func (q *queue) room(size int) *splice.Buffer {
 	n := len(q.chunks)
-	if n == 0 || cap(q.chunks[n-1])-len(q.chunks[n-1]) < size {
+	if n == 0 || cap(q.chunks[n-1].Own)-len(q.chunks[n-1].Own) < size {
 		q.chunks = append(q.chunks, q.pool.get(size))
 		n++
 	}
-	return &q.chunks[n-1]
+	return q.chunks[n-1]
 }
 
-// appendEnvelope appends a record to a chunk with enough space. It fails for messages
-// that protobuf cannot encode, or that changed since their size was computed.
-func appendEnvelope(chunk, header []byte, m proto.Message, size int) ([]byte, bool) {
-	chunk = binary.AppendUvarint(chunk, uint64(1+len(header)+size))
-	chunk = append(chunk, kindEnvelope)
-	chunk = append(chunk, header...)
-	start := len(chunk)
-	chunk, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(chunk, m)
-	return chunk, err == nil && len(chunk)-start == size
+// appendEnvelope appends a record to a chunk with enough space. It fails, and appends nothing, for
+// messages that protobuf cannot encode, or that changed since their size was computed.
+func appendEnvelope(chunk *splice.Buffer, header []byte, m proto.Message, frames *splice.Buffer, size int) bool {
+	b := binary.AppendUvarint(chunk.Own, uint64(1+len(header)+size))
+	b = append(append(b, kindEnvelope), header...)
+	end := len(b) + size
+	b, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(b, m)
+	if frames != nil {
+		b = protowire.AppendVarint(protowire.AppendTag(b, fieldFrames, protowire.BytesType), uint64(frames.Len()))
+		end -= frames.Len()
+	}
+	if err != nil || len(b) != end {
+		return false
+	}
+	if chunk.Own = b; frames != nil {
+		chunk.Append(frames)
+	}
+	return true
 }
 
 // take returns all queued messages.
@@ -133,7 +163,7 @@ func (q *queue) take() batch {
 	defer q.mu.Unlock()
 	b := batch{chunks: q.chunks, count: q.count}
 	for _, c := range b.chunks {
-		b.bytes += len(c)
+		b.bytes += c.Len()
 	}
 	q.chunks, q.count = nil, 0
 	return b
@@ -154,7 +184,7 @@ func (q *queue) clear(refuse Reason) (dropped int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, c := range q.chunks {
-		q.bytes -= len(c)
+		q.bytes -= c.Len()
 	}
 	q.pool.put(q.chunks)
 	dropped = q.count

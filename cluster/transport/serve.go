@@ -72,7 +72,7 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 			buffers = append(buffers, ping.next(small[:0], now))
 			pinged, alone = now, false
 		}
-		err := l.writeBatch(conn, b, append(buffers, b.chunks...))
+		err := l.writeBatch(conn, b, b.appendTo(buffers))
 		l.queue.done(b)
 		if err != nil {
 			return err

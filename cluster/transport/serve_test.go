@@ -44,7 +44,7 @@ func TestPingsGoWithMessages(t *testing.T) {
 			if test.every > 0 {
 				sending.Go(func() {
 					for began := time.Now(); ctx.Err() == nil && (test.until == 0 || time.Since(began) < test.until); {
-						l.queue.push("inbox", "", &messages.Reply{Id: 1})
+						l.queue.push("inbox", "", &messages.Reply{Id: 1}, nil)
 						time.Sleep(test.every)
 					}
 				})

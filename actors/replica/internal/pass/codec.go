@@ -5,10 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/splice"
 )
 
 // Raft's messages between nodes are packed into frames, in a format of our own: protobuf
@@ -43,6 +45,29 @@ var errFrame = errors.New("malformed raft frame")
 
 // AppendMessage adds one message of a group to a frame.
 func AppendMessage(b []byte, g group.ID, m *pb.Message) []byte {
+	frame := splice.Buffer{Own: b}
+	spliceMessage(&frame, g, m, math.MaxInt)
+	return frame.Own
+}
+
+// spliceMessage adds one message of a group to a frame. The frame shares the data of entries that
+// have at least shareFrom bytes.
+func spliceMessage(frame *splice.Buffer, g group.ID, m *pb.Message, shareFrom int) {
+	frame.Own = appendHeader(frame.Own, g, m)
+	for _, e := range m.GetEntries() {
+		data := e.GetData()
+		frame.Own = append(binary.AppendUvarint(frame.Own, e.GetTerm()), byte(e.GetType()))
+		frame.Own = binary.AppendUvarint(frame.Own, uint64(len(data)))
+		if len(data) >= shareFrom {
+			frame.Share(data)
+		} else {
+			frame.Own = append(frame.Own, data...)
+		}
+	}
+}
+
+// appendHeader appends what precedes the entries of a message.
+func appendHeader(b []byte, g group.ID, m *pb.Message) []byte {
 	b = binary.AppendUvarint(b, g.First())
 	var flags byte
 	if m.GetReject() {
@@ -69,11 +94,6 @@ func AppendMessage(b []byte, g group.ID, m *pb.Message) []byte {
 	}
 	if flags&flagEntries != 0 {
 		b = binary.AppendUvarint(b, uint64(len(m.GetEntries())))
-		for _, e := range m.GetEntries() {
-			b = binary.AppendUvarint(b, e.GetTerm())
-			b = append(b, byte(e.GetType()))
-			b = appendBytes(b, e.GetData())
-		}
 	}
 	return b
 }

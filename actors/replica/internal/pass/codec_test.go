@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/splice"
 )
 
 func sampleMessages() []*pb.Message {
@@ -111,5 +112,19 @@ func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 	}
 	if got[0][50] != 0xff {
 		t.Error("the large entry was copied needlessly")
+	}
+}
+
+func TestFramesShareLargeEntries(t *testing.T) {
+	m := sampleMessages()[2]
+	large := bytes.Repeat([]byte{7}, shareFrom)
+	m.Entries = append(m.Entries, &pb.Entry{Data: large}, &pb.Entry{Data: large[1:]})
+	var frame splice.Buffer
+	spliceMessage(&frame, 1, m, shareFrom)
+	if !bytes.Equal(frame.Join(), AppendMessage(nil, 1, m)) {
+		t.Error("sharing changes the frame")
+	}
+	if shared := frame.Len() - len(frame.Own); shared != len(large) {
+		t.Errorf("the frame shares %d bytes, want %d", shared, len(large))
 	}
 }

@@ -1,7 +1,6 @@
 package pass
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/splice"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,33 +38,37 @@ func NewNetwork(node *shared.Node) *Network { return &Network{node: node, full: 
 type peer struct {
 	node  string
 	pid   *actor.PID
-	frame []byte
+	frame splice.Buffer
+	// link is set if the link to the node takes frames without copying their entries.
+	link splice.Sender
 	// due is set if something in the frame cannot wait for the next heartbeat.
 	due bool
 }
 
-// frameMax closes a frame early. Only a frame with a single message is larger: an entry
-// has up to Limits.EntryBytes and one turn more, of at most actors.TurnBytesMax.
-const frameMax = 2 << 20
+const (
+	// frameMax closes a frame early, so that the receiver can begin with it. Only a frame with a
+	// single message is much larger: an entry has up to Limits.EntryBytes and one turn more, of at
+	// most actors.TurnBytesMax.
+	frameMax = 512 << 10
+	// shareFrom is the size from which a frame refers to an entry's data. Copying a smaller entry
+	// costs less than the separate writes that it would need on an encrypted link.
+	shareFrom = 32 << 10
+	// frameKeptMax limits the buffer that each peer keeps for its next frame.
+	frameKeptMax = 128 << 10
+)
 
 // Send adds a message to the frame of the node that has the replica. An idle node answers
-// heartbeats together with its own.
+// heartbeats together with its own. The data of the message's entries must never change.
 func (n *Network) Send(g group.ID, node string, m *pb.Message) {
-	p := n.peer(node)
+	p, size := n.peer(node), 0
+	for _, e := range m.GetEntries() {
+		size += len(e.GetData())
+	}
+	if p.frame.Len() > 0 && p.frame.Len()+size > frameMax {
+		n.sendFrame(p) // a large message goes alone: with others it could be too large for the link
+	}
 	p.due = p.due || !n.Idle || m.GetType() != pb.MsgHeartbeatResp || len(m.GetContext()) > 0
-	before := len(p.frame)
-	p.frame = AppendMessage(p.frame, g, m)
-	if len(p.frame) <= frameMax {
-		return
-	}
-	if before > 0 {
-		// A large message goes alone: with others it could be too large for the link.
-		due, last := p.due, bytes.Clone(p.frame[before:])
-		p.frame = p.frame[:before]
-		n.sendFrame(p)
-		p.due, p.frame = due, append(p.frame, last...)
-	}
-	if len(p.frame) > frameMax {
+	if spliceMessage(&p.frame, g, m, shareFrom); p.frame.Len() > frameMax {
 		n.sendFrame(p)
 	}
 }
@@ -80,7 +84,7 @@ func (n *Network) Tick(idle bool) { n.Idle, n.ticked = idle, true }
 // Flush sends the frames of this pass.
 func (n *Network) Flush() {
 	for _, p := range n.peers {
-		if len(p.frame) > 0 && (p.due || n.ticked) {
+		if p.frame.Len() > 0 && (p.due || n.ticked) {
 			n.sendFrame(p)
 		}
 	}
@@ -90,16 +94,30 @@ func (n *Network) Flush() {
 func (n *Network) sendFrame(p *peer) {
 	n.node.At("replica.beforeSend")
 	p.due = false
-	if n.node.Fails("replica.loseFrame") {
-		p.frame = p.frame[:0]
+	if !n.node.Fails("replica.loseFrame") {
+		n.transmit(p)
+	}
+	if p.frame.Reset(); cap(p.frame.Own) > frameKeptMax {
+		p.frame.Own = nil
+	}
+}
+
+// transmit sends a frame. Afterwards, nothing refers to its own bytes.
+func (n *Network) transmit(p *peer) {
+	cfg, m := &n.node.Cfg, &messages.RaftBatch{DiskFull: n.node.DiskFull()}
+	if cfg.Mark != nil {
+		cfg.Mark(m)
+	}
+	if p.link == nil {
+		process, _ := cfg.System.ProcessRegistry.Get(p.pid)
+		p.link, _ = process.(splice.Sender)
+	}
+	if p.link != nil {
+		p.link.SendFrames(InboxName, n.node.Inbox.GetId(), m, &p.frame)
 		return
 	}
-	m := &messages.RaftBatch{Frames: p.frame, DiskFull: n.node.DiskFull()}
-	if n.node.Cfg.Mark != nil {
-		n.node.Cfg.Mark(m)
-	}
-	n.node.Cfg.System.Root.RequestWithCustomSender(p.pid, m, n.node.Inbox)
-	p.frame = make([]byte, 0, 256) // most frames have only acknowledgements
+	m.Frames = p.frame.Join()
+	cfg.System.Root.RequestWithCustomSender(p.pid, m, n.node.Inbox)
 }
 
 func (n *Network) peer(node string) *peer {

@@ -1,0 +1,62 @@
+package transport
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestSplicedFramesArriveWhole(t *testing.T) {
+	b := newBook()
+	one, two := startNode(t, b, "one"), startNode(t, b, "two")
+	process, _ := one.system.ProcessRegistry.Get(actor.NewPID("two", "inbox"))
+	// One entry has the capacity of a pooled chunk, and must not become one.
+	sizes := []int{1, 40 << 10, chunkSize, 1 << 20, 5}
+	var frames splice.Buffer
+	var want [][]byte
+	for i, size := range sizes {
+		frames.Own = append(frames.Own, 'a', byte(i))
+		frames.Share(bytes.Repeat([]byte{byte(i)}, size))
+		frames.Own = append(frames.Own, 'z')
+		want = append(want, frames.Join())
+		process.(splice.Sender).SendFrames("inbox", "raft", &messages.RaftBatch{Synced: uint64(i), DiskFull: true}, &frames)
+		clear(frames.Own)
+		frames.Reset()
+		one.send("two", "inbox", &messages.Reply{Id: uint64(i)})
+	}
+	for i := range sizes {
+		g := receive(t, two.inbox, "a frame")
+		m := g.message.(*messages.RaftBatch)
+		if !bytes.Equal(m.GetFrames(), want[i]) || m.GetSynced() != uint64(i) || !m.GetDiskFull() || g.sender.GetId() != "raft" {
+			t.Errorf("frame %d arrived from %v with %d bytes and synced %d", i, g.sender, len(m.GetFrames()), m.GetSynced())
+		}
+		if r := receive(t, two.inbox, "a reply").message.(*messages.Reply); r.GetId() != uint64(i) {
+			t.Errorf("reply %d follows frame %d", r.GetId(), i)
+		}
+	}
+}
+
+func TestSharedBytesCountForTheLimits(t *testing.T) {
+	q := queue{types: mustTypes(t), pool: &chunkPool{}, bytesMax: 3 << 20, frameMax: 2 << 20, wake: make(chan struct{}, 1)}
+	push := func(size int) Reason {
+		var frames splice.Buffer
+		frames.Share(make([]byte, size))
+		return q.push("raft", "", &messages.RaftBatch{}, &frames)
+	}
+	for i, c := range []struct {
+		size int
+		want Reason
+	}{{2 << 20, DropTooLarge}, {1 << 20, 0}, {1 << 20, 0}, {1 << 20, DropFull}} {
+		if got := push(c.size); got != c.want {
+			t.Errorf("message %d: got %v, want %v", i, got, c.want)
+		}
+	}
+	chunk := q.chunks[0]
+	if q.clear(0); q.queued() != 0 || chunk.Len() != 0 {
+		t.Errorf("the cleared queue counts %d bytes, and its chunk has %d", q.queued(), chunk.Len())
+	}
+}
