@@ -7,6 +7,7 @@ import (
 )
 
 // Propose appends an entry and returns its index. The caller must call Advance before and after.
+// The log keeps a copy of data.
 func (mb *Member) Propose(data []byte) (index uint64, err error) {
 	if mb.env.Fails("replica.refuseProposal") {
 		return 0, raft.ErrProposalDropped
@@ -14,7 +15,7 @@ func (mb *Member) Propose(data []byte) (index uint64, err error) {
 	if err := mb.raft.Propose(data); err != nil {
 		return 0, err
 	}
-	index = mb.raft.log.Last + 1
+	index, mb.raft.proposed = mb.raft.log.Last+1, data
 	if l := mb.raft.leading; l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
 		l.progress.witness = index
 	}

@@ -32,6 +32,8 @@ type machine struct {
 	// unsettled are the ReadIndex requests that wait for one of the leader's own term.
 	appliedTerm uint64
 	unsettled   []func()
+	// proposed is the caller's data of the newest proposal, until its entry is appended.
+	proposed []byte
 }
 
 // leadership is what a replica keeps while it leads its group, for one term.
@@ -92,6 +94,15 @@ func (ma *machine) step(m *pb.Message) {
 	if err := ma.Step(m); err != nil {
 		ma.env.Logger.Debug("raft rejected a message", "type", m.GetType().String(), "error", err)
 	}
+}
+
+// checkCopied stops the replica if raft has not copied the newest proposal, whose memory the master
+// reuses. Raft does not document that it copies, and a program may be built with a later version.
+func (ma *machine) checkCopied(last *pb.Entry) {
+	if data := last.GetData(); len(ma.proposed) > 0 && len(data) > 0 {
+		shared.Invariant(&data[0] != &ma.proposed[0], "this version of go.etcd.io/raft does not copy proposals")
+	}
+	ma.proposed = nil
 }
 
 // onceSettled calls ask when raft can tell what is committed. A leader can once an entry of

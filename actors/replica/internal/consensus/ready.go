@@ -142,6 +142,7 @@ func (mb *Member) append(m *pb.Message) {
 		sync = sync || !mb.env.Planted("vote-unsynced")
 	}
 	if entries := m.GetEntries(); len(entries) > 0 {
+		mb.raft.checkCopied(entries[len(entries)-1])
 		ops, sync = mb.raft.log.Append(ops, entries), true
 		mb.roster.conf.noteChanges(entries)
 		mb.env.Observe(shared.EventAppend, mb.raft.log.Last, "", "")

@@ -1,8 +1,6 @@
 package master
 
 import (
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
@@ -70,7 +68,7 @@ func (m *Master) proposeBatch(b *batch) bool {
 	m.outbox.ReportDelivered(b.entry)
 	m.clock.Stamp(b.entry)
 	b.began = m.env.Cfg.Steady()
-	data, err := proto.Marshal(b.entry)
+	data, err := m.host.entries.Encode(b.entry)
 	shared.Invariant(err == nil, "marshal an entry: %v", err)
 	m.env.At("replica.propose")
 	if b.index, err = m.log.Propose(data); err != nil {

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"bytes"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
@@ -63,7 +64,7 @@ func (l *fakeLog) Propose(data []byte) (uint64, error) {
 	if l.refuse {
 		return 0, errors.New("refused")
 	}
-	l.entries = append(l.entries, data)
+	l.entries = append(l.entries, bytes.Clone(data))
 	return l.LastIndex(), nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/proposal"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/schedules"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -27,6 +28,7 @@ type Host struct {
 	activeBytes int
 	spareRuns   spareRuns
 	live        live.Usage
+	entries     proposal.Encoder
 }
 
 // NewHost returns the host of a node's masters.

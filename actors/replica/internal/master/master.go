@@ -19,6 +19,7 @@ type Log interface {
 	// LastIndex is the newest entry of the log. It is exact right after Advance.
 	LastIndex() uint64
 	// Propose appends an entry and returns its index. The caller must call Advance before and after.
+	// The log keeps a copy of data.
 	Propose(data []byte) (index uint64, err error)
 	// ReadIndex asks a majority to confirm the master. The answer goes to Master.Confirmed, unless
 	// it is lost.
