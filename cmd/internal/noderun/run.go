@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/hugepages"
 	"github.com/ringmaster/ringmaster/cmd/internal/systemd"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
@@ -29,6 +30,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 			return err
 		}
 	}
+	hugepages.Advise()
 	hangup, ignoreHangups := hangups()
 	defer ignoreHangups()
 	service := systemd.New(cfg.Logger)
