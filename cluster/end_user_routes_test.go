@@ -187,6 +187,8 @@ func (w *walk) route(route string) bool {
 	switch {
 	case actorRequests("")[route] != nil:
 		w.actorRoute(route)
+	case route == batchRoute || route == batchInvokeRoute || route == batchStreamRoute:
+		w.batchRoute(route)
 	case linkCalls("", 1)[route] != nil:
 		w.linkRoute(route)
 	case slices.Contains(harmlessRoutes, route):

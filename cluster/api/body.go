@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 )
 
@@ -61,7 +62,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 		// The server continues to read, to notice when the client disconnects.
 		_ = b.control.SetReadDeadline(time.Time{})
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		err = fmt.Errorf("timed out after %v while waiting for the rest", b.timeout)
+		err = fmt.Errorf("%w after %v while waiting for the rest", parse.ErrTimeout, b.timeout)
 		if b.rpc {
 			err = connect.NewError(connect.CodeInvalidArgument, err)
 		}

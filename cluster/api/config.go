@@ -88,9 +88,10 @@ type Limits struct {
 	// senders do not occupy connections. A larger body may take BodyTimeout for each
 	// BodyBytes. Defaults 5 s and 20 s.
 	HeaderTimeout, BodyTimeout time.Duration
-	// WriteTimeout ends a watch or live query whose client does not read its events. Default 20 s.
+	// WriteTimeout ends a watch, live query, batch or stream of calls whose client does not read.
+	// Default 20 s.
 	WriteTimeout time.Duration
-	// IdleTimeout closes connections without requests. Default 2 min.
+	// IdleTimeout closes connections without requests, and streams without calls. Default 2 min.
 	IdleTimeout time.Duration
 	// CallTimeout is the timeout of calls that set none. Default 5 s.
 	CallTimeout time.Duration
@@ -114,6 +115,16 @@ type Limits struct {
 	LinkIdle time.Duration
 	// Links limits the links of the node. Default 4096.
 	Links int
+
+	// BatchCalls limits the calls in one batch, or in one message of a stream of calls. BodyBytes
+	// limits their size. Default 1024.
+	BatchCalls int
+	// BatchBytes limits the calls that all batches and streams have in flight, each counted as its
+	// payload plus 2 KiB. Beyond it, streams wait and calls in batches get CODE_OVERLOADED. It
+	// separately limits their unsent replies. One stream may use a quarter of each. Default 64 MiB.
+	BatchBytes int
+	// CallStreams limits the open streams of calls. Default 1024.
+	CallStreams int
 
 	// Watches limits the open watches over HTTP and gRPC. The watch of a kind polls every
 	// partition. Default 1024.
@@ -180,6 +191,9 @@ func (l Limits) withDefaults() Limits {
 	set(&l.LinkUnread, 64<<20)
 	set(&l.LinkIdle, 30*time.Second)
 	set(&l.Links, 4096)
+	set(&l.BatchCalls, 1024)
+	set(&l.BatchBytes, 64<<20)
+	set(&l.CallStreams, 1024)
 	set(&l.Watches, 1024)
 	set(&l.WatchBytes, 16<<20)
 	set(&l.WatchWait, directory.WatchWait)

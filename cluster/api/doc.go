@@ -21,7 +21,7 @@
 //  3. The guard authenticates the client and checks its permissions. It writes rejections and
 //     administrative actions to the audit log.
 //  4. The handler answers. Requests for actors are in package internal/calls, those of operators in
-//     internal/admin, and links in internal/links.
+//     internal/admin, batches and streams of calls in internal/batch, and links in internal/links.
 //
 // The types of responses are aliases. To read about their fields, run
 //

@@ -79,10 +79,10 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, rule.Action, on, m.Handler)
 }
 
-// admits reports whether a request may reach its handler. RPCs name their actor, or its key, in
-// their message, so their handlers check the rest; see [auth.Callers.Permit].
+// admits reports whether a request may reach its handler. RPCs and batches name their actor, or
+// its key, in their message, so their handlers check the rest; see [auth.Callers.Permit].
 func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on routing.Target) bool {
-	rpc := g.endpoints[r.URL.Path].RPC
+	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == http.MethodPost+" "+routing.BatchPath
 	if !i.EndUser() {
 		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/batch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
@@ -44,6 +45,7 @@ type parts struct {
 	reader     *directory.Reader
 	watches    *streams.Watches
 	hub        *hub.Hub
+	batches    *batch.Metrics
 	openLinks  prometheus.Gauge
 	rpcOptions []connect.HandlerOption
 }
@@ -55,6 +57,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		callers:  auth.Callers{Policy: cfg.Access, Limits: auth.NewUserLimits(cfg.Limits.UserRate, cfg.Limits.UserStreams)},
 		timeouts: parse.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:  dispatch.NewMetrics(),
+		batches:  batch.NewMetrics(),
 		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_client_links",
 			Help: "Go clients connected to this node.",
@@ -66,7 +69,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Help: "Open event streams over HTTP and gRPC.",
 	})
 	live := hub.NewMetrics()
-	for _, c := range append(slices.Concat(p.metrics.Collectors(), live.Collectors()), p.callers.Limits.Collector(), p.openLinks, openWatches) {
+	for _, c := range append(slices.Concat(p.metrics.Collectors(), live.Collectors(), p.batches.Collectors()), p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}
@@ -105,7 +108,7 @@ func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 
 // wire creates all handlers and adds them to the router.
 func (s *Server) wire(life context.Context, p *parts) {
-	services := s.wireCalls(life, p)
+	services := append(s.wireCalls(life, p), s.wireBatches(life, p))
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
 	s.add(admin.HealthEndpoints(life, status, services, p.rpcOptions), reflectionEndpoints(services, p.rpcOptions))
@@ -168,6 +171,17 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	methods, names := services.Endpoints(p.rpcOptions)
 	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))
 	return slices.Concat(names, []string{calls.ActorServiceName}, s.wireWorkflows(p, s.router.actors))
+}
+
+// wireBatches adds the requests that carry many calls. It returns the name of their gRPC service.
+func (s *Server) wireBatches(life context.Context, p *parts) string {
+	limits := &s.cfg.Limits
+	s.add(batch.NewServer(life, batch.Config{
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Callers: p.callers, Names: p.names, Parser: s.router.actors.Parser,
+		Watches: p.watches, Metrics: p.batches, Logger: s.cfg.Logger,
+		Limits: batch.Limits{Calls: limits.BatchCalls, Bytes: limits.BatchBytes, Streams: limits.CallStreams, BodyBytes: limits.BodyBytes},
+	}).Endpoints(p.rpcOptions))
+	return batch.ServiceName
 }
 
 // wireWorkflows adds the requests for runs. It returns the name of their gRPC service, if the
@@ -245,8 +259,8 @@ func (s *Server) wireLinks(p *parts) {
 	s.add(routing.Endpoints{wire.LinkPath: routing.GetOnly(s.links.ServeHTTP)})
 }
 
-// reflectionEndpoints returns both versions of gRPC's reflection service. It has the only method
-// whose clients send many requests in one stream.
+// reflectionEndpoints returns both versions of gRPC's reflection service. Its clients send many
+// requests in one stream.
 func reflectionEndpoints(services []string, options []connect.HandlerOption) routing.Endpoints {
 	endpoints := routing.Endpoints{}
 	add := func(path string, h http.Handler) {

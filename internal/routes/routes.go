@@ -58,7 +58,7 @@ type Route struct {
 func All() []Route { return slices.Clone(table) }
 
 // A client may be limited to some kinds and methods. That applies to the routes with {kind} or
-// {service}, to the methods of ActorService and WorkflowService, and to links.
+// {service}, to the methods of ActorService and WorkflowService, to batches, and to links.
 var table = []Route{
 	{"GET /healthz", Open, "", "Liveness probe: fails only if this node's engine has stopped."},
 	{"GET /readyz", Open, "", "Readiness probe: succeeds if this node can serve."},
@@ -117,6 +117,11 @@ var table = []Route{
 	{"POST /ringmaster.ActorService/Find", ReadState, "", "Lists or counts the actors whose state matches a filter."},
 	{"POST /ringmaster.ActorService/Read", ReadState, "", "Returns the committed state of an actor."},
 	{"POST /ringmaster.ActorService/Watch", ReadState, "", "Streams the events of an actor or a kind."},
+
+	// Each call in a batch or stream is checked again.
+	{"POST /v1/batch", Call, "", "Runs many calls, with JSON. Each has its own result."},
+	{"POST /ringmaster.batch.BatchService/Invoke", Call, "", "Runs many calls, with binary payloads. Each has its own result."},
+	{"POST /ringmaster.batch.BatchService/Stream", Call, "", "Runs a stream of calls, and streams their results as they finish."},
 
 	{"GET /v1/workflows", View, "", "Lists the workflows with their signals, and counts their runs."},
 	{"GET /v1/workflows/{kind}", View, "", "Lists the runs of a workflow, newest first; their failures and steps need read_state."},

@@ -99,6 +99,12 @@ var dependencies = []dependency{
 		"signs tickets, and reads the keys of identity providers; go-oidc uses it, but never drops a withdrawn key",
 	},
 	{
+		"golang.org/x/sync",
+		[]string{"cluster/api/internal/batch"},
+		nil,
+		"the weighted semaphore at which streams of calls wait in turn",
+	},
+	{
 		"golang.org/x/time",
 		[]string{"cluster/api/internal/auth"},
 		nil,

@@ -20,6 +20,7 @@ var importRules = []importRule{
 	{"messages", nil},
 	{"messages/actorpb", nil},
 	{"messages/runpb", nil},
+	{"messages/batchpb", nil},
 
 	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared"}},
 	{"actors/internal/library", []string{"messages"}},
@@ -114,6 +115,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/hub", []string{"messages", "actors", "internal/follow", "internal/netyield"}},
 	{"cluster/api/internal/streams", []string{"messages", "actors", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory"}},
 	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/index", "cluster/api/internal/catalog", "cluster/api/internal/hub", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire", "internal/declared"}},
+	{"cluster/api/internal/batch", []string{"messages", "messages/batchpb", "actors", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/internal/gate"}},
 	{"cluster/api/internal/workflows", []string{"messages", "messages/runpb", "actors", "actors/index", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/follow", "internal/routes", "internal/runlist"}},
 	{"cluster/api/internal/admin", []string{"messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english"}},
 	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/api/internal/hub", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/wire", "cluster/internal/gate"}},

@@ -38,7 +38,7 @@ func (a *Actors) serveCall(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
-	body, err := replyJSON(m, reply.GetPayload())
+	body, err := ReplyJSON(m, reply.GetPayload())
 	if err != nil {
 		respond.PartitionProblem(err, partition, a.Names).Write(w)
 		return
@@ -102,9 +102,9 @@ func emptyBody(r *http.Request, m *dispatch.Method) *respond.Problem {
 	return nil
 }
 
-// replyJSON converts the reply of a successful call to a line of JSON. Its error says whether
+// ReplyJSON converts the reply of a successful call to a line of JSON. Its error says whether
 // the call changed anything.
-func replyJSON(m *dispatch.Method, payload []byte) ([]byte, error) {
+func ReplyJSON(m *dispatch.Method, payload []byte) ([]byte, error) {
 	body, err := m.EncodeJSON(payload)
 	switch {
 	case err == nil:

@@ -93,5 +93,5 @@ func (f *Follower) within(ctx context.Context, d time.Duration) (*hub.Value, *ac
 
 // valueJSON returns the JSON form of a value that is not a rejection, with a line break.
 func valueJSON(m *dispatch.Method, v *hub.Value) ([]byte, error) {
-	return v.Encoded(hub.JSON, func() ([]byte, error) { return replyJSON(m, v.Reply.GetPayload()) })
+	return v.Encoded(hub.JSON, func() ([]byte, error) { return ReplyJSON(m, v.Reply.GetPayload()) })
 }

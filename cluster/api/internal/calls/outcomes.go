@@ -87,7 +87,7 @@ func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath
 	}
 	call := &messages.Call{Kind: id.Kind, Key: id.Key, Method: values.Get("method")}
 	if p == nil {
-		p = o.Parser.setIdempotencyKey(call, key)
+		p = o.Parser.SetIdempotencyKey(call, key)
 	}
 	if p != nil {
 		return p

@@ -76,7 +76,7 @@ func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *respond.Pro
 	if p != nil || !given {
 		return p
 	}
-	return ps.setIdempotencyKey(call, key)
+	return ps.SetIdempotencyKey(call, key)
 }
 
 // readRequest parses the headers and parameters of a read-only request.
@@ -105,8 +105,8 @@ func idempotencyKey(h http.Header) (key string, given bool, p *respond.Problem) 
 	return keys[0], true, nil
 }
 
-// setIdempotencyKey gives a call the request ID of its key.
-func (ps Parser) setIdempotencyKey(call *messages.Call, key string) *respond.Problem {
+// SetIdempotencyKey gives a call the request ID of its key.
+func (ps Parser) SetIdempotencyKey(call *messages.Call, key string) *respond.Problem {
 	if p := ps.checkIdempotencyKey(key); p != nil {
 		return p
 	}
@@ -137,7 +137,7 @@ func (ps Parser) setRequestID(call *messages.Call, in identifiedRequest) error {
 	case key != "" && len(session) > 0:
 		return respond.RPCError(respond.InvalidReply("idempotency_key and session both name the request; give one of them"))
 	case key != "":
-		if p := ps.setIdempotencyKey(call, key); p != nil {
+		if p := ps.SetIdempotencyKey(call, key); p != nil {
 			return respond.RPCError(respond.InvalidReply(p.Message))
 		}
 	case len(session) > 0:
@@ -160,7 +160,7 @@ func (ps Parser) outcomeCall(in *messages.OutcomeRequest) (*messages.Call, error
 		call.Request = &messages.RequestID{Client: session, Sequence: in.GetSequence()}
 		return call, dispatch.CheckRequestID(call.GetRequest(), false)
 	default:
-		if p := ps.setIdempotencyKey(call, key); p != nil {
+		if p := ps.SetIdempotencyKey(call, key); p != nil {
 			return nil, errors.New(p.Message)
 		}
 		return call, nil

@@ -61,7 +61,7 @@ func (s *Services) method(keyHeader string, declared actors.ServiceMethod, m *di
 		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
 		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.call(ctx, m, r) },
 		Error:     func(err error) *connect.Error { return respond.RPCError(actors.ToReply(err)) },
-		ReplyJSON: func(reply []byte) ([]byte, error) { return replyJSON(m, reply) },
+		ReplyJSON: func(reply []byte) ([]byte, error) { return ReplyJSON(m, reply) },
 		JSONText: func(body []byte) ([]byte, error) {
 			text, p := parse.JSONText(body)
 			if p == nil && len(bytes.TrimSpace(text)) == 0 && m.Request.Descriptor().Fields().Len() > 0 {

@@ -40,6 +40,8 @@ const (
 	Code = "Actor-Code"
 	// Rejection is the behavior's code for a rejection, percent-encoded.
 	Rejection = "Actor-Rejection"
+	// Drained is a trailer of a stream of calls: the calls without a result did not run.
+	Drained = "Actor-Drained"
 	// Explain is an ID of the error catalog.
 	Explain = "Explain"
 )

@@ -12,6 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 )
 
+// ErrTimeout is in the error of a body that stopped arriving.
+var ErrTimeout = errors.New("timed out")
+
 // Body reads and decompresses the body of a request.
 func Body(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *respond.Problem) {
 	if r.ContentLength > int64(limit) {

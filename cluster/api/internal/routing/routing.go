@@ -15,6 +15,7 @@ import (
 const (
 	ActorsPath      = "/v1/actors/"
 	OutcomePath     = "/v1/outcome/"
+	BatchPath       = "/v1/batch"
 	WorkflowsPath   = "/v1/workflows/"
 	MembersPath     = "/v1/members/"
 	ChaosNodesPath  = "/v1/chaos/nodes"

@@ -1,0 +1,161 @@
+package batch
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/batchpb"
+)
+
+// callBytes is the weight of a call without its payload. It also covers a small result.
+const callBytes = 2 << 10
+
+// defaults are what calls inherit from their request.
+type defaults struct {
+	timeout time.Duration
+	// deadline is zero if the request has none.
+	deadline time.Time
+	span     *messages.TraceContext
+}
+
+// singleHeaders apply to one call, so a request with many has a field in each. Ignoring one could run
+// a command twice.
+var singleHeaders = []struct{ name, instead string }{
+	{headers.IdempotencyKey, "set idempotency_key in each command"},
+	{headers.Read, "set max_lag_ms in each query"},
+	{headers.Outcome, "resolve each outcome in a request of its own"},
+}
+
+// defaultsOf reads the headers and the deadline of a request.
+func (s *Server) defaultsOf(ctx context.Context, h http.Header) (defaults, *respond.Problem) {
+	for _, header := range singleHeaders {
+		if _, given := h[header.name]; given {
+			return defaults{}, respond.Invalid("the header %s does not apply to several calls; %s", header.name, header.instead)
+		}
+	}
+	timeout, p := s.cfg.Parser.Timeouts.OfHeader(h)
+	d := defaults{timeout: timeout, span: s.cfg.Dispatcher.TraceOf(h)}
+	if left, ok := calls.TimeLeft(ctx); ok {
+		d.deadline = time.Now().Add(left)
+	}
+	return d, p
+}
+
+// checked is a call that may start.
+type checked struct {
+	caller *access.Identity
+	method *dispatch.Method
+	call   *messages.Call
+}
+
+// check counts a call toward its client's rate, and applies the checks of a single call. Permissions
+// come first, because other problems list the names that exist.
+func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *respond.Problem) {
+	if p := s.cfg.Callers.Limits.Admit(caller); p != nil {
+		return checked{}, p
+	}
+	c := &messages.Call{
+		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(), Delete: in.GetDelete(),
+		TimeoutMs: in.GetTimeoutMs(), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
+	}
+	if id, name := (actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}), dispatch.MethodOf(c); !caller.AllowsActor(access.Call, id, name) {
+		return checked{}, s.problemOf(auth.ForbiddenReply(caller, access.Call, id, name))
+	}
+	m, u := s.methodOf(c)
+	if u != nil {
+		return checked{}, respond.NotFound(u)
+	}
+	if err := actors.ValidateKey(c.GetKey()); err != nil {
+		return checked{}, respond.ProblemOf(err, s.cfg.Names)
+	}
+	c.Query = m.Query
+	var p *respond.Problem
+	switch {
+	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
+		p = respond.Invalid("a delete has no method and no request")
+	case c.GetMaxLagMs() > 0 && !m.Query:
+		p = respond.Invalid("%s is a command; only queries accept stale reads", m)
+	case in.GetIdempotencyKey() != "" && !m.Query:
+		p = s.cfg.Parser.SetIdempotencyKey(c, in.GetIdempotencyKey())
+	}
+	if in.GetTraceparent() != "" {
+		c.Trace = s.cfg.Dispatcher.TraceOf(http.Header{"Traceparent": {in.GetTraceparent()}, "Tracestate": {in.GetTracestate()}})
+	}
+	return checked{caller: caller, method: m, call: c}, p
+}
+
+func (s *Server) methodOf(c *messages.Call) (*dispatch.Method, *respond.UnknownName) {
+	if !c.GetDelete() {
+		return s.cfg.Kinds.Callable(c.GetKind(), c.GetMethod(), c.GetMaxLagMs() > 0)
+	}
+	if k := s.cfg.Kinds.Get(c.GetKind()); k != nil {
+		return k.Deletion, nil
+	}
+	return nil, s.cfg.Kinds.Unknown(c.GetKind())
+}
+
+// weight is what a call counts toward the limits. Any call fits into an empty share.
+func (s *Server) weight(payload []byte) int { return min(callBytes+len(payload), s.share()) }
+
+// start submits a call that has its weight in Server.inFlight, and adds its result to a queue.
+func (s *Server) start(c checked, d *defaults, q *queue, id uint64, weight int) {
+	timeout := d.timeout
+	if millis := c.call.GetTimeoutMs(); millis > 0 {
+		timeout = time.Duration(millis) * time.Millisecond
+	}
+	if !d.deadline.IsZero() {
+		timeout = min(timeout, time.Until(d.deadline))
+	}
+	c.call.TimeoutMs = s.cfg.Parser.Timeouts.Millis(timeout)
+	if c.call.GetTrace() == nil && d.span != nil {
+		c.call.Trace = proto.CloneOf(d.span) // the engine owns each call
+	}
+	m := c.method
+	s.cfg.Dispatcher.Start(c.caller, m, c.call, func(reply *messages.Reply, span *messages.TraceContext) {
+		s.inFlight.Release(int64(weight))
+		q.add(result{id: id, weight: weight, method: m, reply: reply, span: span})
+	})
+}
+
+// run runs the calls of a batch, and returns their results in the same order. check returns the
+// call at a position. It fails only if the context ends.
+func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int) (checked, *respond.Problem)) ([]result, error) {
+	s.cfg.Metrics.size.Observe(float64(count))
+	q := exchangeOf(ctx).results
+	for i := range count {
+		c, p := check(i)
+		weight := s.weight(c.call.GetPayload())
+		// A batch that waited would keep its body in memory, and nothing limits the number of batches.
+		if p == nil && !s.inFlight.TryAcquire(int64(weight)) {
+			p = respond.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")
+		}
+		q.expect(weight)
+		if p != nil {
+			q.add(result{id: uint64(i), weight: weight, problem: p})
+			continue
+		}
+		s.start(c, d, q, uint64(i), weight)
+	}
+	q.seal()
+	select {
+	case <-q.complete:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	ordered := make([]result, count)
+	for _, r := range q.take(nil) {
+		ordered[r.id] = r
+	}
+	return ordered, nil
+}

@@ -1,0 +1,74 @@
+package batch
+
+import (
+	"context"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/batchpb"
+)
+
+// invoke serves ringmaster.batch.BatchService.Invoke.
+func (s *Server) invoke(ctx context.Context, req *connect.Request[batchpb.InvokeRequest]) (*connect.Response[batchpb.InvokeResponse], error) {
+	d, p := s.defaultsOf(ctx, req.Header())
+	if p != nil {
+		return nil, respond.RPCError(respond.InvalidReply(p.Message))
+	}
+	if !d.deadline.IsZero() && req.Header().Get(headers.RequestTimeout) == "" {
+		d.timeout = s.cfg.Parser.Timeouts.Max
+	}
+	caller, calls := s.cfg.Callers.Of(ctx).Identity, req.Msg.GetCalls()
+	results, err := s.run(ctx, &d, len(calls), func(i int) (checked, *respond.Problem) { return s.check(caller, calls[i]) })
+	if err != nil {
+		return nil, respond.RPCError(unfinished("the batch"))
+	}
+	for i := range results {
+		results[i].id = calls[i].GetId()
+	}
+	return connect.NewResponse(&batchpb.InvokeResponse{Results: s.messagesOf(results)}), nil
+}
+
+// unfinished is the error of a request whose context ended while it had calls in flight.
+func unfinished(request string) *messages.Reply {
+	return &messages.Reply{
+		Code:    messages.Code_CODE_OUTCOME_UNKNOWN,
+		Message: request + " was canceled or timed out; calls without a result may have run: retry them with the same idempotency keys",
+	}
+}
+
+// messagesOf converts results to protobuf.
+func (s *Server) messagesOf(results []result) []*batchpb.Result {
+	values, list := make([]batchpb.Result, len(results)), make([]*batchpb.Result, len(results))
+	for i := range results {
+		r, out := &results[i], &values[i]
+		list[i] = out
+		out.Id, out.Partition, out.Traceparent = r.id, r.reply.GetPartition(), s.traceparent(r)
+		if p := s.failure(r); p != nil {
+			out.Error = errorOf(p)
+		} else {
+			out.Payload = r.reply.GetPayload()
+		}
+		if reply := r.receipt(); reply != nil {
+			out.Node, out.Term, out.Index = s.cfg.Names.Of(reply.GetMasterNode()), reply.GetTerm(), reply.GetIndex()
+			out.Version, out.Replayed, out.LagMs = reply.GetVersion(), reply.GetReplayed(), reply.GetLagMs()
+		}
+	}
+	return list
+}
+
+// errorOf converts a problem. One text that is not UTF-8 would make the whole message fail to encode.
+func errorOf(p *respond.Problem) *batchpb.Error {
+	valid := func(text string) string { return strings.ToValidUTF8(text, "?") }
+	e := &batchpb.Error{
+		Code: p.Code, Message: valid(p.Message), Explain: p.Explain, Committed: p.Committed,
+		RetryAfterMs: uint32(p.RetryAfterMillis), Missing: p.Missing,
+	}
+	if r := p.Rejection; r != nil {
+		e.Rejection = &batchpb.Rejection{Code: valid(r.Code), Message: valid(r.Message)}
+	}
+	return e
+}

@@ -1,0 +1,122 @@
+// Package batch serves the requests that carry many calls: POST /v1/batch, and the batches and
+// streams of ringmaster.batch.BatchService.
+//
+// It guarantees:
+//
+//  1. Each call has its own result, with the codes of a single call. Calls run in any order.
+//  2. Each call is checked against the client's current permissions. A stream ends when its client
+//     may no longer call.
+//  3. Limits.Bytes bounds the calls in flight, and separately the unsent replies. A stream waits for
+//     room for its next call. A reply without room is dropped, and its result says so.
+//  4. Before the node ends a stream, it sends the results of all calls that it has started.
+//
+// It assumes that the server's guard has authenticated the request.
+//
+// No call has a goroutine. The request's calls are checked and started one after the other, and the
+// engine adds their results to a queue. A stream sends all that is in its queue at once, so a busy
+// stream makes few, large writes.
+package batch
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"math"
+	"net/http"
+	"sync/atomic"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+)
+
+// ServiceName is the full name of the gRPC service.
+const ServiceName = "ringmaster.batch.BatchService"
+
+// Config configures a Server. All fields are required.
+type Config struct {
+	Kinds      *dispatch.Kinds
+	Dispatcher *dispatch.Dispatcher
+	Callers    auth.Callers
+	Names      *respond.Names
+	Parser     calls.Parser
+	// Watches limits how long a write may take.
+	Watches *streams.Watches
+	Metrics *Metrics
+	Logger  *slog.Logger
+	Limits  Limits
+}
+
+// Limits are those of api.Limits that apply to batches and streams.
+type Limits struct {
+	// Calls limits one batch or message, and BodyBytes a batch in JSON.
+	Calls, BodyBytes int
+	// Bytes limits the node's calls in flight, and separately its unsent replies.
+	Bytes int
+	// Streams limits the open streams.
+	Streams int
+}
+
+// Server serves the batches and streams of one node. Its methods are safe for concurrent use.
+type Server struct {
+	cfg  Config
+	life context.Context
+	// inFlight has the weights of the calls in the engine. They end within their timeouts, so a
+	// client that does not read keeps no other waiting.
+	inFlight *semaphore.Weighted
+	// unsent has the sizes of large replies.
+	unsent  *gate.Budget
+	streams atomic.Int64
+}
+
+// NewServer returns a server whose streams accept calls until life ends.
+func NewServer(life context.Context, cfg Config) *Server {
+	return &Server{cfg: cfg, life: life, inFlight: semaphore.NewWeighted(int64(cfg.Limits.Bytes)), unsent: gate.NewBudget(cfg.Limits.Bytes)}
+}
+
+// Endpoints returns the HTTP route and the methods of the service.
+func (s *Server) Endpoints(shared []connect.HandlerOption) routing.Endpoints {
+	const invokePath, streamPath = "/" + ServiceName + "/Invoke", "/" + ServiceName + "/Stream"
+	// Most gRPC clients accept gzip, which would cost more than the calls.
+	options := connect.WithHandlerOptions(connect.WithHandlerOptions(shared...), codecs(s.cfg.Limits.Calls), connect.WithCompressMinBytes(math.MaxInt))
+	stream := routing.RPC(s.withExchange(connect.NewBidiStreamHandler(streamPath, s.stream, options)))
+	stream.Streams = true
+	return routing.Endpoints{
+		routing.BatchPath: routing.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
+		invokePath:        routing.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
+		streamPath:        stream,
+	}
+}
+
+// exchange is the state of one request that connect does not pass to its handlers.
+type exchange struct {
+	results *queue
+	body    io.Closer
+}
+
+type exchangeKey struct{}
+
+// withExchange gives a handler its exchange. The replies count as unsent until the response is
+// written, which is after an RPC's method has returned.
+func (s *Server) withExchange(h http.Handler) http.Handler {
+	return s.cfg.Watches.Streaming(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		x := &exchange{results: newQueue(s.share(), s.unsent, s.cfg.Metrics.dropped), body: r.Body}
+		defer x.results.close()
+		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), exchangeKey{}, x)))
+	}))
+}
+
+func exchangeOf(ctx context.Context) *exchange {
+	x, _ := ctx.Value(exchangeKey{}).(*exchange)
+	return x
+}
+
+// share is the part of Limits.Bytes that one request may use.
+func (s *Server) share() int { return s.cfg.Limits.Bytes / 4 }

@@ -1,0 +1,52 @@
+package openapi
+
+// The schemas of POST /v1/batch.
+const (
+	batchCallSchema   = "ringmaster-BatchCall"
+	batchResultSchema = "ringmaster-BatchResult"
+)
+
+// batchOperation describes POST /v1/batch, and adds its schemas.
+func batchOperation(types schemas) object {
+	text, integer := typed("string"), typed("integer")
+	described := func(kind, description string) object { return object{"type": kind, "description": description} }
+	types[batchCallSchema] = object{
+		"type": "object", "required": []string{"kind", "key"}, "additionalProperties": false,
+		"properties": object{
+			"id":   object{"description": "Any value. The result repeats it."},
+			"kind": text, "key": text, "method": text,
+			"request":         object{"description": "The request of the method; its empty message by default."},
+			"delete":          described("boolean", "Deletes the actor. The call then has no method and no request."),
+			"idempotency_key": described("string", "Runs the command at most once, like the header Idempotency-Key."),
+			"timeout_ms":      described("integer", "The time limit; by default that of Request-Timeout."),
+			"max_lag_ms":      described("integer", "Lets any replica answer a query whose state is at most that old."),
+			"min_index":       described("integer", "With max_lag_ms: the log entry that the state must contain."),
+			"traceparent":     text, "tracestate": text,
+		},
+	}
+	types[batchResultSchema] = object{
+		"type": "object", "required": []string{"status"},
+		"properties": object{
+			"id":     object{"description": "The ID of the call, if it has one."},
+			"status": described("integer", "The HTTP status that the call would get alone."),
+			"reply":  object{"description": "The actor's reply, with status 200. A delete has none."},
+			"error":  ref("schemas", problemSchema),
+			"node":   text, "partition": integer, "term": integer, "index": integer, "version": integer,
+			"replayed": typed("boolean"), "lag_ms": integer, "traceparent": text,
+		},
+	}
+	request := object{"type": "object", "required": []string{"calls"}, "properties": object{"calls": arrayOf(ref("schemas", batchCallSchema))}}
+	response := object{"type": "object", "required": []string{"failed", "results"}, "properties": object{
+		"failed": described("integer", "The number of results with an error."), "results": arrayOf(ref("schemas", batchResultSchema)),
+	}}
+	return object{
+		"operationId": "runBatch",
+		"summary":     "Run many calls concurrently, each with its own result",
+		"parameters":  []object{ref("parameters", "Request-Timeout")},
+		"requestBody": object{"required": true, "content": jsonContent(request)},
+		"responses": object{
+			"200":     object{"description": "The results, in the order of the calls. Any of them may be an error.", "content": jsonContent(response)},
+			"default": ref("responses", "Problem"),
+		},
+	}
+}
