@@ -48,6 +48,7 @@ func TestClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	tour, query := string(text), "/?node="+n.addresses[0]
+	const bulk = "call 7: rejected bad_quantity\ntea in all carts: 1998\n"
 	for _, test := range []struct {
 		name, want string
 		command    []string
@@ -55,6 +56,8 @@ func TestClients(t *testing.T) {
 		{"grpcio", tour, []string{python, "python/tour_grpc.py", n.addresses[0]}},
 		{"urllib", tour, []string{python, "-I", "-S", "python/tour_http.py", n.addresses[1]}},
 		{"Node.js", tour + tour, []string{"node", "typescript/gen/node.js", n.addresses[2]}},
+		{"grpcio stream", bulk, []string{python, "python/bulk.py", n.addresses[0]}},
+		{"Node.js stream", bulk, []string{"node", "typescript/gen/bulk.js", n.addresses[1]}},
 		{
 			"browser", tour + tour + "ConnectError: [unknown] Failed to fetch\n",
 			[]string{"node", "typescript/test/page.mjs", tool(t, chromium), allowed.URL + query, foreign.URL + query},
@@ -71,7 +74,8 @@ func TestClients(t *testing.T) {
 	}
 	t.Run("OpenAPI", func(t *testing.T) {
 		got := run(t, "node", "typescript/test/openapi.mjs", n.addresses[0])
-		if !strings.Contains(got, "/shop.ProductService/GetSales 200") || !strings.Contains(got, "/v1/actors/counter/{key}/Add 200") {
+		if !strings.Contains(got, "/shop.ProductService/GetSales 200") || !strings.Contains(got, "/v1/actors/counter/{key}/Add 200") ||
+			!strings.Contains(got, "/v1/batch 200") {
 			t.Errorf("operations:\n%s", got)
 		}
 	})
@@ -95,7 +99,7 @@ func generateStubs(t *testing.T) {
 	}
 	dir := t.TempDir()
 	t.Setenv("PYTHONPATH", dir)
-	sources := []string{"-I.", "-I../../messages", "shop.proto", "ringmaster/options.proto"}
+	sources := []string{"-I.", "-I../../messages", "shop.proto", "ringmaster/options.proto", "ringmaster/batch.proto"}
 	run(t, python, append([]string{"-m", "grpc_tools.protoc", "--python_out=" + dir, "--grpc_python_out=" + dir}, sources...)...)
 	run(t, "protoc", append(sources, "--java_out="+t.TempDir(), "--csharp_out="+t.TempDir())...)
 	run(t, "npm", "--prefix", "typescript", "run", "--silent", "build")
