@@ -72,7 +72,11 @@ func (s *State) Fold() {
 	for ; p.folded < len(s.entries) && s.entries[p.folded].Index <= s.NextIndex(); p.folded++ {
 		entry := s.entries[p.folded]
 		s.entries[p.folded].decoded = nil // rarely needed again, and larger than the entry
+		if entry.hasLargeTurns() {
+			entry.decoded = nil
+		}
 		if e := entry.effectsBy(s.buffers.decoder.Decode); e != nil {
+			c.entry = loggedEntry{group: s.env.Group.First(), index: entry.Index, term: entry.term, data: entry.data}
 			c.add(e, entry.Index)
 		}
 	}

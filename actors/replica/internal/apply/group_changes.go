@@ -30,6 +30,8 @@ type groupTotals struct {
 	kinds map[string]uint64
 	// actors counts the changed actors.
 	actors int
+	// entry is the one that is being added.
+	entry loggedEntry
 }
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
