@@ -115,6 +115,8 @@ func (e *Engine) ingest(b *bulk) (err error) {
 	if err := errors.Join(b.table.Close(), e.db.LogData(nil, pebble.Sync), e.failure.err()); err != nil {
 		return e.failure.fail("write a table file", err)
 	}
+	e.values.writer.Lock()
+	defer e.values.writer.Unlock()
 	stats, err := e.db.IngestWithStats(context.Background(), []string{b.path})
 	if err != nil {
 		return e.failure.fail("add a table file to the store", err)

@@ -32,11 +32,17 @@ func (e *Engine) Commit(writes []*rows.Write, sync bool) error {
 // also starts to make them durable: if number is not 0, awaitSync must be called with it
 // and the same batch. It is called by one goroutine at a time.
 func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (number uint64, err error) {
+	e.values.writer.Lock()
+	defer e.values.writer.Unlock()
 	if err := e.failure.err(); err != nil {
 		return 0, err
 	}
 	defer e.failure.guard(&err)
-	for _, w := range writes {
+	separated, err := e.separate(writes)
+	if err != nil {
+		return 0, err
+	}
+	for _, w := range separated {
 		if err := appendOps(batch, w.Ops); err != nil {
 			return 0, e.failure.fail("add a write", err)
 		}

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 )
 
 // directoryMode: a node's data is for its own user only.
@@ -108,7 +110,7 @@ func recognize(fsys FS, dir string) error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch {
-		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log") || name == marksFile:
+		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log") || strings.HasSuffix(name, valuelog.Suffix) || name == marksFile:
 			return &Error{Kind: Corrupt, Dir: dir, What: "the store is corrupt: it has " + name + " but no manifest", Next: nextReplace}
 		case !fromBeginning(name):
 			return &Error{Kind: NotOurs, Dir: dir, What: "the directory is not empty and has no store: it has " + name, Next: nextEmpty}

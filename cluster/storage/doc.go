@@ -24,6 +24,9 @@
 // load. At most Config.Pipeline batches wait for the disk at a time. A second goroutine
 // waits for them in order and calls Done.
 //
+// From format 3 on, large values are in files of their own, and their rows have pointers; see
+// internal/valuelog.
+//
 // An Engine is the same store without the queue and without its own goroutines: the
 // caller commits, and decides when to sync. Simulations use it.
 //

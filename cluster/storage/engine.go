@@ -30,6 +30,7 @@ type Engine struct {
 	// watch ends the detection of slow disk operations; nil: there is none.
 	watch  io.Closer
 	counts counters
+	values values
 
 	// batch is used by Commit.
 	batch *pebble.Batch
@@ -94,6 +95,9 @@ func (e *Engine) start() (err error) {
 	if err := e.failure.err(); err != nil {
 		return err
 	}
+	if err := e.openValues(); err != nil {
+		return err
+	}
 	e.batch = e.newBatch()
 	if err := e.boot(); err != nil {
 		return err
@@ -101,6 +105,7 @@ func (e *Engine) start() (err error) {
 	if err := e.failure.err(); err != nil {
 		return err
 	}
+	e.values.log.RemoveOrphans()
 	if err := e.marks.open(e.failure.fs, e.cfg.Dir); err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "write "+marksFile, err)
 	}
@@ -184,6 +189,7 @@ func (e *Engine) unwatch() error {
 func (e *Engine) closeDB() (err error) {
 	defer e.failure.guard(&err)
 	e.views.closeAll()
+	e.values.close()
 	for b := range e.bulks.Range {
 		b.(*bulk).remove()
 	}

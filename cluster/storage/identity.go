@@ -80,6 +80,13 @@ type identity struct {
 	latest, durable *messages.Identity
 }
 
+// format returns the store's durable format version.
+func (i *identity) format() uint32 {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return formatFor(i.durable)
+}
+
 func (i *identity) get() *messages.Identity {
 	i.mu.Lock()
 	defer i.mu.Unlock()

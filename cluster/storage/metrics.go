@@ -114,7 +114,7 @@ func (e *Engine) Metrics() Metrics {
 		return m
 	}
 	p := e.db.Metrics()
-	m.DiskBytes = p.DiskSpaceUsage()
+	m.DiskBytes = p.DiskSpaceUsage() + e.values.log.Bytes()
 	m.MemTableBytes = p.MemTable.Size
 	m.Compactions = p.Compact.Count
 	m.Flushes = p.Flush.Count

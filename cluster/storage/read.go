@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 )
 
 // Get returns a copy of the value at key, as of the newest commit.
@@ -34,7 +35,9 @@ func (e *Engine) Snapshot() rows.Snapshot {
 	defer e.open.RUnlock()
 	v := &view{engine: e}
 	if !e.closed {
+		v.pin = e.values.log.Pin()
 		v.snapshot = e.db.NewSnapshot()
+		v.pin = e.values.log.Narrow(v.pin)
 		e.views.add(v)
 	}
 	return v
@@ -47,6 +50,7 @@ func (e *Engine) get(from pebble.Reader, key []byte) (value []byte, found bool, 
 		return nil, false, ErrClosed
 	}
 	defer e.failure.guard(&err)
+	defer e.values.log.Unpin(e.values.log.Pin())
 	v, closer, err := from.Get(key)
 	if halted := e.failure.halted(); halted != nil {
 		if err == nil {
@@ -60,8 +64,12 @@ func (e *Engine) get(from pebble.Reader, key []byte) (value []byte, found bool, 
 	if err != nil {
 		return nil, false, e.failure.fail("read a row", err)
 	}
-	value = append(make([]byte, 0, len(v)), v...)
-	return value, true, closer.Close()
+	if !e.values.log.IsPointer(v) {
+		return append(make([]byte, 0, len(v)), v...), true, closer.Close()
+	}
+	value, err = e.readValue(v, nil)
+	err = errors.Join(err, closer.Close())
+	return value, err == nil, err
 }
 
 func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit func(key, value []byte) error) (err error) {
@@ -79,6 +87,7 @@ func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit fu
 			err = e.failure.caught(r)
 		}
 	}()
+	defer e.values.log.Unpin(e.values.log.Pin())
 	it, err := reader.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
 		return e.failure.fail("read rows", err)
@@ -92,6 +101,7 @@ func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit fu
 	if back {
 		first, next = it.Last, it.Prev
 	}
+	var buffer []byte
 	for valid := first(); valid; valid = next() {
 		value, err := it.ValueAndErr()
 		if err != nil {
@@ -99,6 +109,12 @@ func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit fu
 		}
 		if err := e.failure.halted(); err != nil {
 			return err
+		}
+		if e.values.log.IsPointer(value) {
+			if buffer, err = e.readValue(value, buffer); err != nil {
+				return err
+			}
+			value = buffer
 		}
 		visiting = true
 		err = visit(it.Key(), value)
@@ -116,6 +132,7 @@ type view struct {
 	// snapshot is nil after the view was closed, or if the store was already closed when
 	// the view was created.
 	snapshot *pebble.Snapshot
+	pin      valuelog.Pin
 }
 
 // Get implements rows.Snapshot.
@@ -145,6 +162,7 @@ func (v *view) Close() (err error) {
 	defer e.failure.guard(&err)
 	snapshot := v.snapshot
 	v.snapshot = nil
+	e.values.log.Unpin(v.pin)
 	return snapshot.Close()
 }
 
@@ -179,7 +197,7 @@ func (vs *views) closeAll() {
 }
 
 // EstimateBytes returns the approximate disk usage of the rows with from <= key < to,
-// without rows that are only in memory.
+// without rows that are only in memory. Large values count after a few seconds.
 func (s *Store) EstimateBytes(from, to []byte) (bytes uint64, err error) {
 	e := s.engine
 	e.open.RLock()
@@ -192,5 +210,5 @@ func (s *Store) EstimateBytes(from, to []byte) (bytes uint64, err error) {
 	if err != nil {
 		return 0, e.failure.fail("estimate the size of rows", err)
 	}
-	return bytes, nil
+	return bytes + e.values.collector.EstimateBytes(from, to), nil
 }

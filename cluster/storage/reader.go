@@ -59,6 +59,9 @@ func (r *Reader) open(fsys FS) (err error) {
 	if e.db, err = pebble.Open(dir, opts); err != nil {
 		return explain(fsys, dir, "open the store", err)
 	}
+	if err := e.openValues(); err != nil {
+		return err
+	}
 	row, known, err := e.Get(versionKey())
 	switch {
 	case err != nil:

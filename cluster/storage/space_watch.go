@@ -90,7 +90,7 @@ func (w *spaceWatch) measure() (err error) {
 	}
 	m := e.db.Metrics()
 	u := usage{
-		free: disk.AvailBytes, total: disk.TotalBytes, tables: m.Table.Local.LiveSize, unflushed: m.WAL.Size,
+		free: disk.AvailBytes, total: disk.TotalBytes, tables: m.Table.Local.LiveSize + e.values.log.Bytes(), unflushed: m.WAL.Size,
 		compacting: uint64(max(0, m.Compact.InProgressBytes)), memTable: uint64(e.cfg.MemTableBytes),
 	}
 	e.compactions.floor.Store(u.compactionFloor())
@@ -167,6 +167,7 @@ func (w *spaceWatch) reclaimWhileFull(ctx context.Context) {
 			continue
 		}
 		start := time.Now()
+		w.engine.values.collector.Hurry()
 		_ = w.reclaim(ctx) // a failure of the disk has ended the store
 		if sleep.For(ctx, max(reclaimPause, time.Since(start))) != nil {
 			return

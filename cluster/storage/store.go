@@ -14,6 +14,8 @@ type Store struct {
 	engine *Engine
 	queue  queue
 	space  spaceWatch
+	// stopCollecting ends the collection of value files, and waits for that.
+	stopCollecting func()
 
 	// slots limits how many groups wait for the disk. free has groups for reuse. applied
 	// passes groups from the writer to the waiter, in order.
@@ -63,6 +65,7 @@ func Open(cfg Config) (*Store, error) {
 		s.free <- &group{batch: engine.newBatch()}
 	}
 	s.space.start(engine)
+	s.stopCollecting = engine.collectValues()
 	s.workers.Add(2)
 	go s.write()
 	go s.wait()
@@ -201,6 +204,7 @@ func (s *Store) shutDown() error {
 	s.queue.wake.Broadcast()
 	s.queue.mu.Unlock()
 	s.workers.Wait()
+	s.stopCollecting()
 	s.space.stop()
 	return s.engine.Close()
 }

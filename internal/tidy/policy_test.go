@@ -80,7 +80,8 @@ var importRules = []importRule{
 	{"cluster/renewal", []string{"cluster/api", "cluster/certs"}},
 	{"cluster/gossip", []string{"messages", "actors/fault", "internal/loglimit"}},
 	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica", "internal/loglimit", "internal/splice"}},
-	{"cluster/storage", []string{"messages", "actors/replica/rows", "internal/sleep"}},
+	{"cluster/storage/internal/valuelog", []string{"actors/replica/rows"}},
+	{"cluster/storage", []string{"messages", "actors/replica/rows", "cluster/storage/internal/valuelog", "internal/sleep"}},
 	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring"}},
 	// It reaches nodes through their API, as any client does.
 	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "cluster/hostport", "internal/english", "internal/sleep"}},

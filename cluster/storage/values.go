@@ -1,0 +1,91 @@
+package storage
+
+import (
+	"context"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
+)
+
+// valuesFormat is the first format with value files.
+const valuesFormat = 3
+
+// values is the part of a store that keeps large values outside Pebble.
+type values struct {
+	log       *valuelog.Log
+	writer    *valuelog.Writer
+	collector *valuelog.Collector
+}
+
+// openValues follows the opening of Pebble, and precedes the first read of a row.
+func (e *Engine) openValues() (err error) {
+	v := &e.values
+	if v.log, err = valuelog.Open(e.db, e.failure.fs, e.cfg.Dir); err == nil {
+		v.writer = valuelog.NewWriter(v.log)
+		v.collector, err = valuelog.NewCollector(v.writer, valuesHost{e})
+	}
+	if err != nil {
+		return e.failure.fail("open the value files", err)
+	}
+	return nil
+}
+
+// close ignores errors, because every value that a row refers to was synced.
+func (v *values) close() {
+	if v.log != nil {
+		_, _ = v.writer.Close(), v.log.Close()
+	}
+}
+
+// separate returns writes as Pebble gets them. The caller holds the lock of the values' writer.
+func (e *Engine) separate(writes []*rows.Write) ([]*rows.Write, error) {
+	if e.identity.format() < valuesFormat {
+		return writes, nil
+	}
+	separated, err := e.values.writer.Separate(writes)
+	if err != nil {
+		return nil, e.failure.fail("write a value file", err)
+	}
+	return separated, nil
+}
+
+func (e *Engine) readValue(pointer, buffer []byte) ([]byte, error) {
+	value, err := e.values.log.Read(pointer, buffer)
+	if err != nil {
+		return nil, e.failure.fail("read a value", err)
+	}
+	return value, nil
+}
+
+// collectValues starts to return the space of dead values in the background.
+func (e *Engine) collectValues() (stop func()) {
+	if e.cfg.DisableCompactions {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		var err error
+		defer e.failure.guard(&err)
+		if err = e.values.collector.Run(ctx); err != nil {
+			_ = e.failure.fail("collect value files", err)
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}
+
+// valuesHost implements valuelog.Host.
+type valuesHost struct{ engine *Engine }
+
+// Err implements valuelog.Host.
+func (h valuesHost) Err() error { return h.engine.failure.err() }
+
+// HasRoom implements valuelog.Host. It leaves as much as compactions do.
+func (h valuesHost) HasRoom(bytes uint64) bool {
+	e := h.engine
+	return !sparingFS{FS: e.failure.fs, dir: e.cfg.Dir}.lacks(e.compactions.floor.Load() + bytes)
+}

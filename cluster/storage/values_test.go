@@ -1,0 +1,259 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// openWithValues opens a store that has value files of some size, and that only the test sweeps.
+func openWithValues(t *testing.T, cfg Config, fileBytes uint64) *Store {
+	t.Helper()
+	s := open(t, cfg)
+	s.stopCollecting()
+	s.engine.values.writer.FileBytes = fileBytes
+	must(t, s.UpdateIdentity(func(id *messages.Identity) { id.Level = valuesFormat }))
+	return s
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func sweep(t *testing.T, s *Store) {
+	t.Helper()
+	_, err := s.engine.values.collector.Sweep(t.Context())
+	must(t, err)
+}
+
+// noise returns the same random bytes for the same seed.
+func noise(seed, size int) []byte {
+	b := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}).Read(b)
+	return b
+}
+
+func valueFiles(t *testing.T, fs FS) (paths []string) {
+	t.Helper()
+	names, err := fs.List("store")
+	must(t, err)
+	for _, name := range names {
+		if strings.HasSuffix(name, valuelog.Suffix) {
+			paths = append(paths, fs.PathJoin("store", name))
+		}
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+func wantValue(t *testing.T, from interface {
+	Get([]byte) ([]byte, bool, error)
+}, key string, want []byte,
+) {
+	t.Helper()
+	if got, found, err := from.Get([]byte(key)); !found || err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("Get(%s) = %d bytes, %v, %v; want the %d bytes that were written", key, len(got), found, err, len(want))
+	}
+}
+
+func TestValueFilesWaitForTheirFormat(t *testing.T) {
+	fs := Memory()
+	s := open(t, Config{FS: fs})
+	for level := uint32(1); level <= valuesFormat; level++ {
+		must(t, s.UpdateIdentity(func(id *messages.Identity) { id.Level = level }))
+		must(t, write(t, s, true, put(fmt.Sprint("k", level), string(noise(int(level), 100<<10)))))
+		if files := valueFiles(t, fs); (len(files) > 0) != (level == valuesFormat) {
+			t.Fatalf("value files at level %d: %v", level, files)
+		}
+	}
+	must(t, s.Close())
+	r, err := OpenReader(quiet(Config{FS: fs}))
+	must(t, err)
+	for level := 1; level <= valuesFormat; level++ {
+		wantValue(t, r, fmt.Sprint("k", level), noise(level, 100<<10))
+	}
+	must(t, r.Close())
+}
+
+func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
+	entry := &rows.Source{Key: []byte("entry"), Head: []byte("head"), Data: noise(1, 64<<10)}
+	other := &rows.Source{Key: entry.Key, Head: entry.Head, Data: noise(2, 64<<10)}
+	const size = 40 << 10
+	for name, test := range map[string]struct {
+		data   []byte
+		repeat rows.Repeat
+		shared bool
+	}{
+		"right":            {entry.Data, rows.Repeat{Source: entry, At: 1, From: 100, Length: size}, true},
+		"other offset":     {entry.Data, rows.Repeat{Source: entry, At: 1, From: 101, Length: size}, false},
+		"beyond the value": {entry.Data, rows.Repeat{Source: entry, At: 3, From: 100, Length: size}, false},
+		"beyond the data":  {entry.Data, rows.Repeat{Source: entry, At: 1, From: size, Length: size}, false},
+		"replaced source":  {other.Data, rows.Repeat{Source: other, At: 1, From: 100, Length: size}, false},
+		"missing source":   {entry.Data, rows.Repeat{Source: &rows.Source{Key: []byte("e"), Data: entry.Data}, At: 1, From: 100, Length: size}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openWithValues(t, Config{FS: Memory()}, 1<<20)
+			must(t, write(t, s, true, rows.Op{Key: entry.Key, Value: slices.Concat(entry.Head, entry.Data)}))
+			before, value := s.engine.values.log.Bytes(), slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
+			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: value, Repeat: &test.repeat}, rows.Op{Kind: rows.Delete, Key: entry.Key}))
+			if added := s.engine.values.log.Bytes() - before; (added == 0) != test.shared {
+				t.Errorf("the row added %d bytes to the files", added)
+			}
+			wantValue(t, s, "k", value)
+		})
+	}
+}
+
+func TestDamagedValueFilesAreFound(t *testing.T) {
+	for name, damage := range map[string]func(fs FS, path string) error{
+		"missing": FS.Remove,
+		"cut off": func(fs FS, path string) error {
+			f, err := fs.Create(path, vfs.WriteCategoryUnspecified)
+			return errors.Join(err, f.Close())
+		},
+		"damaged": func(fs FS, path string) error {
+			f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+			if err == nil {
+				_, err = f.WriteAt([]byte("flipped"), 5000)
+			}
+			return errors.Join(err, f.Close())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := quiet(Config{FS: Memory()})
+			s := openWithValues(t, cfg, 1<<20)
+			must(t, write(t, s, true, put("k", string(noise(1, 100<<10)))))
+			must(t, s.Close())
+			must(t, damage(cfg.FS, valueFiles(t, cfg.FS)[0]))
+			s, err := Open(cfg)
+			if (err == nil) != (name == "damaged") {
+				t.Errorf("Open: %v", err)
+			}
+			if err == nil {
+				_, _, err = s.Get([]byte("k"))
+				if s.Err() == nil {
+					t.Error("the store continues after it found damage")
+				}
+				_ = s.Close()
+			}
+			if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Corrupt || !strings.Contains(err.Error(), "000001.val is "+name) {
+				t.Errorf("got %v, want a corrupt store, and the name of the file", err)
+			}
+		})
+	}
+}
+
+func TestFailureOfAValueFileIsFinal(t *testing.T) {
+	for _, kind := range []errorfs.OpKind{errorfs.OpFileWriteAt, errorfs.OpFileSyncData} {
+		disk := NewDisk()
+		fault := &injector{err: syscall.EIO, match: func(op errorfs.Op) bool {
+			return op.Kind == kind && strings.HasSuffix(op.Path, valuelog.Suffix)
+		}}
+		s := openWithValues(t, Config{FS: failingFiles{disk.FS(), fault}}, 1<<20)
+		must(t, write(t, s, true, put("k", string(noise(1, 100<<10)))))
+		fault.on.Store(true)
+		if err := write(t, s, false, put("k", string(noise(2, 100<<10)))); !errors.Is(err, syscall.EIO) {
+			t.Fatalf("the failed write: %v", err)
+		}
+		fault.on.Store(false)
+		if err := write(t, s, true, put("k", "small")); !errors.Is(err, syscall.EIO) {
+			t.Fatalf("a write after the failure: %v", err)
+		}
+		wantValue(t, open(t, Config{FS: disk.Crash(0, nil).FS()}), "k", noise(1, 100<<10))
+	}
+}
+
+// failingFiles injects faults into the writes and syncs of value files. errorfs ignores their syncs.
+type failingFiles struct {
+	FS
+	fault errorfs.Injector
+}
+
+func (fs failingFiles) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
+	f, err := fs.FS.OpenReadWrite(name, category, opts...)
+	return failingFile{f, name, fs.fault}, err
+}
+
+type failingFile struct {
+	vfs.File
+	name  string
+	fault errorfs.Injector
+}
+
+func (f failingFile) WriteAt(p []byte, offset int64) (int, error) {
+	if err := f.fault.MaybeError(errorfs.Op{Kind: errorfs.OpFileWriteAt, Path: f.name}); err != nil {
+		return 0, err
+	}
+	return f.File.WriteAt(p, offset)
+}
+
+func (f failingFile) SyncData() error {
+	if err := f.fault.MaybeError(errorfs.Op{Kind: errorfs.OpFileSyncData, Path: f.name}); err != nil {
+		return err
+	}
+	return f.File.SyncData()
+}
+
+func TestValueFilesFollowTheLiveData(t *testing.T) {
+	const count, size = 200, 64 << 10
+	fs := Memory()
+	s := openWithValues(t, Config{FS: fs}, 2<<20)
+	key := func(i int) string { return fmt.Sprintf("k%d-------%d", i%4, i) }
+	for i := range count {
+		must(t, write(t, s, false, put(key(i), string(noise(i, size)))))
+	}
+	sweep(t, s)
+	if got := valueFiles(t, fs)[0]; got != "store/000001.val" {
+		t.Errorf("a file of live values was rewritten; the oldest is now %s", got)
+	}
+	if got, err := s.EstimateBytes([]byte("k1"), []byte("k3")); err != nil || got < count*size/4 || got > count*size*3/4 {
+		t.Errorf("half of %d bytes are estimated as %d, %v", count*size, got, err)
+	}
+
+	view := s.Snapshot()
+	must(t, write(t, s, false, rows.Op{Kind: rows.DeleteRange, Key: []byte("k1"), Value: []byte("l")}))
+	sweep(t, s)
+	for i := range count {
+		wantValue(t, view, key(i), noise(i, size))
+	}
+	must(t, view.Close())
+	sweep(t, s)
+	if got := s.engine.values.log.Bytes(); got > count*size/2 {
+		t.Errorf("a quarter of %d bytes take %d", count*size, got)
+	}
+	for i := 0; i < count; i += 4 {
+		wantValue(t, s, key(i), noise(i, size))
+	}
+
+	view = s.Snapshot() // it cannot know the files that follow
+	before := s.engine.values.log.Bytes()
+	for i := range count / 2 {
+		must(t, write(t, s, false, put("later", string(noise(i, size)))))
+	}
+	sweep(t, s)
+	if got := s.engine.values.log.Bytes(); got > before+3<<20 {
+		t.Errorf("an older snapshot let the files grow from %d to %d bytes", before, got)
+	}
+	must(t, view.Close())
+
+	must(t, write(t, s, false, rows.Op{Kind: rows.DeleteRange, Key: []byte("k"), Value: []byte("m")}))
+	sweep(t, s)
+	if got := s.engine.values.log.Bytes(); got > 512<<10 {
+		t.Errorf("an empty store keeps %d bytes in %v", got, valueFiles(t, fs))
+	}
+}
