@@ -111,7 +111,11 @@ func appendOps(batch *pebble.Batch, ops []rows.Op) error {
 		var err error
 		switch op.Kind {
 		case rows.Put:
-			err = batch.Set(op.Key, op.Value, nil)
+			head, data, tail := op.Parts()
+			set := batch.SetDeferred(len(op.Key), len(head)+len(data)+len(tail))
+			copy(set.Key, op.Key)
+			_ = append(append(append(set.Value[:0], head...), data...), tail...)
+			err = set.Finish()
 		case rows.Delete:
 			err = batch.Delete(op.Key, nil)
 		case rows.DeleteRange:

@@ -109,6 +109,9 @@ func (s *Store) Submit(w *rows.Write) {
 	q.mu.Unlock()
 }
 
+// AcceptsSplices implements rows.Splicer.
+func (*Store) AcceptsSplices() {}
+
 // SubmitAll queues writes one after the other, without others in between. It is cheaper
 // than several calls of Submit.
 func (s *Store) SubmitAll(writes []*rows.Write) {
@@ -222,7 +225,8 @@ const opOverhead = 16
 func size(w *rows.Write) int {
 	n := 0
 	for i := range w.Ops {
-		n += len(w.Ops[i].Key) + len(w.Ops[i].Value) + opOverhead
+		head, data, tail := w.Ops[i].Parts()
+		n += len(w.Ops[i].Key) + len(head) + len(data) + len(tail) + opOverhead
 	}
 	return n
 }

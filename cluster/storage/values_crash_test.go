@@ -33,20 +33,20 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 		entry := &rows.Source{Key: fmt.Appendf(nil, "klog%04d", n), Head: []byte{byte(n)}, Data: noise(rng.Int(), 8<<10+rng.IntN(40<<10))}
 		ops := []rows.Op{
 			{Key: []byte("kn"), Value: binary.BigEndian.AppendUint32(nil, uint32(n+1))},
-			{Key: entry.Key, Value: slices.Concat(entry.Head, entry.Data)},
+			{Key: entry.Key, Value: entry.Head, Splice: &rows.Splice{At: 1, Data: entry.Data}},
 			{Kind: rows.DeleteRange, Key: []byte("klog"), Value: fmt.Appendf(nil, "klog%04d", max(0, n-8))},
 		}
 		entries = append(entries, entry)
 		for range rng.IntN(4) {
 			op, source := rows.Op{Key: fmt.Appendf(nil, "krow%d", rng.IntN(40))}, entries[max(0, n-rng.IntN(10))]
-			r := &rows.Repeat{Source: source, At: 1, From: rng.IntN(2 << 10), Length: 1<<10 + rng.IntN(5<<10)}
+			from, length := rng.IntN(2<<10), 1<<10+rng.IntN(5<<10)
 			switch rng.IntN(6) {
 			case 0:
 				op.Kind = rows.Delete
 			case 1:
 				op.Value = noise(rng.Int(), rng.IntN(8<<10))
 			default:
-				op.Value, op.Repeat = slices.Concat([]byte{byte(n)}, source.Data[r.From:r.From+r.Length], []byte("tail")), r
+				op.Value, op.Splice = []byte{byte(n), 0}, &rows.Splice{At: 1, Data: source.Data[from : from+length], Source: source, From: from}
 			}
 			ops = append(ops, op)
 		}
@@ -54,7 +54,7 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 		for _, op := range ops {
 			switch op.Kind {
 			case rows.Put:
-				state[string(op.Key)] = string(op.Value)
+				state[string(op.Key)] = string(slices.Concat(op.Parts()))
 			case rows.Delete:
 				delete(state, string(op.Key))
 			case rows.DeleteRange:

@@ -96,21 +96,22 @@ func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 	const size = 40 << 10
 	for name, test := range map[string]struct {
 		data   []byte
-		repeat rows.Repeat
+		source *rows.Source
+		from   int
 		shared bool
 	}{
-		"right":            {entry.Data, rows.Repeat{Source: entry, At: 1, From: 100, Length: size}, true},
-		"other offset":     {entry.Data, rows.Repeat{Source: entry, At: 1, From: 101, Length: size}, false},
-		"beyond the value": {entry.Data, rows.Repeat{Source: entry, At: 3, From: 100, Length: size}, false},
-		"beyond the data":  {entry.Data, rows.Repeat{Source: entry, At: 1, From: size, Length: size}, false},
-		"replaced source":  {other.Data, rows.Repeat{Source: other, At: 1, From: 100, Length: size}, false},
-		"missing source":   {entry.Data, rows.Repeat{Source: &rows.Source{Key: []byte("e"), Data: entry.Data}, At: 1, From: 100, Length: size}, false},
+		"right":           {entry.Data, entry, 100, true},
+		"other offset":    {entry.Data, entry, 101, false},
+		"beyond the data": {entry.Data, entry, 2 * size, false},
+		"replaced source": {other.Data, other, 100, false},
+		"missing source":  {entry.Data, &rows.Source{Key: []byte("e"), Data: entry.Data}, 100, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openWithValues(t, Config{FS: Memory()}, 1<<20)
 			must(t, write(t, s, true, rows.Op{Key: entry.Key, Value: slices.Concat(entry.Head, entry.Data)}))
 			before, value := s.engine.values.log.Bytes(), slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
-			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: value, Repeat: &test.repeat}, rows.Op{Kind: rows.Delete, Key: entry.Key}))
+			splice := &rows.Splice{At: 1, Data: test.data[100 : 100+size], Source: test.source, From: test.from}
+			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: []byte("<>"), Splice: splice}, rows.Op{Kind: rows.Delete, Key: entry.Key}))
 			if added := s.engine.values.log.Bytes() - before; (added == 0) != test.shared {
 				t.Errorf("the row added %d bytes to the files", added)
 			}

@@ -67,17 +67,6 @@ type Op struct {
 	Kind  OpKind
 	Key   []byte
 	Value []byte
-	// Repeat may say where a put's value comes from. A store may ignore it.
-	Repeat *Repeat
+	// Splice completes the value of a put. Only a [Splicer] gets operations that have one.
+	Splice *Splice
 }
-
-// Repeat says that Length bytes of a value, from At on, equal those of Source.Data from From on.
-// A store that still has the source can refer to it instead of writing the bytes again. The result
-// of a write never depends on it, even if it is wrong.
-type Repeat struct {
-	Source           *Source
-	At, From, Length int
-}
-
-// Source is a row that was written earlier. Its value is Head followed by Data.
-type Source struct{ Key, Head, Data []byte }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -41,8 +40,8 @@ type stateRow struct {
 	state                    []byte
 	behaviorVersion, version uint64
 	gone                     bool
-	// repeat is where the log has the state; nil: unknown, or not worth knowing.
-	repeat *rows.Repeat
+	// splice says where the log has the state; nil: unknown, or not worth knowing.
+	splice *rows.Splice
 }
 
 func newChanges(g *groupTotals, pt *Partition) *changes {
@@ -95,12 +94,12 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		return
 	}
 	state := change.GetWhole()
-	repeat := c.group.entry.locate(state)
+	splice := c.group.entry.locate(state)
 	if d := change.GetDelta(); d != nil {
 		state = Patch(id, c.before(id), d, t.GetVersion())
 	}
 	known := len(c.states)
-	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), repeat: repeat}
+	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: splice}
 	c.group.actors += len(c.states) - known
 }
 
@@ -142,7 +141,7 @@ func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
 		if w.GetDeleted() {
 			c.ops.remove(key)
 		} else {
-			c.ops.add(rows.Op{Kind: rows.Put, Key: key, Value: w.GetValue(), Repeat: c.group.entry.locate(w.GetValue())})
+			c.ops.add(c.group.entry.put(key, w.GetValue()))
 		}
 	}
 	for _, change := range t.GetTimers() {
@@ -199,10 +198,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 		if key := arena.ActorKey(c.space, id); s.gone {
 			ops = append(ops, rows.Op{Kind: rows.Delete, Key: key})
 		} else {
-			if s.repeat != nil {
-				s.repeat.At = protowire.SizeTag(1) + protowire.SizeVarint(uint64(len(s.state)))
-			}
-			ops = append(ops, rows.Op{Kind: rows.Put, Key: key, Value: arena.ActorRow(s.state, s.behaviorVersion, s.version), Repeat: s.repeat})
+			ops = append(ops, s.put(key, arena))
 		}
 	}
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })

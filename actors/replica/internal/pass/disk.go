@@ -7,6 +7,8 @@
 package pass
 
 import (
+	"slices"
+
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
@@ -84,11 +86,23 @@ func (d *Disk) Submit() {
 		d.node.Cfg.System.Root.Send(d.node.Inbox, done)
 		done = &Done{}
 	}
+	if _, ok := d.node.Cfg.Store.(rows.Splicer); !ok {
+		join(w.Ops)
+	}
 	d.submitted++
 	w.Done, done.number = d.notify(done), d.submitted
 	d.node.At("replica.beforeSubmit")
 	d.node.Cfg.Store.Submit(w)
 	d.node.At("replica.afterSubmit")
+}
+
+// join copies the splices of operations into their values.
+func join(ops []rows.Op) {
+	for i := range ops {
+		if op := &ops[i]; op.Splice != nil {
+			op.Value, op.Splice = slices.Concat(op.Parts()), nil
+		}
+	}
 }
 
 // SubmitBulk submits a bulk after the writes of this pass so far.

@@ -118,7 +118,7 @@ func (l *Log) Append(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 		})
 	}
 	for _, e := range entries {
-		ops = append(ops, PutEntry(g, e))
+		ops = append(ops, spliceEntry(g, e))
 	}
 	l.remember(entries)
 	l.Last = last

@@ -44,6 +44,18 @@ func PutEntry(g group.ID, e *pb.Entry) rows.Op {
 	return rows.Op{Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: encodeEntry(e)}
 }
 
+// spliceBytes is the size from which copying an entry costs more than a splice.
+const spliceBytes = 1 << 10
+
+// spliceEntry is PutEntry without a copy of large data.
+func spliceEntry(g group.ID, e *pb.Entry) rows.Op {
+	if len(e.GetData()) < spliceBytes {
+		return PutEntry(g, e)
+	}
+	head := rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
+	return rows.Op{Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: head, Splice: &rows.Splice{At: len(head), Data: e.GetData()}}
+}
+
 // EffectsTime is the time of an entry's effects; 0 if it has none.
 func EffectsTime(e *pb.Entry) int64 {
 	if e.GetType() != pb.EntryNormal || len(e.GetData()) == 0 {

@@ -4,6 +4,7 @@ package memstore
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/google/btree"
 
@@ -95,6 +96,9 @@ func (r *Rows) apply(ops []rows.Op) {
 	for _, op := range ops {
 		switch op.Kind {
 		case rows.Put:
+			if op.Splice != nil {
+				op.Value = slices.Concat(op.Parts())
+			}
 			old, had := r.tree.ReplaceOrInsert(row{key: op.Key, value: op.Value})
 			r.undo = append(r.undo, undo{key: op.Key, old: old, had: had})
 		case rows.Delete:

@@ -21,6 +21,8 @@ const (
 	// largeBytes is the size from which a value stays in a file for good. Reading smaller ones
 	// one by one would slow scans down, so the collector returns them to Pebble.
 	largeBytes = 3 << 10
+	// frameBytesMax limits what a pointer carries of its value, so that no pointer is large itself.
+	frameBytesMax = largeBytes / 2
 	// groupBytes of large values are worth the sync of a file, which precedes that of Pebble's log.
 	groupBytes = 32 << 10
 	// pageBytes aligns the start of each write, so that none touches a page that was synced before.
@@ -81,13 +83,13 @@ func NewWriter(l *Log) *Writer {
 // instead. It does not change its argument.
 func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	signal(w.changed)
-	large, repeats := 0, false
+	large, repeats := uint64(0), false
 	for _, write := range writes {
 		for i := range write.Ops {
-			if op := &write.Ops[i]; op.Repeat != nil {
+			if op := &write.Ops[i]; op.Splice != nil && op.Splice.Source != nil {
 				repeats = true
-			} else if isLarge(op) {
-				large += len(op.Value)
+			} else {
+				large += largeSize(op)
 			}
 		}
 	}
@@ -101,7 +103,14 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	return separated, err
 }
 
-func isLarge(op *rows.Op) bool { return op.Kind == rows.Put && len(op.Value) >= largeBytes }
+// largeSize returns the size of a large value that an operation puts; 0 for any other operation.
+func largeSize(op *rows.Op) uint64 {
+	head, data, tail := op.Parts()
+	if size := len(head) + len(data) + len(tail); op.Kind == rows.Put && size >= largeBytes {
+		return uint64(size)
+	}
+	return 0
+}
 
 func signal(c chan struct{}) {
 	select {
@@ -119,12 +128,11 @@ func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows
 		ops := slices.Clone(write.Ops)
 		separated = append(separated, &rows.Write{Ops: ops})
 		for i := range ops {
-			shared, err := w.share(&ops[i])
-			if err != nil {
+			if err := w.share(&ops[i]); err != nil {
 				return nil, 0, err
 			}
-			if !shared && isLarge(&ops[i]) {
-				large, appended = append(large, &ops[i]), appended+uint64(len(ops[i].Value))
+			if size := largeSize(&ops[i]); size > 0 {
+				large, appended = append(large, &ops[i]), appended+size
 			}
 		}
 	}
@@ -143,28 +151,24 @@ func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows
 	return separated, appended, nil
 }
 
-// share replaces a value with a pointer into the one that it repeats, if that is in a file. The
-// hint is only trusted as far as the bytes prove it.
-func (w *Writer) share(op *rows.Op) (shared bool, err error) {
-	r := op.Repeat
-	if r == nil || op.Kind != rows.Put || r.Length <= 0 || r.At < 0 || r.From < 0 ||
-		r.Length > len(op.Value)-r.At || r.Length > len(r.Source.Data)-r.From {
-		return false, nil
+// share replaces a splice with a pointer into its source, if that is in a file and has its bytes.
+func (w *Writer) share(op *rows.Op) (err error) {
+	s := op.Splice
+	if s == nil || s.Source == nil || s.From < 0 || s.From > len(s.Source.Data) || len(op.Value) > frameBytesMax {
+		return nil
 	}
-	source, known := w.sources[r.Source]
+	source, known := w.sources[s.Source]
 	if !known {
-		if source, err = w.find(r.Source); err != nil {
-			return false, err
+		if source, err = w.find(s.Source); err != nil {
+			return err
 		}
-		w.sources[r.Source] = source
+		w.sources[s.Source] = source
 	}
-	body := op.Value[r.At : r.At+r.Length]
-	if source.length == 0 || !bytes.Equal(body, r.Source.Data[r.From:r.From+r.Length]) {
-		return false, nil
+	if head, data, tail := op.Parts(); source.length > 0 && bytes.HasPrefix(s.Source.Data[s.From:], data) {
+		target := span{source.file, source.offset + uint64(len(s.Source.Head)+s.From), uint64(len(data))}
+		w.point(op, pointer{target, checksum(data), head, tail})
 	}
-	target := span{source.file, source.offset + uint64(len(r.Source.Head)+r.From), uint64(r.Length)}
-	w.point(op, pointer{target, checksum(body), op.Value[:r.At], op.Value[r.At+r.Length:]})
-	return true, nil
+	return nil
 }
 
 // find returns where a file has the value of a source; an empty span if none has.
@@ -202,18 +206,21 @@ func (w *Writer) append(op *rows.Op) (err error) {
 		w.end, w.limit = 0, max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())
 		w.buffer.Reset(io.NewOffsetWriter(w.handle, 0))
 	}
-	if _, err := w.buffer.Write(op.Value); err != nil {
-		return err
+	head, data, tail := op.Parts()
+	for _, part := range [...][]byte{head, data, tail} {
+		if _, err := w.buffer.Write(part); err != nil {
+			return err
+		}
 	}
-	target := span{w.current.number, w.end, uint64(len(op.Value))}
+	target := span{w.current.number, w.end, largeSize(op)}
 	w.end, w.unsynced = w.end+target.length, true
-	w.point(op, pointer{span: target, sum: checksum(op.Value)})
+	w.point(op, pointer{span: target, sum: checksum(head, data, tail)})
 	return nil
 }
 
 // point replaces a value with a pointer, and notes the reference.
 func (w *Writer) point(op *rows.Op, p pointer) {
-	op.Value = p.encode(&w.log.mark)
+	op.Value, op.Splice = p.encode(&w.log.mark), nil
 	i := slices.IndexFunc(w.lists, func(l list) bool { return l.file == p.file })
 	if i < 0 {
 		i, w.lists = len(w.lists), append(w.lists, list{file: p.file})

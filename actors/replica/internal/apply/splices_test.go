@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A wrong hint breaks nothing, so only this test notices that values are written twice.
+// A wrong source breaks nothing, so only this test notices that values are written twice.
 func TestLargeRowsNameTheirPlaceInTheLog(t *testing.T) {
 	cfg := shared.Config{Store: memstore.New(), Clock: func() int64 { return 0 }, Steady: func() int64 { return 0 }}
 	s := New(shared.NewEnv(shared.NewNode(cfg), 1, 1), &Buffers{})
@@ -36,9 +36,9 @@ func TestLargeRowsNameTheirPlaceInTheLog(t *testing.T) {
 	s.Add(3, data, entry)
 	large := 0
 	for _, op := range s.Build(3) {
-		r := op.Repeat
-		if (r != nil) != (len(op.Value) > repeatBytes) {
-			t.Fatalf("the row %q of %d bytes has the hint %v", op.Key, len(op.Value), r != nil)
+		r := op.Splice
+		if len(op.Value) > spliceBytes {
+			t.Fatalf("%d bytes were copied into the row %q", len(op.Value), op.Key)
 		}
 		if r == nil {
 			continue
@@ -47,8 +47,15 @@ func TestLargeRowsNameTheirPlaceInTheLog(t *testing.T) {
 		if !bytes.Equal(r.Source.Key, rows.LogKey(1, 7)) || !bytes.Equal(slices.Concat(r.Source.Head, r.Source.Data), rows.EncodeLogEntry(3, 0, data)) {
 			t.Fatalf("the source of %q is not the entry's row", op.Key)
 		}
-		if !bytes.Equal(op.Value[r.At:r.At+r.Length], data[r.From:r.From+r.Length]) || len(op.Value)-r.Length > 10 {
-			t.Errorf("the row %q does not repeat %d bytes from %d", op.Key, r.Length, r.From)
+		if !bytes.HasPrefix(data[r.From:], r.Data) {
+			t.Errorf("the row %q does not repeat %d bytes from %d", op.Key, len(r.Data), r.From)
+		}
+		want := r.Data
+		if bytes.Contains(op.Key, []byte("sfile")) {
+			want = rows.PutMessage(nil, &messages.ActorRow{State: r.Data, Version: 1}).Value
+		}
+		if head, data, tail := op.Parts(); !bytes.Equal(slices.Concat(head, data, tail), want) {
+			t.Errorf("the row %q is %x, its data, and %x", op.Key, head, tail)
 		}
 	}
 	if large != 6 {
