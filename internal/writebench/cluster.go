@@ -23,6 +23,8 @@ import (
 
 const nodeCount = 3
 
+var nodeNames = [nodeCount]string{"n1", "n2", "n3"}
+
 // A system is a product that runs as a cluster.
 type system struct {
 	name string
@@ -68,8 +70,6 @@ func (c *cluster) listeners(purpose int) (addresses []string) {
 	}
 	return addresses
 }
-
-func nodeName(i int) string { return "n" + strconv.Itoa(i+1) }
 
 func (c *cluster) spawn(name, program string, args ...string) error {
 	log, err := os.Create(filepath.Join(c.dir, name+".log"))

@@ -20,10 +20,10 @@ func startEtcd(ctx context.Context, o options, c *cluster) error {
 	addresses, peers := c.listeners(0), c.listeners(1)
 	var members []string
 	for i, peer := range peers {
-		members = append(members, nodeName(i)+"=http://"+peer)
+		members = append(members, nodeNames[i]+"=http://"+peer)
 	}
 	for i, address := range addresses {
-		err := c.spawn(nodeName(i), o.etcd, "--name", nodeName(i), "--data-dir", filepath.Join(c.dir, nodeName(i)),
+		err := c.spawn(nodeNames[i], o.etcd, "--name", nodeNames[i], "--data-dir", filepath.Join(c.dir, nodeNames[i]),
 			"--listen-client-urls", "http://"+address, "--advertise-client-urls", "http://"+address,
 			"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
 			"--initial-cluster", strings.Join(members, ","), "--log-level", "error",

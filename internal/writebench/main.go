@@ -23,7 +23,8 @@ import (
 	"time"
 )
 
-const defaultRows = "go/64/256,go/64/1024,grpc/64/256,typed/64/256,go/1KiB/256,go/4KiB/256,go/64KiB/64,counter/0/256"
+const defaultRows = "go/64/256,stream/64/256,routed/64/256,batch/64/256,go/64/1024,grpc/64/256,typed/64/256," +
+	"go/1KiB/256,go/4KiB/256,go/64KiB/64,counter/0/256"
 
 // options are the values of the flags.
 type options struct {

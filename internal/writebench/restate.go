@@ -45,12 +45,12 @@ func startRestate(ctx context.Context, o options, c *cluster) error {
 	peers, admins, handler := c.listeners(1), c.listeners(2), c.listeners(3)[0]
 	for i, address := range c.addresses {
 		_, port, _ := net.SplitHostPort(peers[i])
-		dir := filepath.Join(c.dir, nodeName(i))
-		config := fmt.Appendf(nil, restateConfig, nodeName(i), i+1, dir, port, i == 0, strings.Join(peers, `", "http://`), admins[i], address)
+		dir := filepath.Join(c.dir, nodeNames[i])
+		config := fmt.Appendf(nil, restateConfig, nodeNames[i], i+1, dir, port, i == 0, strings.Join(peers, `", "http://`), admins[i], address)
 		if err := os.WriteFile(dir+".toml", config, 0o600); err != nil {
 			return err
 		}
-		if err := c.spawn(nodeName(i), o.restate, "--no-logo", "--config-file", dir+".toml"); err != nil {
+		if err := c.spawn(nodeNames[i], o.restate, "--no-logo", "--config-file", dir+".toml"); err != nil {
 			return err
 		}
 	}

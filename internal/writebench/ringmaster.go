@@ -26,10 +26,10 @@ func startRingmaster(ctx context.Context, o options, c *cluster) error {
 	peers, gossip := c.listeners(1), c.listeners(2)
 	for i, address := range c.addresses {
 		args := []string{
-			"node", "--name", nodeName(i), "--data-dir", filepath.Join(c.dir, nodeName(i)), "--expect", strconv.Itoa(nodeCount),
+			"node", "--name", nodeNames[i], "--data-dir", filepath.Join(c.dir, nodeNames[i]), "--expect", strconv.Itoa(nodeCount),
 			"--listen", address, "--peer-listen", peers[i], "--gossip-listen", gossip[i], "--join", strings.Join(gossip, ","),
 		}
-		if err := c.spawn(nodeName(i), o.program, append(args, o.nodeFlags...)...); err != nil {
+		if err := c.spawn(nodeNames[i], o.program, append(args, o.nodeFlags...)...); err != nil {
 			return err
 		}
 	}

@@ -34,6 +34,9 @@ var (
 		&client{name: "call", label: "Go, a goroutine per caller", system: ringmaster, write: writeGoBlocking, base: etcdPut},
 		&client{name: "grpc", label: "stock gRPC", system: ringmaster, write: writeGRPC, base: etcdPut},
 		&client{name: "typed", label: "stock gRPC, typed service", system: ringmaster, write: writeTyped, base: etcdPut},
+		&client{name: "stream", label: "gRPC stream of calls", system: ringmaster, write: writeStreams(false), base: goClient},
+		&client{name: "routed", label: "gRPC stream of calls, sent to the masters", system: ringmaster, write: writeStreams(true), base: goClient},
+		&client{name: "batch", label: "HTTP batches in JSON", system: ringmaster, write: writeBatches, base: goClient},
 		&client{
 			name: "counter", label: "HTTP/1.1", system: ringmaster, write: addOverHTTP("/v1/actors/counter/%d/Add"),
 			base: restateCounter, counts: true,
