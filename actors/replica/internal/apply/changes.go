@@ -87,9 +87,8 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	}
 	if change.GetDeleted() {
 		c.states[id] = stateRow{gone: true}
-		from := rows.BucketPrefix(c.space, id)
 		if !c.env.Planted("buckets-left") {
-			c.ops.removeRange(from, rows.PrefixEnd(from))
+			c.removeBuckets(id)
 		}
 		return
 	}

@@ -16,6 +16,9 @@ type listedOp struct {
 	rows.Op
 	// creates is set for a put of a key that did not exist.
 	creates bool
+	// listed is set for a range whose stored rows have deletions of their own. It only cancels
+	// earlier operations, and is not written.
+	listed bool
 	// order is its position among all operations.
 	order int32
 }
@@ -39,15 +42,29 @@ func (l *opList) removeRange(from, to []byte) {
 	l.ranges = append(l.ranges, listedOp{Op: rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}, order: l.next()})
 }
 
+// removeListed has the effect of removeRange, without a range deletion. stored has all keys of the
+// range that are in the store.
+func (l *opList) removeListed(from, to []byte, stored [][]byte) {
+	l.removeRange(from, to)
+	l.ranges[len(l.ranges)-1].listed = true
+	for _, key := range stored {
+		l.remove(key)
+	}
+}
+
 // appendRanges appends each range once. They must be written before the result of appendPoints.
 func (l *opList) appendRanges(ops []rows.Op) []rows.Op {
 	slices.SortFunc(l.ranges, func(a, b listedOp) int {
 		return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.Value, b.Value), cmp.Compare(b.order, a.order))
 	})
-	// The newest of equal ranges is the first, and stays.
-	l.ranges = slices.CompactFunc(l.ranges, func(a, b listedOp) bool { return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) })
+	// The newest of equal ranges is the first, and stays. A listed one does not replace one that is written.
+	l.ranges = slices.CompactFunc(l.ranges, func(a, b listedOp) bool {
+		return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) && a.listed == b.listed
+	})
 	for i := range l.ranges {
-		ops = append(ops, l.ranges[i].Op)
+		if !l.ranges[i].listed {
+			ops = append(ops, l.ranges[i].Op)
+		}
 	}
 	return ops
 }

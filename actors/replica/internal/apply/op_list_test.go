@@ -22,6 +22,15 @@ func (m model) apply(o rows.Op) {
 	}
 }
 
+func (m model) keys(from, to []byte) (keys [][]byte) {
+	for key := range m {
+		if key >= string(from) && key < string(to) {
+			keys = append(keys, []byte(key))
+		}
+	}
+	return keys
+}
+
 func TestOpListHasTheEffectOfAllOperations(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	key := func() []byte { return []byte{'a' + byte(random.IntN(8))} }
@@ -33,7 +42,11 @@ func TestOpListHasTheEffectOfAllOperations(t *testing.T) {
 			switch _, exists := want[string(o.Key)]; random.IntN(6) {
 			case 0:
 				o.Kind = rows.DeleteRange
-				l.removeRange(o.Key, o.Value)
+				if random.IntN(2) == 0 {
+					l.removeRange(o.Key, o.Value)
+				} else {
+					l.removeListed(o.Key, o.Value, got.keys(o.Key, o.Value))
+				}
 			case 1, 2:
 				o.Kind = rows.Delete
 				l.remove(o.Key)
