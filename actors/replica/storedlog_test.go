@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
 // A slave that was away catches up from the log on disk, whatever happened to the others
@@ -65,4 +67,38 @@ func TestLaggingSlave(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestIdleGroupDeletesLogThatNobodyNeeds(t *testing.T) {
+	g := newGroup(t, 3, 3, Limits{LogBytes: 2000, FlushTicks: 2, BusyFlushTicks: 2})
+	g.add("k")
+	master := g.masterNode()
+	away := g.order[(slices.Index(g.order, master)+1)%len(g.order)]
+	g.kill(away)
+	for range 100 {
+		g.add("k")
+		g.ticks(1)
+	}
+	stored := func(id string) int {
+		from, to := rows.LogSpan(groupPartition)
+		return countRows(t, g.nodes[id].host.node.Cfg.Store, from, to)
+	}
+	g.ticks(400)
+	if got := stored(master); got < 100 {
+		t.Fatalf("the master has %d entries, but a slave lacks 100", got)
+	}
+	g.start(away)
+	g.ticks(600)
+	for _, id := range g.order {
+		if got := stored(id); got > 20 {
+			t.Errorf("%s has %d entries, want only those in memory", id, got)
+		}
+	}
+	if got := g.steps[EventSnapshot]; got != 0 {
+		t.Errorf("%d snapshots were installed, want none", got)
+	}
+	g.kill(master)
+	g.start(master)
+	g.add("k")
+	g.verify()
 }

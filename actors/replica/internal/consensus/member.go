@@ -255,12 +255,15 @@ func (mb *Member) TickMove() { mb.moves.ticked() }
 // TickRemoval asks whether a replica that the table no longer names may be removed.
 func (mb *Member) TickRemoval() { mb.removal.ticked() }
 
-// TickStorage continues the snapshots, and writes the rows if they are due.
+// TickStorage continues the snapshots, writes the rows if they are due, and trims the log.
 func (mb *Member) TickStorage() {
 	mb.sender.ticked()
 	mb.receiver.ticked()
 	if mb.state.FlushDue(mb.raft.log.Bytes) {
 		mb.Flush()
+	}
+	if mb.env.Every(trimTicks) {
+		mb.trimLog()
 	}
 }
 

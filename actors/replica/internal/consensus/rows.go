@@ -65,6 +65,33 @@ func (mb *Member) cutLog() {
 	if cut == 0 {
 		return
 	}
+	ops, deleted := mb.raft.log.Cut(cut, mb.logToKeep(cut))
+	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted),
+		"a log was cut that a slave still needed")
+	mb.host.Disk.Add(ops, false, nil)
+	mb.env.At("replica.logCut")
+}
+
+// trimTicks is the interval of trimLog: ten seconds by default.
+const trimTicks = 200
+
+// trimLog deletes the log that is no longer needed, because a member has caught up or a crash has
+// prevented a cut. Only new entries cause cuts, so an idle group would keep it forever.
+func (mb *Member) trimLog() {
+	if mb.env.Stopped || mb.state.Waiting() > 0 {
+		return
+	}
+	mb.cutLog()
+	if log := mb.raft.log; len(log.Kept) > 0 {
+		if ops, deleted := log.Trim(mb.logToKeep(log.Start())); deleted > 0 {
+			mb.env.Reached("an idle replica deleted log that it had kept")
+			mb.host.Disk.Add(ops, false, nil)
+		}
+	}
+}
+
+// logToKeep returns how many bytes of the log up to an entry stay in the store.
+func (mb *Member) logToKeep(cut uint64) int {
 	limits, partitions := &mb.env.Cfg.Limits, mb.state.Count()
 	keep := max(partitions*limits.KeptLogBytes, (partitions-1)*limits.LogBytes/historyShare)
 	if mb.memberLacks(cut) {
@@ -74,11 +101,7 @@ func (mb *Member) cutLog() {
 	if mb.sender.needs(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
-	ops, deleted := mb.raft.log.Cut(cut, keep)
-	mb.env.ReachedIf(deleted > 0 && mb.raft.role == raft.StateLeader && mb.memberLacks(deleted),
-		"a log was cut that a slave still needed")
-	mb.host.Disk.Add(ops, false, nil)
-	mb.env.At("replica.logCut")
+	return keep
 }
 
 // memberLacks reports whether another replica may lack an entry. A slave knows only which

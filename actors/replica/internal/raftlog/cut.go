@@ -25,16 +25,41 @@ func (l *Log) Cuttable() uint64 {
 // store. It returns the operations, and the newest entry that they delete; 0 if none.
 func (l *Log) Cut(index uint64, keep int) (ops []rows.Op, deleted uint64) {
 	first, _ := l.tail.FirstIndex()
-	before, g := l.Bytes, l.env.Group.First()
+	before := l.Bytes
 	err := l.tail.Compact(index)
 	shared.Invariant(err == nil || errors.Is(err, raft.ErrCompacted), "cut the log at %d: %v", index, err)
 	l.measure()
 	from, gone := l.keep(keep, first, index, before-l.Bytes)
+	return l.truncate(index, from, gone)
+}
+
+// Start returns the newest entry that was cut off.
+func (l *Log) Start() uint64 {
+	first, _ := l.tail.FirstIndex()
+	return first - 1
+}
+
+// Trim deletes the oldest entries that were cut off, until at most keep bytes of them remain in the
+// store. It returns the same as Cut, and no operations if it deletes nothing.
+func (l *Log) Trim(keep int) (ops []rows.Op, deleted uint64) {
+	gone := l.dropKept(keep)
+	if gone == 0 {
+		return nil, 0
+	}
+	return l.truncate(l.Start(), 1, gone)
+}
+
+// truncate returns the operations that start the log after index, and delete the entries from one to
+// another.
+func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64) {
+	g := l.env.Group.First()
 	truncated := &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept}
 	ops = []rows.Op{rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), truncated)}
 	if gone < from {
 		return ops, 0
 	}
+	// The store has nothing below the floor, and ranges that overlap are expensive in Pebble.
+	from = max(from, l.floor.index)
 	l.floor = entryID{gone, l.TermOf(gone)}
 	return append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(g, from), Value: rows.LogKey(g, gone+1)}), gone
 }
@@ -56,6 +81,12 @@ func (l *Log) keep(limit int, first, cut uint64, bytes int) (from, gone uint64) 
 	} else {
 		l.Kept = append(l.Kept, &messages.KeptLog{To: cut, Bytes: uint64(bytes)})
 	}
+	return 1, l.dropKept(limit)
+}
+
+// dropKept forgets the oldest kept parts until at most limit bytes remain. It returns the newest entry
+// of those parts; 0 if there are none.
+func (l *Log) dropKept(limit int) (gone uint64) {
 	total := uint64(0)
 	for _, k := range l.Kept {
 		total += k.GetBytes()
@@ -65,7 +96,7 @@ func (l *Log) keep(limit int, first, cut uint64, bytes int) (from, gone uint64) 
 		total -= l.Kept[0].GetBytes()
 		l.Kept = l.Kept[1:]
 	}
-	return 1, gone
+	return gone
 }
 
 func (l *Log) measure() {
