@@ -27,6 +27,7 @@ type Engine struct {
 	marks   syncMarks
 	// compactions schedules those of db.
 	compactions *compactions
+	logs        *logRecycler
 	// watch ends the detection of slow disk operations; nil: there is none.
 	watch  io.Closer
 	counts counters
@@ -117,7 +118,8 @@ func (e *Engine) options() *pebble.Options {
 	// Pebble deducts its memtables from the cache: the current one, and one kept for reuse.
 	reserved := 2 * e.cfg.MemTableBytes
 	e.compactions = newCompactions()
-	fs := markedFS{tunedFS{sparingFS{e.failure.fs, e.cfg.Dir, e.compactions}}, &e.marks}
+	e.logs = newLogRecycler(tunedFS{sparingFS{e.failure.fs, e.cfg.Dir, e.compactions}})
+	fs := markedFS{e.logs, &e.marks}
 	opts := &pebble.Options{
 		FS:                          newBreaker(fs, &e.failure),
 		Lock:                        e.lock,
@@ -136,6 +138,7 @@ func (e *Engine) options() *pebble.Options {
 		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
 	}
 	opts.Experimental.CompactionScheduler = e.compactions
+	opts.Cleaner, opts.MaxManifestFileSize = noRecycling{}, manifestBytes
 	// The other levels inherit these options.
 	opts.Levels[0] = pebble.LevelOptions{
 		// The filter answers most lookups of actors that do not exist.
@@ -146,7 +149,7 @@ func (e *Engine) options() *pebble.Options {
 	}
 	opts.TargetFileSizes[0] = 8 << 20
 	for i := 1; i < len(opts.TargetFileSizes); i++ {
-		opts.TargetFileSizes[i] = min(2*opts.TargetFileSizes[i-1], 64<<20)
+		opts.TargetFileSizes[i] = min(2*opts.TargetFileSizes[i-1], largestTable)
 	}
 	opts.EnsureDefaults()
 	return opts

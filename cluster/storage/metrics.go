@@ -114,7 +114,8 @@ func (e *Engine) Metrics() Metrics {
 		return m
 	}
 	p := e.db.Metrics()
-	m.DiskBytes = p.DiskSpaceUsage() + e.values.log.Bytes()
+	spare, reused := e.logs.sizes()
+	m.DiskBytes = p.DiskSpaceUsage() - p.WAL.PhysicalSize + max(p.WAL.Size, reused) + spare + e.values.log.Bytes()
 	m.MemTableBytes = p.MemTable.Size
 	m.Compactions = p.Compact.Count
 	m.Flushes = p.Flush.Count

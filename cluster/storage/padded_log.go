@@ -28,6 +28,10 @@ func (f *paddedLog) Write(p []byte) (int, error) {
 	return n, err
 }
 
+// Preallocate implements vfs.File, and does nothing. Pebble would allocate more than a memtable for
+// each log, although a sync of such space must still write metadata.
+func (f *paddedLog) Preallocate(_, _ int64) error { return nil }
+
 // SyncData implements vfs.File.
 func (f *paddedLog) SyncData() error {
 	if added := f.end - f.synced; added > 0 && added <= smallSync {

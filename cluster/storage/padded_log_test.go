@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"testing"
 
@@ -20,27 +19,12 @@ func syncEach(t *testing.T, s *Store, from, to int) {
 	}
 }
 
-func logBytes(t *testing.T, s *Store) (total int64) {
-	t.Helper()
-	fs, dir := s.engine.cfg.FS, s.engine.cfg.Dir
-	names, err := fs.List(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range names {
-		if info, err := fs.Stat(fs.PathJoin(dir, name)); err == nil && strings.HasSuffix(name, ".log") {
-			total += info.Size()
-		}
-	}
-	return total
-}
-
 func TestSmallSyncsDoNotExtendTheLog(t *testing.T) {
 	s := open(t, Config{FS: Memory()})
 	syncEach(t, s, 0, 20)
-	before := logBytes(t, s)
+	_, before := fileBytes(t, s, ".log")
 	syncEach(t, s, 20, 100)
-	if after := logBytes(t, s); after != before || after < paddingBytes {
+	if _, after := fileBytes(t, s, ".log"); after != before || after < paddingBytes {
 		t.Errorf("the log grew from %d to %d bytes", before, after)
 	}
 }

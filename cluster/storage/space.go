@@ -17,6 +17,8 @@ const (
 	compactionRoom = 1 << 30
 	// warningRoom is the least distance between Low and Full on a large disk.
 	warningRoom = 1 << 30
+	// manifestBytes is the size at which Pebble starts a new manifest. Its default is 128 MiB.
+	manifestBytes = 2 << 20
 )
 
 // usage is a measurement of a store and its file system, in bytes.
@@ -32,9 +34,6 @@ type usage struct {
 
 // slack covers a new log, and the writes that arrive until all masters have stopped them.
 func (u usage) slack() uint64 { return min(2*u.memTable, u.total/8) }
-
-// ballast is the size of the file that keeps room for one flush; see ballastFile.
-func (u usage) ballast() uint64 { return min(u.memTable, u.total/8) }
 
 // compactionFloor is the free space that compactions leave to the log and its flush.
 func (u usage) compactionFloor() uint64 { return u.unflushed + u.slack()/4 }

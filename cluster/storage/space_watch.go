@@ -1,10 +1,9 @@
 package storage
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"slices"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,10 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/sleep"
 )
-
-// ballastFile occupies space that the store takes back when its disk is full, and at each
-// start. So a node can start and delete data even if another program has filled the disk.
-const ballastFile = "RESERVE"
 
 // The space is measured before writes at fillRate bytes a second could reach the reserve,
 // within these limits.
@@ -30,13 +25,18 @@ const (
 // reclaimPause is the least time between two attempts to return the space of deleted rows.
 const reclaimPause = 2 * time.Second
 
-// spaceWatch measures the free space of a store, and returns the space of deleted rows
-// while the disk is full.
+// spaceWatch measures the free space of a store, and returns the space of deleted rows: through the
+// reclaimer where that is worth its cost, and all of it while the disk is full.
 type spaceWatch struct {
-	engine *Engine
-	latest atomic.Pointer[Space]
-	// hasBallast is used by the measuring goroutine.
-	hasBallast bool
+	engine    *Engine
+	latest    atomic.Pointer[Space]
+	reclaimer reclaimer
+	// ballast is the size of ballastFile, and logged the bytes written to the log, at the last
+	// measurement. They are used by the measuring goroutine.
+	ballast, logged uint64
+	// grown wakes that goroutine when the bytes written to the log reach measureAt.
+	grown     chan struct{}
+	measureAt atomic.Uint64
 	// deleted is set when rows were deleted since the last reclaim.
 	deleted atomic.Bool
 	// full wakes the reclaiming goroutine.
@@ -50,18 +50,33 @@ func (s *Store) Space() Space { return *s.space.latest.Load() }
 
 func (w *spaceWatch) start(e *Engine) {
 	ctx, cancel := context.WithCancel(context.Background())
-	w.engine, w.full, w.cancel = e, make(chan struct{}, 1), cancel
+	w.engine, w.reclaimer.engine, w.cancel = e, e, cancel
+	w.full, w.grown = make(chan struct{}, 1), make(chan struct{}, 1)
 	w.latest.Store(&Space{})
 	w.deleted.Store(true) // before this start
+	if !e.cfg.DisableCompactions {
+		w.workers.Go(func() { w.reclaimer.run(ctx) })
+	}
 	if errors.Is(w.measure(), vfs.ErrUnsupported) {
 		return
 	}
-	w.workers.Go(func() {
-		for sleep.For(ctx, w.interval()) == nil {
-			_ = w.measure() // the previous measurement stays
-		}
-	})
+	w.workers.Go(func() { w.measureAlways(ctx) })
 	w.workers.Go(func() { w.reclaimWhileFull(ctx) })
+}
+
+func (w *spaceWatch) measureAlways(ctx context.Context) {
+	timer := time.NewTimer(w.interval())
+	defer timer.Stop()
+	for {
+		select {
+		case <-timer.C:
+		case <-w.grown:
+		case <-ctx.Done():
+			return
+		}
+		_ = w.measure() // the previous measurement stays
+		timer.Reset(w.interval())
+	}
 }
 
 func (w *spaceWatch) stop() {
@@ -88,28 +103,30 @@ func (w *spaceWatch) measure() (err error) {
 	if disk.TotalBytes == 0 {
 		return vfs.ErrUnsupported // some network file systems report no size
 	}
-	m := e.db.Metrics()
+	logged, m := e.counts.bytes.Load(), e.db.Metrics()
 	u := usage{
 		free: disk.AvailBytes, total: disk.TotalBytes, tables: m.Table.Local.LiveSize + e.values.log.Bytes(), unflushed: m.WAL.Size,
 		compacting: uint64(max(0, m.Compact.InProgressBytes)), memTable: uint64(e.cfg.MemTableBytes),
 	}
 	e.compactions.floor.Store(u.compactionFloor())
 	before := w.latest.Load()
-	now := u.space(before.Full, w.hasBallast)
+	now := u.space(before.Full, w.ballast > 0)
+	size := u.ballast()
 	switch {
-	case now.Full && w.hasBallast:
-		e.dropBallast()
-	case !now.Full && !w.hasBallast:
-		e.takeBallast(u.ballast())
+	case now.Full:
+		size = 0
+	case size < w.ballast && logged-w.logged > ballastStep/16:
+		size = w.ballast // a busy store needs it again soon
 	}
-	w.hasBallast = !now.Full
+	w.logged = logged
+	e.resizeBallast(w.ballast, size)
+	if w.ballast = size; size > 0 && size < u.ballastMax() {
+		w.measureAt.Store(logged + ballastStep)
+	}
 	w.latest.Store(&now)
 	w.logChange(before, &now)
 	if now.Full {
-		select {
-		case w.full <- struct{}{}:
-		default:
-		}
+		signal(w.full)
 	}
 	return nil
 }
@@ -129,28 +146,22 @@ func (w *spaceWatch) logChange(before, now *Space) {
 	}
 }
 
-// takeBallast is best effort: the store works without the file, and not every file system
-// can allocate space without writing it.
-func (e *Engine) takeBallast(size uint64) {
-	fs := e.failure.fs
-	f, err := fs.Create(fs.PathJoin(e.cfg.Dir, ballastFile), vfs.WriteCategoryUnspecified)
-	if err == nil {
-		err = errors.Join(f.Preallocate(0, int64(size)), f.Close())
-	}
-	if err != nil {
-		e.dropBallast()
-	}
-}
-
-func (e *Engine) dropBallast() {
-	fs := e.failure.fs
-	_ = fs.Remove(fs.PathJoin(e.cfg.Dir, ballastFile)) // it need not exist
-}
-
 // written notes a write that is done.
 func (w *spaceWatch) written(write *rows.Write) {
-	if !w.deleted.Load() && slices.ContainsFunc(write.Ops, func(op rows.Op) bool { return op.Kind != rows.Put }) {
+	if w.reclaimer.deletions.add(write.Ops) {
 		w.deleted.Store(true)
+	}
+	if w.engine.counts.bytes.Load() >= w.measureAt.Load() {
+		w.measureAt.Store(math.MaxUint64)
+		signal(w.grown)
+	}
+}
+
+// signal wakes the receiver of a channel with room for one signal.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }
 
@@ -184,17 +195,14 @@ func (w *spaceWatch) reclaim(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	bounds := [][]byte{{0}, {prefixEnd}}
-	for _, table := range levels[len(levels)-1] {
-		bounds = append(bounds, table.Smallest.UserKey)
-	}
-	slices.SortFunc(bounds, bytes.Compare)
-	bounds = slices.CompactFunc(bounds, bytes.Equal)
-	for i := 1; i < len(bounds) && w.latest.Load().Full; i++ {
+	for _, s := range sections(levels, 1) {
+		if !w.latest.Load().Full {
+			break
+		}
 		if err := errors.Join(ctx.Err(), e.failure.err()); err != nil {
 			return err
 		}
-		if err := e.db.Compact(ctx, bounds[i-1], bounds[i], false); err != nil {
+		if err := e.db.Compact(ctx, s.from, s.to, false); err != nil {
 			return err
 		}
 	}

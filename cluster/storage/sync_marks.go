@@ -163,15 +163,6 @@ func (fs markedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File
 	return fs.marked(name, f), nil
 }
 
-// ReuseForWrite implements vfs.FS.
-func (fs markedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	f, err := fs.FS.ReuseForWrite(oldname, newname, category)
-	if err != nil {
-		return nil, err
-	}
-	return fs.marked(newname, f), nil
-}
-
 func (fs markedFS) marked(name string, f vfs.File) vfs.File {
 	if number, ok := logNumber(fs.PathBase(name)); ok {
 		fs.marks.logCreated(number)

@@ -25,7 +25,7 @@ func (fs tunedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File,
 	return f, nil
 }
 
-// ReuseForWrite implements vfs.FS. Pebble reuses only logs, which may outgrow their old size.
+// ReuseForWrite implements vfs.FS. Only logs are reused, and they may outgrow their old size.
 func (fs tunedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	old, err := fs.Stat(oldname)
 	if err != nil {
