@@ -48,6 +48,10 @@ func noise(seed, size int) []byte {
 	return b
 }
 
+func putLarge(key string, value []byte) rows.Op {
+	return rows.Op{Key: []byte(key), Splice: &rows.Splice{Data: value}}
+}
+
 func valueFiles(t *testing.T, fs FS) (paths []string) {
 	t.Helper()
 	names, err := fs.List("store")
@@ -76,7 +80,7 @@ func TestValueFilesWaitForTheirFormat(t *testing.T) {
 	s := open(t, Config{FS: fs})
 	for level := uint32(1); level <= valuesFormat; level++ {
 		must(t, s.UpdateIdentity(func(id *messages.Identity) { id.Level = level }))
-		must(t, write(t, s, true, put(fmt.Sprint("k", level), string(noise(int(level), 100<<10)))))
+		must(t, write(t, s, true, putLarge(fmt.Sprint("k", level), noise(int(level), 100<<10))))
 		if files := valueFiles(t, fs); (len(files) > 0) != (level == valuesFormat) {
 			t.Fatalf("value files at level %d: %v", level, files)
 		}
@@ -108,7 +112,7 @@ func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openWithValues(t, Config{FS: Memory()}, 1<<20)
-			must(t, write(t, s, true, rows.Op{Key: entry.Key, Value: slices.Concat(entry.Head, entry.Data)}))
+			must(t, write(t, s, true, putLarge("entry", slices.Concat(entry.Head, entry.Data))))
 			before, value := s.engine.values.log.Bytes(), slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
 			splice := &rows.Splice{At: 1, Data: test.data[100 : 100+size], Source: test.source, From: test.from}
 			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: []byte("<>"), Splice: splice}, rows.Op{Kind: rows.Delete, Key: entry.Key}))
@@ -138,7 +142,7 @@ func TestDamagedValueFilesAreFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := quiet(Config{FS: Memory()})
 			s := openWithValues(t, cfg, 1<<20)
-			must(t, write(t, s, true, put("k", string(noise(1, 100<<10)))))
+			must(t, write(t, s, true, putLarge("k", noise(1, 100<<10))))
 			must(t, s.Close())
 			must(t, damage(cfg.FS, valueFiles(t, cfg.FS)[0]))
 			s, err := Open(cfg)
@@ -166,9 +170,9 @@ func TestFailureOfAValueFileIsFinal(t *testing.T) {
 			return op.Kind == kind && strings.HasSuffix(op.Path, valuelog.Suffix)
 		}}
 		s := openWithValues(t, Config{FS: failingFiles{disk.FS(), fault}}, 1<<20)
-		must(t, write(t, s, true, put("k", string(noise(1, 100<<10)))))
+		must(t, write(t, s, true, putLarge("k", noise(1, 100<<10))))
 		fault.on.Store(true)
-		if err := write(t, s, false, put("k", string(noise(2, 100<<10)))); !errors.Is(err, syscall.EIO) {
+		if err := write(t, s, false, putLarge("k", noise(2, 100<<10))); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("the failed write: %v", err)
 		}
 		fault.on.Store(false)
@@ -216,7 +220,7 @@ func TestValueFilesFollowTheLiveData(t *testing.T) {
 	s := openWithValues(t, Config{FS: fs}, 2<<20)
 	key := func(i int) string { return fmt.Sprintf("k%d-------%d", i%4, i) }
 	for i := range count {
-		must(t, write(t, s, false, put(key(i), string(noise(i, size)))))
+		must(t, write(t, s, false, putLarge(key(i), noise(i, size))))
 	}
 	sweep(t, s)
 	if got := valueFiles(t, fs)[0]; got != "store/000001.val" {
@@ -244,7 +248,7 @@ func TestValueFilesFollowTheLiveData(t *testing.T) {
 	view = s.Snapshot() // it cannot know the files that follow
 	before := s.engine.values.log.Bytes()
 	for i := range count / 2 {
-		must(t, write(t, s, false, put("later", string(noise(i, size)))))
+		must(t, write(t, s, false, putLarge("later", noise(i, size))))
 	}
 	sweep(t, s)
 	if got := s.engine.values.log.Bytes(); got > before+3<<20 {

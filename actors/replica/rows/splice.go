@@ -1,6 +1,25 @@
 package rows
 
-// Splice is the large part of a value, which is not copied into Op.Value.
+import "google.golang.org/protobuf/encoding/protowire"
+
+// SpliceBytes is the size from which a state or a bucket entry is written as a splice. A pointer to
+// a smaller one would save less than it costs.
+const SpliceBytes = 1 << 10
+
+// HasLargeTurn reports whether an encoded log entry may have a value of SpliceBytes.
+func HasLargeTurn(data []byte) bool {
+	for len(data) > SpliceBytes {
+		_, _, n := protowire.ConsumeField(data)
+		if n < 0 || n > SpliceBytes {
+			return n > 0
+		}
+		data = data[n:]
+	}
+	return false
+}
+
+// Splice is the large part of a value. It is not copied into Op.Value, and a store may keep it apart
+// from its rows.
 type Splice struct {
 	// Data belongs between Value[:At] and Value[At:].
 	At   int

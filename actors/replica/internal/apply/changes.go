@@ -40,7 +40,7 @@ type stateRow struct {
 	state                    []byte
 	behaviorVersion, version uint64
 	gone                     bool
-	// splice says where the log has the state; nil: unknown, or not worth knowing.
+	// splice is set for a large state.
 	splice *rows.Splice
 }
 
@@ -93,12 +93,11 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		return
 	}
 	state := change.GetWhole()
-	splice := c.group.entry.locate(state)
 	if d := change.GetDelta(); d != nil {
 		state = Patch(id, c.before(id), d, t.GetVersion())
 	}
 	known := len(c.states)
-	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: splice}
+	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: c.group.entry.splice(state)}
 	c.group.actors += len(c.states) - known
 }
 

@@ -72,8 +72,8 @@ func (s *State) Fold() {
 	for ; p.folded < len(s.entries) && s.entries[p.folded].Index <= s.NextIndex(); p.folded++ {
 		entry := s.entries[p.folded]
 		s.entries[p.folded].decoded = nil // rarely needed again, and larger than the entry
-		if entry.hasLargeTurns() {
-			entry.decoded = nil
+		if entry.decoded != nil && rows.HasLargeTurn(entry.data) {
+			entry.decoded = nil // the master's own values are not slices of the data
 		}
 		if e := entry.effectsBy(s.buffers.decoder.Decode); e != nil {
 			c.entry = loggedEntry{group: s.env.Group.First(), index: entry.Index, term: entry.term, data: entry.data}

@@ -8,21 +8,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-const (
-	// spliceBytes is the size from which a row tells the store where the log has its value. A pointer
-	// to a smaller value saves less than it costs.
-	spliceBytes = 1 << 10
-	// normalEntry is raft's type of the entries with effects.
-	normalEntry = 0
-)
+// normalEntry is raft's type of the entries with effects.
+const normalEntry = 0
 
-// hasLargeTurns reports whether an entry that the master built is worth decoding again, so that its
-// values are slices of its data.
-func (e *Entry) hasLargeTurns() bool {
-	return len(e.data) > spliceBytes && len(e.data) > len(e.decoded.GetTurns())*spliceBytes/4
-}
-
-// loggedEntry locates large values in the encoded form of an entry. The zero value locates none.
+// loggedEntry locates large values in the encoded form of an entry. The zero value makes no splices.
 type loggedEntry struct {
 	group, index, term uint64
 	data               []byte
@@ -30,14 +19,14 @@ type loggedEntry struct {
 	source *rows.Source
 }
 
-// locate returns a value as a splice, if it is a large slice of the entry's data.
-func (e *loggedEntry) locate(value []byte) *rows.Splice {
-	if len(value) < spliceBytes || len(value) > len(e.data) {
+// splice returns a large value as a splice, with its source if it is a slice of the entry's data.
+func (e *loggedEntry) splice(value []byte) *rows.Splice {
+	if len(value) < rows.SpliceBytes || len(e.data) == 0 {
 		return nil
 	}
 	from := reflect.ValueOf(&value[0]).Pointer() - reflect.ValueOf(&e.data[0]).Pointer()
-	if from > uintptr(len(e.data)-len(value)) {
-		return nil
+	if from >= uintptr(len(e.data)) {
+		return &rows.Splice{Data: value}
 	}
 	if e.source == nil {
 		e.source = &rows.Source{Key: rows.LogKey(e.group, e.index), Head: rows.EncodeLogEntry(e.term, normalEntry, nil), Data: e.data}
@@ -47,7 +36,7 @@ func (e *loggedEntry) locate(value []byte) *rows.Splice {
 
 // put returns the operation that writes a value.
 func (e *loggedEntry) put(key, value []byte) rows.Op {
-	if splice := e.locate(value); splice != nil {
+	if splice := e.splice(value); splice != nil {
 		return rows.Op{Kind: rows.Put, Key: key, Splice: splice}
 	}
 	return rows.Op{Kind: rows.Put, Key: key, Value: value}

@@ -37,7 +37,7 @@ func TestLargeRowsNameTheirPlaceInTheLog(t *testing.T) {
 	large := 0
 	for _, op := range s.Build(3) {
 		r := op.Splice
-		if len(op.Value) > spliceBytes {
+		if len(op.Value) > rows.SpliceBytes {
 			t.Fatalf("%d bytes were copied into the row %q", len(op.Value), op.Key)
 		}
 		if r == nil {

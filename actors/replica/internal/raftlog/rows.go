@@ -44,12 +44,9 @@ func PutEntry(g group.ID, e *pb.Entry) rows.Op {
 	return rows.Op{Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: encodeEntry(e)}
 }
 
-// spliceBytes is the size from which copying an entry costs more than a splice.
-const spliceBytes = 1 << 10
-
-// spliceEntry is PutEntry without a copy of large data.
+// spliceEntry is PutEntry, but an entry that rows can refer to becomes a splice.
 func spliceEntry(g group.ID, e *pb.Entry) rows.Op {
-	if len(e.GetData()) < spliceBytes {
+	if !rows.HasLargeTurn(e.GetData()) {
 		return PutEntry(g, e)
 	}
 	head := rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)

@@ -217,7 +217,7 @@ func (c *Collector) move(references []reference) error {
 		}
 		if err := c.ifStored(r.key, func(stored []byte) error {
 			if string(stored) == v.stored {
-				moved.Ops = append(moved.Ops, rows.Op{Key: r.key, Value: v.value})
+				moved.Ops = append(moved.Ops, rows.Op{Key: r.key, Splice: &rows.Splice{Data: v.value}})
 			}
 			return nil
 		}); err != nil {
@@ -230,7 +230,7 @@ func (c *Collector) move(references []reference) error {
 	}
 	batch := c.log.db.NewBatch()
 	for _, op := range slices.Concat(writes[0].Ops, writes[1].Ops) {
-		err = errors.Join(err, batch.Set(op.Key, op.Value, nil))
+		err = errors.Join(err, batch.Set(op.Key, slices.Concat(op.Parts()), nil))
 	}
 	if err == nil {
 		err = batch.Commit(pebble.NoSync)

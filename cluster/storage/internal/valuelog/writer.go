@@ -103,10 +103,11 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	return separated, err
 }
 
-// largeSize returns the size of a large value that an operation puts; 0 for any other operation.
+// largeSize returns the size of a large value with a splice; 0 for any other. A log entry of many
+// small turns has none: it is cheaper in Pebble's log, where it needs no second sync.
 func largeSize(op *rows.Op) uint64 {
 	head, data, tail := op.Parts()
-	if size := len(head) + len(data) + len(tail); op.Kind == rows.Put && size >= largeBytes {
+	if size := len(head) + len(data) + len(tail); op.Splice != nil && size >= largeBytes {
 		return uint64(size)
 	}
 	return 0
