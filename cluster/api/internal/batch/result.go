@@ -24,7 +24,7 @@ type result struct {
 	weight, reserved int
 }
 
-// size returns the bytes of a reply whose number its handler decides.
+// size returns the length of those parts of a reply that a handler can make large.
 func size(r *messages.Reply) int {
 	return len(r.GetPayload()) + len(r.GetMessage()) + len(r.GetRejection().GetCode()) + len(r.GetRejection().GetMessage())
 }
