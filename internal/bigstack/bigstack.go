@@ -11,13 +11,18 @@ const frameBytes = 10 << 10
 // Go runs f on a new goroutine.
 func Go(f func()) {
 	go func() {
-		grow(0)
+		grow(-1)
 		f()
 	}()
 }
 
+// grow needs the stack for its frame, but returns for a negative index without clearing it.
+//
 //go:noinline
 func grow(i int) byte {
+	if i < 0 {
+		return 0
+	}
 	var frame [frameBytes]byte
 	return frame[i]
 }
