@@ -96,7 +96,11 @@ func checkRequest(r *http.Request, e routing.Endpoint) *respond.Problem {
 	if !e.RPC {
 		return nil
 	}
-	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	kind := r.Header.Get("Content-Type")
+	if kind == "application/grpc" || kind == "application/grpc+proto" || kind == "application/json" { // parsing allocates
+		return nil
+	}
+	kind, _, err := mime.ParseMediaType(kind)
 	if err == nil && (strings.HasPrefix(kind, "application/grpc") || strings.HasPrefix(kind, "application/connect+") ||
 		kind == "application/json" || kind == "application/proto") {
 		return nil

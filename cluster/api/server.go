@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
@@ -23,6 +25,7 @@ import (
 type Server struct {
 	cfg  Config
 	http *http.Server
+	h2   *h2.Server
 	// A request passes these in turn.
 	origins *crossOrigin
 	router  *router
@@ -73,20 +76,19 @@ func New(cfg Config) (*Server, error) {
 		},
 	}
 	s.wire(life, p)
-	protocols := new(http.Protocols)
-	protocols.SetHTTP1(true)
-	protocols.SetHTTP2(true)
-	protocols.SetUnencryptedHTTP2(true)
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
 		BaseContext:       streams.OwnPort,
-		Protocols:         protocols,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
 		MaxHeaderBytes:    cfg.Limits.HeaderBytes,
 		ErrorLog:          newServerLog(cfg.Logger),
 	}
+	s.h2 = h2.Install(s.http, h2.Config{
+		Logger: cfg.Logger, HeaderBytes: cfg.Limits.HeaderBytes,
+		PrefaceTimeout: cfg.Limits.HeaderTimeout, IdleTimeout: cfg.Limits.IdleTimeout, DrainTimeout: cfg.Limits.WriteTimeout,
+	})
 	return s, nil
 }
 
@@ -111,7 +113,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.endWatches()
 	linksEnded := s.links.Shutdown()
 	s.hub.Close()
-	err := s.http.Shutdown(ctx)
+	err := cmp.Or(s.http.Shutdown(ctx), s.h2.Shutdown(ctx))
 	select {
 	case <-linksEnded:
 	case <-ctx.Done():
@@ -125,6 +127,7 @@ func (s *Server) Close() error {
 	s.endWatches()
 	s.hub.Close()
 	s.backupViews.Close()
+	s.h2.Close()
 	err := s.http.Close()
 	s.pusher.Close()
 	s.links.Close()

@@ -25,6 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
@@ -96,14 +97,19 @@ func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 	return []connect.HandlerOption{
 		connect.WithReadMaxBytes(bodyBytes + rpcOverheadBytes),
 		connect.WithRecover(func(_ context.Context, spec connect.Spec, _ http.Header, cause any) error {
-			logger.Error("request handler panicked", "path", spec.Procedure, "cause", cause)
-			// INTERNAL is the status of a failed handler, which promises that nothing changed.
-			e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
-			e.Meta().Set(HeaderCode, CodeInternal)
-			e.Meta().Set(HeaderExplain, ErrorIDInternal)
-			return e
+			return rpcPanicked(logger, spec.Procedure, cause)
 		}),
 	}
+}
+
+// rpcPanicked logs the panic of an RPC's handler, and returns the error for its client.
+func rpcPanicked(logger *slog.Logger, path string, cause any) error {
+	logger.Error("request handler panicked", "path", path, "cause", cause)
+	// INTERNAL is the status of a failed handler, which promises that nothing changed.
+	e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
+	e.Meta().Set(HeaderCode, CodeInternal)
+	e.Meta().Set(HeaderExplain, ErrorIDInternal)
+	return e
 }
 
 // wire creates all handlers and adds them to the router.
@@ -160,13 +166,15 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	descriptions := &calls.Descriptions{
 		Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser, Forwarder: forwarder,
 	}
+	recovered := func(path string, cause any) error { return rpcPanicked(cfg.Logger, path, cause) }
 	actorService := &calls.ActorService{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
 		Names: p.names, Parser: parser, Outcomes: outcomes, Followers: followers, Heartbeat: cfg.Limits.Heartbeat,
+		Unary: unary.Options{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
 	}
 	services := &calls.Services{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Names: p.names, Parser: parser, Outcomes: outcomes,
-		BodyBytes: cfg.Limits.BodyBytes, Followers: followers, Watches: p.watches,
+		BodyBytes: cfg.Limits.BodyBytes, Followers: followers, Watches: p.watches, Recovered: recovered,
 	}
 	methods, names := services.Endpoints(p.rpcOptions)
 	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))

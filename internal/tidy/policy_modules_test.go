@@ -227,8 +227,14 @@ var dependencies = []dependency{
 	{
 		"google.golang.org/grpc",
 		[]string{},
-		[]string{"cluster"},
-		"a stock client for streams, in tests; the exporter of traces links it anyway",
+		[]string{"cluster", "cluster/api"},
+		"a stock client, in tests; the exporter of traces links it anyway",
+	},
+	{
+		"golang.org/x/net",
+		[]string{"cluster/api/internal/h2"},
+		nil,
+		"parses the frames and headers of HTTP/2; the exporter of traces links it anyway",
 	},
 	{
 		"go.uber.org/goleak",

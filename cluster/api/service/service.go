@@ -74,31 +74,46 @@ func DefaultToJSON(h http.Header) {
 
 func (e *Endpoint) serve(ctx context.Context, in *connect.Request[rawMessage]) (*connect.Response[rawMessage], error) {
 	out := connect.NewResponse(&rawMessage{})
-	r, err := e.request(in, out.Header())
-	if err != nil {
-		return nil, e.Error(err)
-	}
-	out.Msg.data, err = e.Call(ctx, r)
-	if err == nil && isJSON(in.Header()) {
-		// Not in the codec, whose errors would look like those of a failed handler.
-		out.Msg.data, err = e.replyJSON(out.Msg.data)
-	}
-	if err != nil {
-		failure := e.Error(err)
-		maps.Copy(failure.Meta(), out.Header())
-		return nil, failure
+	var err error
+	if out.Msg.data, err = e.run(ctx, in.Msg, in.Header(), out.Header()); err != nil {
+		return nil, err
 	}
 	return out, nil
 }
 
+// ServeBinary runs a call whose request and reply are in protobuf's binary form, for a caller that
+// implements the protocol itself. It adds the reply's headers to responseHeader. An error is a
+// *connect.Error with its own headers.
+func (e *Endpoint) ServeBinary(ctx context.Context, request []byte, header, responseHeader http.Header) ([]byte, error) {
+	return e.run(ctx, &rawMessage{data: request}, header, responseHeader)
+}
+
+func (e *Endpoint) run(ctx context.Context, in *rawMessage, header, responseHeader http.Header) ([]byte, error) {
+	r, err := e.request(in, header, responseHeader)
+	if err != nil {
+		return nil, e.Error(err)
+	}
+	reply, err := e.Call(ctx, r)
+	if err == nil && isJSON(header) {
+		// Not in the codec, whose errors would look like those of a failed handler.
+		reply, err = e.replyJSON(reply)
+	}
+	if err != nil {
+		failure := e.Error(err)
+		maps.Copy(failure.Meta(), responseHeader)
+		return nil, failure
+	}
+	return reply, nil
+}
+
 // request decodes a call and finds its key.
-func (e *Endpoint) request(in *connect.Request[rawMessage], responseHeader http.Header) (*Request, error) {
-	message, payload, err := e.decode(in.Msg)
+func (e *Endpoint) request(in *rawMessage, header, responseHeader http.Header) (*Request, error) {
+	message, payload, err := e.decode(in)
 	if err != nil {
 		return nil, err
 	}
-	key, err := e.key(message, in.Header())
-	return &Request{Key: key, Payload: payload, Header: in.Header(), ResponseHeader: responseHeader}, err
+	key, err := e.key(message, header)
+	return &Request{Key: key, Payload: payload, Header: header, ResponseHeader: responseHeader}, err
 }
 
 // isJSON reports whether a request uses one of the JSON codecs.

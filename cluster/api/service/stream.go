@@ -17,7 +17,7 @@ func (e *Endpoint) StreamHandler(
 	follow func(ctx context.Context, r *Request, json bool, send func(reply []byte) error) error, options ...connect.HandlerOption,
 ) http.Handler {
 	serve := func(ctx context.Context, in *connect.Request[rawMessage], out *connect.ServerStream[rawMessage]) error {
-		r, err := e.request(in, out.ResponseHeader())
+		r, err := e.request(in.Msg, in.Header(), out.ResponseHeader())
 		if err != nil {
 			return e.Error(err)
 		}

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net/http"
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -18,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -38,6 +41,8 @@ type ActorService struct {
 	Followers  *Followers
 	// Heartbeat is the interval of a live query's keepalives.
 	Heartbeat time.Duration
+	// Unary must agree with the options of Endpoints.
+	Unary unary.Options
 }
 
 // Endpoints returns the methods of the service.
@@ -45,9 +50,10 @@ func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoi
 	const path = "/" + ActorServiceName + "/"
 	// Each follower would compress the same reply again.
 	live := connect.NewServerStreamHandler(path+"Live", s.live, connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
+	invoke := connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)
 	return routing.Endpoints{
 		path + "Live":    routing.RPC(s.Watches.Streaming(live)),
-		path + "Invoke":  routing.RPC(connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)),
+		path + "Invoke":  routing.RPC(unary.Handler(s.invokeBinary, invoke, s.Unary)),
 		path + "Delete":  routing.RPC(connect.NewUnaryHandler(path+"Delete", s.delete, options...)),
 		path + "Read":    routing.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),
 		path + "List":    routing.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
@@ -61,39 +67,61 @@ func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoi
 func (s *ActorService) invoke(
 	ctx context.Context, req *connect.Request[messages.InvokeRequest],
 ) (*connect.Response[messages.InvokeResponse], error) {
-	in := req.Msg
-	if err := s.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod()); err != nil {
+	response := connect.NewResponse(&messages.InvokeResponse{})
+	if err := s.call(ctx, req.Msg, response.Msg, req.Header(), response.Header()); err != nil {
 		return nil, err
+	}
+	return response, nil
+}
+
+// invokeBinary is invoke as a [unary.Func].
+func (s *ActorService) invokeBinary(ctx context.Context, request []byte, header, responseHeader http.Header) ([]byte, error) {
+	in, out := &messages.InvokeRequest{}, &messages.InvokeResponse{}
+	if err := proto.Unmarshal(request, in); err != nil {
+		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("unmarshal message: unmarshal into %T: %w", in, err))
+	}
+	if err := s.call(ctx, in, out, header, responseHeader); err != nil {
+		return nil, err
+	}
+	return proto.Marshal(out)
+}
+
+// call runs the call of Invoke, and fills in its response.
+func (s *ActorService) call(
+	ctx context.Context, in *messages.InvokeRequest, out *messages.InvokeResponse, header, responseHeader http.Header,
+) error {
+	if err := s.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod()); err != nil {
+		return err
 	}
 	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), in.GetMaxLagMs() > 0)
 	if u != nil {
-		return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 	}
 	if err := actors.ValidateKey(in.GetKey()); err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return respond.RPCError(actors.ToReply(err))
 	}
 	call := &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
 		Query: m.Query, TimeoutMs: s.Parser.Timeouts.Millis(s.timeout(ctx)), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
 	}
 	if call.GetMaxLagMs() > 0 && !m.Query {
-		return nil, respond.RPCError(respond.InvalidReply(m.String() + " is a command; only queries accept stale reads"))
+		return respond.RPCError(respond.InvalidReply(m.String() + " is a command; only queries accept stale reads"))
 	}
 	if err := s.Parser.setRequestID(call, in); err != nil {
-		return nil, err
+		return err
 	}
-	call.Trace = s.Dispatcher.TraceOf(req.Header())
+	call.Trace = s.Dispatcher.TraceOf(header)
 	reply := s.Dispatcher.Call(ctx, m, call)
 	if reply.GetCode() != messages.Code_CODE_OK {
-		return nil, s.tracedError(call, reply)
+		return s.tracedError(call, reply)
 	}
-	response := connect.NewResponse(&messages.InvokeResponse{
+	*out = messages.InvokeResponse{
 		Payload: reply.GetPayload(), Partition: reply.GetPartition(), Term: reply.GetTerm(), Index: reply.GetIndex(),
 		Node: s.Names.Of(reply.GetMasterNode()), Replayed: reply.GetReplayed(),
 		LagMs: reply.GetLagMs(), Version: reply.GetVersion(),
-	})
-	s.Dispatcher.ReportTrace(call, response.Header())
-	return response, nil
+	}
+	s.Dispatcher.ReportTrace(call, responseHeader)
+	return nil
 }
 
 // delete serves ringmaster.ActorService.Delete.

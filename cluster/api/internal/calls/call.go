@@ -3,6 +3,7 @@ package calls
 import (
 	"bytes"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -155,20 +156,25 @@ func receipt(
 
 // ReceiptHeaders sets the response headers of a call; see receipt.
 func ReceiptHeaders(h http.Header, names *respond.Names, reply *messages.Reply, partition uint64, stale bool) {
-	h.Set(headers.Partition, strconv.FormatUint(partition, 10))
+	values := make([]string, 0, 5) // one allocation for the usual headers
+	set := func(name, value string) {
+		values = append(values, value)
+		h[name] = slices.Clip(values[len(values)-1:])
+	}
+	set(headers.Partition, strconv.FormatUint(partition, 10))
 	ok := reply.GetCode() == messages.Code_CODE_OK || reply.GetReplyDropped()
 	if ok || reply.GetCode() == messages.Code_CODE_REJECTED {
-		h.Set(headers.Node, names.Of(reply.GetMasterNode()))
-		h.Set(headers.Term, strconv.FormatUint(reply.GetTerm(), 10))
-		h.Set(headers.Index, strconv.FormatUint(reply.GetIndex(), 10))
+		set(headers.Node, names.Of(reply.GetMasterNode()))
+		set(headers.Term, strconv.FormatUint(reply.GetTerm(), 10))
+		set(headers.Index, strconv.FormatUint(reply.GetIndex(), 10))
 		if reply.GetReplayed() {
-			h.Set(headers.Replayed, "true")
+			set(headers.Replayed, "true")
 		}
 		if reply.GetVersion() > 0 {
-			h.Set(headers.Version, strconv.FormatUint(reply.GetVersion(), 10))
+			set(headers.Version, strconv.FormatUint(reply.GetVersion(), 10))
 		}
 		if stale {
-			h.Set(headers.Lag, lagText(reply.GetLagMs()))
+			set(headers.Lag, lagText(reply.GetLagMs()))
 		}
 	}
 }

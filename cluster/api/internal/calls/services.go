@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -33,6 +34,8 @@ type Services struct {
 	Watches    *streams.Watches
 	// BodyBytes limits a request message.
 	BodyBytes int
+	// Recovered returns the error for a panic, as the options of Endpoints do.
+	Recovered func(path string, cause any) error
 }
 
 // Endpoints returns the methods of all services, and the full names of the services.
@@ -45,7 +48,9 @@ func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing
 			names = append(names, declared.Name)
 			for _, rpc := range declared.Methods {
 				m := k.Methods[rpc.Name]
-				endpoints[rpc.Path] = serviceEndpoint(m, withoutUntil(m, s.method(declared.KeyHeader, rpc, m).Handler(options...)))
+				e := s.method(declared.KeyHeader, rpc, m)
+				h := unary.Handler(e.ServeBinary, e.Handler(options...), unary.Options{MaxBytes: s.BodyBytes, Recovered: s.Recovered})
+				endpoints[rpc.Path] = serviceEndpoint(m, withoutUntil(m, h))
 			}
 			for _, rpc := range declared.Live {
 				m := k.Methods[rpc.Name]

@@ -1,0 +1,172 @@
+// Package h2 serves the HTTP/2 connections of an [http.Server], with and without TLS. It runs the
+// server's handler for every request, so gRPC and other requests can share a connection.
+//
+// It replaces the implementation of net/http, which passes each frame between three goroutines and
+// needs several system calls for each gRPC call. Here one goroutine reads many frames at a time,
+// handlers append theirs to a queue, and one goroutine writes the whole queue. Package
+// golang.org/x/net/http2 parses frames and headers.
+//
+// Whatever a client sends or fails to read, its connection has at most maxHandlers handlers,
+// connWindow bytes of unread request bodies and queueLimit bytes of unsent frames.
+//
+// It has no server push, priorities or CONNECT, and it discards the trailers of requests.
+package h2
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/net/http2"
+)
+
+// Config configures a Server. All fields are required.
+type Config struct {
+	// Logger gets protocol errors at level debug, and panics of handlers.
+	Logger *slog.Logger
+	// HeaderBytes limits the headers of a request.
+	HeaderBytes int
+	// PrefaceTimeout limits the wait for a client's first frame.
+	PrefaceTimeout time.Duration
+	// IdleTimeout closes a connection without requests.
+	IdleTimeout time.Duration
+	// DrainTimeout limits how long a closing connection waits for its client to read the last responses.
+	DrainTimeout time.Duration
+}
+
+// Server has the open connections. Its methods are safe for concurrent use.
+type Server struct {
+	cfg     Config
+	handler http.Handler
+	base    context.Context
+
+	mu               sync.Mutex
+	conns            map[*conn]struct{}
+	draining, closed bool
+	// drained is closed when the server is draining and has no connections.
+	drained     chan struct{}
+	markDrained func()
+}
+
+// Install takes over HTTP/2 from a server that has its handler and is not serving yet. After that
+// server's Shutdown or Close, call the same method of the result.
+func Install(host *http.Server, cfg Config) *Server {
+	drained := make(chan struct{})
+	s := &Server{
+		cfg: cfg, handler: host.Handler, conns: map[*conn]struct{}{},
+		// Without this key, httputil.ReverseProxy would end a truncated response as if it were complete.
+		base:    context.WithValue(context.Background(), http.ServerContextKey, host),
+		drained: drained, markDrained: sync.OnceFunc(func() { close(drained) }),
+	}
+	host.Protocols = new(http.Protocols)
+	host.Protocols.SetHTTP1(true)
+	host.Protocols.SetHTTP2(true)
+	host.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){
+		http2.NextProtoTLS: func(_ *http.Server, c *tls.Conn, _ http.Handler) { s.serve(c, c) },
+	}
+	host.Handler = http.HandlerFunc(s.serveHTTP1)
+	host.RegisterOnShutdown(s.drain)
+	return s
+}
+
+// prefaceRequest is the part of the client's preface that net/http reads as a request.
+const prefaceRequest = "PRI * HTTP/2.0\r\n\r\n"
+
+// serveHTTP1 takes over the unencrypted connections that start with the preface of HTTP/2.
+func (s *Server) serveHTTP1(w http.ResponseWriter, r *http.Request) {
+	if r.Method != "PRI" || r.RequestURI != "*" || r.ProtoMajor != 2 || len(r.Header) > 0 || r.TLS != nil {
+		s.handler.ServeHTTP(w, r)
+		return
+	}
+	socket, buffers, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	early, _ := buffers.Peek(buffers.Reader.Buffered()) // cannot fail
+	// Returning frees the buffers of HTTP/1.1.
+	go s.serve(socket, io.MultiReader(strings.NewReader(prefaceRequest), bytes.NewReader(bytes.Clone(early)), socket))
+}
+
+// serve serves a connection until it ends. from has the client's bytes, starting with the preface.
+func (s *Server) serve(socket net.Conn, from io.Reader) {
+	defer socket.Close()
+	c := newConn(socket, s.cfg)
+	if !s.add(c) {
+		return
+	}
+	defer s.remove(c)
+	var writer sync.WaitGroup
+	writer.Go(c.writeFrames)
+	ctx := context.WithValue(s.base, http.LocalAddrContextKey, socket.LocalAddr())
+	newReader(ctx, c, from, s.handler).run()
+	c.abort()
+	writer.Wait()
+}
+
+func (s *Server) add(c *conn) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return false
+	}
+	s.conns[c] = struct{}{}
+	if s.draining {
+		c.drain()
+	}
+	return true
+}
+
+func (s *Server) remove(c *conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.conns, c)
+	if s.draining && len(s.conns) == 0 {
+		s.markDrained()
+	}
+}
+
+// drain tells all clients to send no more requests.
+func (s *Server) drain() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.draining = true
+	for c := range s.conns {
+		c.drain()
+	}
+	if len(s.conns) == 0 {
+		s.markDrained()
+	}
+}
+
+// Shutdown accepts no more requests, and waits until those in flight are answered or the context ends.
+func (s *Server) Shutdown(ctx context.Context) error {
+	s.drain()
+	select {
+	case <-s.drained:
+		return nil
+	default:
+	}
+	select {
+	case <-s.drained:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Close closes all connections immediately, and cancels their requests.
+func (s *Server) Close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+	for c := range s.conns {
+		c.abort()
+	}
+}
