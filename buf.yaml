@@ -2,6 +2,7 @@ version: v2
 modules:
   - path: messages
   - path: examples
+  - path: actors/testdata
   - path: cluster/sim/testdata
   - path: internal/mistakes/testdata
 lint:
