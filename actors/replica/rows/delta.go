@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -23,16 +24,33 @@ func StateChange(before, after []byte) *messages.StateChange {
 }
 
 func makeDelta(before, after []byte) *messages.StateDelta {
-	n := min(len(before), len(after))
-	head := 0
-	for head < n && before[head] == after[head] {
-		head++
-	}
-	tail := 0
-	for tail < n-head && before[len(before)-1-tail] == after[len(after)-1-tail] {
-		tail++
-	}
+	head := commonPrefix(before, after)
+	tail := commonSuffix(before[head:], after[head:])
 	return &messages.StateDelta{Prefix: uint64(head), Suffix: uint64(tail), Middle: after[head : len(after)-tail]}
+}
+
+// compareSteps are the sizes of the blocks in which states are compared, in bytes. bytes.Equal uses
+// vector instructions, but doesn't say where a block differs.
+var compareSteps = [...]int{512, 64, 8, 1}
+
+func commonPrefix(a, b []byte) int {
+	n, limit := 0, min(len(a), len(b))
+	for _, step := range compareSteps {
+		for n+step <= limit && bytes.Equal(a[n:n+step], b[n:n+step]) {
+			n += step
+		}
+	}
+	return n
+}
+
+func commonSuffix(a, b []byte) int {
+	n, limit := 0, min(len(a), len(b))
+	for _, step := range compareSteps {
+		for n+step <= limit && bytes.Equal(a[len(a)-n-step:len(a)-n], b[len(b)-n-step:len(b)-n]) {
+			n += step
+		}
+	}
+	return n
 }
 
 // ApplyDelta returns the state that results from applying a delta to the previous one.
@@ -41,8 +59,6 @@ func ApplyDelta(before []byte, d *messages.StateDelta) ([]byte, error) {
 	if d.GetPrefix() > size || d.GetSuffix() > size-d.GetPrefix() {
 		return nil, fmt.Errorf("a delta keeps %d and %d bytes of a state of %d", d.GetPrefix(), d.GetSuffix(), size)
 	}
-	after := make([]byte, 0, d.GetPrefix()+d.GetSuffix()+uint64(len(d.GetMiddle())))
-	after = append(after, before[:d.GetPrefix()]...)
-	after = append(after, d.GetMiddle()...)
-	return append(after, before[size-d.GetSuffix():]...), nil
+	// Unlike make, Join does not clear the memory first.
+	return bytes.Join([][]byte{before[:d.GetPrefix()], d.GetMiddle(), before[size-d.GetSuffix():]}, nil), nil
 }

@@ -22,6 +22,19 @@ func TestDelta(t *testing.T) {
 	})
 }
 
+// States are compared in blocks, but a delta contains only the bytes that differ.
+func TestDeltaIsExact(t *testing.T) {
+	before := make([]byte, 1200)
+	for at := range before {
+		after := bytes.Clone(before)
+		after[at] = 1
+		want := &messages.StateDelta{Prefix: uint64(at), Suffix: uint64(len(before) - at - 1), Middle: []byte{1}}
+		if got := makeDelta(before, after); !proto.Equal(got, want) {
+			t.Fatalf("byte %d changed: got %v, want %v", at, got, want)
+		}
+	}
+}
+
 // A large state ships what differs; a small one, and one that differs everywhere,
 // are shipped whole.
 func TestStateChange(t *testing.T) {
