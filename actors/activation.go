@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,6 +26,7 @@ type Activation struct {
 	id       ActorID
 	state    proto.Message
 	last     []byte
+	encoder  library.Encoder
 	// running is set while a handler runs, and stays set if the handler panics.
 	running bool
 	// broken is set if a rollback could not decode the previous state.
@@ -67,13 +69,18 @@ type Activation struct {
 // Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their
 // bucket entries from buckets, which may be nil if there are none.
 func (b *Behavior) Activate(id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
+	return b.ActivateWith(encodePartial, id, stored, buckets)
+}
+
+// ActivateWith is [Behavior.Activate] with a faster encoder of states. It is for the engine.
+func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	if id.Kind != b.kind {
 		return nil, invalidf("%s is not a %s", id, b.kind)
 	}
 	if err := ValidateKey(id.Key); err != nil {
 		return nil, err
 	}
-	a := &Activation{behavior: b, id: id, state: b.state.New().Interface(), buckets: buckets}
+	a := &Activation{behavior: b, id: id, state: b.state.New().Interface(), encoder: encoder, buckets: buckets}
 	for _, c := range stored.Timers {
 		if a.timers == nil {
 			a.timers = make(map[string]*messages.Timer, len(stored.Timers))
@@ -98,9 +105,12 @@ func (a *Activation) restore(stored Stored) error {
 			a.id, len(stored.State), b.state.Descriptor().FullName(), plainText(err))
 	}
 	// An older program may have encoded the fields in another order.
-	before, err := encodePartial(nil, a.state)
+	before, err := a.encoder(a.state, stored.State)
 	if err != nil {
 		return failed(err, "%s: its stored state does not encode again: %s", a.id, plainText(err))
+	}
+	if len(before) > 0 && len(stored.State) > 0 && &before[0] == &stored.State[0] {
+		before = bytes.Clone(before)
 	}
 	a.last, a.older = before, max(stored.Version, 1) < b.version
 	return a.upgrade(stored.Version)
@@ -231,7 +241,10 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 	if !state.ProtoReflect().IsValid() {
 		return nil, failed(nil, "%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor", m.Name, a.id)
 	}
-	next, err := encode(state)
+	next, err := a.encoder(state, a.last)
+	if err == nil {
+		err = proto.CheckInitialized(state)
+	}
 	if err != nil {
 		return nil, failed(err, "%s of %s: the new state does not encode: %s", m.Name, a.id, plainText(err))
 	}
@@ -262,13 +275,7 @@ func (a *Activation) finishQuery(m *Method, rep proto.Message, err error) (Effec
 
 // unchanged reports whether state still equals last.
 func (a *Activation) unchanged() bool {
-	buf, _ := a.behavior.buffers.Get().(*[]byte)
-	if buf == nil {
-		buf = new([]byte)
-	}
-	defer a.behavior.buffers.Put(buf)
-	now, err := encodePartial((*buf)[:0], a.state)
-	*buf = now
+	now, err := a.encoder(a.state, a.last)
 	return err == nil && bytes.Equal(now, a.last)
 }
 

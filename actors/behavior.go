@@ -3,7 +3,6 @@ package actors
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -53,8 +52,6 @@ type Behavior struct {
 	stateBytesMax, replyBytesMax, valueBytesMax, effectsBytesMax, timersMax int
 	// hints are set by a library, right after Define.
 	hints library.Hints
-	// buffers holds *[]byte for encodings that are only compared.
-	buffers *sync.Pool
 	// faults is nil outside simulations.
 	faults library.Faults
 }
@@ -129,7 +126,6 @@ func Define(kind string, options ...Option) *Behavior {
 		kind:    kind,
 		version: 1,
 		byName:  make(map[string]*Method),
-		buffers: new(sync.Pool),
 
 		stateBytesMax:   StateBytesMax,
 		replyBytesMax:   ReplyBytesMax,

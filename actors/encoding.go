@@ -17,9 +17,9 @@ func encode(m proto.Message) ([]byte, error) {
 }
 
 // encodePartial and decodePartial accept a message that lacks required fields, as the state of a
-// new actor does. Only a command must leave them set.
-func encodePartial(buf []byte, m proto.Message) ([]byte, error) {
-	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.MarshalAppend(buf, m)
+// new actor does. Only a command must leave them set. encodePartial is the default [library.Encoder].
+func encodePartial(m proto.Message, _ []byte) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.MarshalAppend(nil, m)
 }
 
 func decodePartial(data []byte, m proto.Message) error {

@@ -196,7 +196,7 @@ func (a *Activation) upgrade(from uint64) (err error) {
 			return failed(err, "%s: its state cannot be upgraded to version %d: %v", a.id, v, err)
 		}
 	}
-	next, err := encodePartial(nil, a.state)
+	next, err := a.encoder(a.state, a.last)
 	if err != nil {
 		return failed(err, "%s: its upgraded state does not encode: %s", a.id, plainText(err))
 	}

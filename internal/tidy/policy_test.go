@@ -42,7 +42,8 @@ var importRules = []importRule{
 	{"actors/supervisor", []string{"messages", "actors", "actors/fault", "actors/internal/call"}},
 	// Reads and writes rows without raft or actors at work, for tools as for replicas.
 	{"actors/replica/rows", []string{"messages", "actors", "actors/index"}},
-	{"actors/replica/turns", []string{"messages", "actors", "actors/loop", "actors/internal/call"}},
+	{"actors/replica/turns", []string{"messages", "actors", "actors/loop", "actors/internal/call", "actors/replica/internal/marshal"}},
+	{"actors/replica/internal/marshal", nil},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
 	{"actors/replica", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/...", "actors/internal/..."}},

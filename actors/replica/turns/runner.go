@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -102,7 +103,7 @@ func (r *Runner) runWithoutState(b *Batch, why error) {
 }
 
 func (r *Runner) activate(s *Start) error {
-	live, err := r.Behavior.Activate(r.ID, s.Stored, s.Buckets)
+	live, err := r.Behavior.ActivateWith(marshal.Encode, r.ID, s.Stored, s.Buckets)
 	if err != nil {
 		return err
 	}
