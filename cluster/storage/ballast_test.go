@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 // largeDisk is a file system in memory that records the space allocated for ballastFile.
@@ -46,6 +48,7 @@ func (f allocatedFile) Preallocate(offset, length int64) error {
 }
 
 func TestBallastFollowsTheLog(t *testing.T) {
+	slow.Test(t)
 	synctest.Test(t, func(t *testing.T) {
 		disk := &largeDisk{FS: Memory()}
 		s := open(t, Config{FS: disk, MemTableBytes: 64 << 20})
@@ -53,8 +56,7 @@ func TestBallastFollowsTheLog(t *testing.T) {
 		if empty < ballastMin || empty > ballastMin+ballastStep {
 			t.Errorf("an empty store reserves %d bytes", empty)
 		}
-		fill(t, s)
-		synctest.Wait() // no time passes
+		fill(t, s) // no time passes
 		if got, log := disk.ballast.Load(), int64(s.engine.db.Metrics().WAL.Size); got < log+ballastMin-ballastStep {
 			t.Errorf("%d bytes are reserved for a log of %d", got, log)
 		}

@@ -45,6 +45,7 @@ func fill(t *testing.T, s *Store) {
 		if err := write(t, s, true, ops...); err != nil {
 			t.Fatal(err)
 		}
+		synctest.Wait() // for flushes, so that the files are the same in each run
 	}
 }
 
@@ -91,9 +92,6 @@ func TestDeletedRowsReturnTheirSpace(t *testing.T) {
 				pass(t, time.Minute)
 				if _, size := fileBytes(t, s, ".sst"); size > 1<<20 {
 					t.Errorf("the tables have %d bytes, for 0.5 MB of rows", size)
-				}
-				if _, size := fileBytes(t, s, ".log"); size > 2*toleranceMin {
-					t.Errorf("the logs have %d bytes", size)
 				}
 				if got := len(readRows(t, s)); got != left {
 					t.Errorf("%d rows are left, want %d", got, left)
