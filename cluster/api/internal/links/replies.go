@@ -90,18 +90,11 @@ func (l *link) write() {
 			return
 		}
 		var err error
-		buf = buf[:0]
 		if now := l.cfg.Engine.Route(); now != route {
 			route = now
-			buf, err = appendFrames(buf, route, taken)
-		} else if len(taken) > 0 {
-			buf, err = appendFrames(buf, nil, taken)
-		} else if pong {
-			buf, _ = wire.BeginFrame(buf)
-		}
-		clear(taken) // lets the replies be collected
-		if err == nil && len(buf) > 0 {
-			err = l.send(buf)
+			buf, err = sendFrames(l.send, buf, route, taken)
+		} else if len(taken) > 0 || pong {
+			buf, err = sendFrames(l.send, buf, nil, taken)
 		}
 		l.cfg.Budget.Release(reserved)
 		if err != nil {
@@ -126,20 +119,26 @@ func (l *link) send(buf []byte) error {
 	return err
 }
 
-// appendFrames encodes a route, unless it is nil, and replies.
-func appendFrames(buf []byte, route *messages.Route, replies []*messages.Reply) ([]byte, error) {
-	buf, at := wire.BeginFrame(buf)
+// sendFrames sends a route, unless it is nil, and replies; without either, an empty frame. It encodes
+// one frame at a time into buf, which it returns for reuse. It clears replies, so that they can be
+// collected while the client reads.
+func sendFrames(send func([]byte) error, buf []byte, route *messages.Route, replies []*messages.Reply) ([]byte, error) {
+	buf, _ = wire.BeginFrame(buf[:0])
 	var err error
 	if route != nil {
 		if buf, err = wire.AppendRoute(buf, route); err != nil {
 			return buf, err
 		}
 	}
-	for _, r := range replies {
-		if len(buf)-at > replyFrameBytes {
-			wire.EndFrame(buf, at)
-			buf, at = wire.BeginFrame(buf)
+	for i, r := range replies {
+		if len(buf) > replyFrameBytes {
+			wire.EndFrame(buf, 0)
+			if err = send(buf); err != nil {
+				return buf, err
+			}
+			buf, _ = wire.BeginFrame(buf[:0])
 		}
+		replies[i] = nil
 		before := len(buf)
 		if buf, err = wire.AppendReply(buf, r); err == nil {
 			continue
@@ -148,8 +147,8 @@ func appendFrames(buf []byte, route *messages.Route, replies []*messages.Reply) 
 			return buf, err
 		}
 	}
-	wire.EndFrame(buf, at)
-	return buf, nil
+	wire.EndFrame(buf, 0)
+	return buf, send(buf)
 }
 
 // withValidText returns a reply with the same result whose texts are valid UTF-8, which protobuf
