@@ -128,7 +128,7 @@ func (p *Pool[A]) Use(a A) {
 // Idle marks an actor as idle. It reports whether that is a change.
 func (p *Pool[A]) Idle(a A, now int64) bool {
 	v := a.activation()
-	if v.idle != nil || p.active[v.ID] != a {
+	if v.idle != nil || v.member == nil {
 		return false
 	}
 	l := p.listOf(v.Behavior.IdleAfter())

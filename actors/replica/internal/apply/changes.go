@@ -116,7 +116,7 @@ func (c *changes) before(id actors.ActorID) *messages.ActorRow {
 func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 	limit := c.env.Cfg.Limits.StoredReplyBytes
 	if s := c.lastSession; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.expired(&c.env.Cfg.Limits, time) {
-		s.Add(t, time, index, limit)
+		s.addReusing(t, time, index, limit)
 		return
 	}
 	client := string(t.GetRequest().GetClient())
@@ -130,7 +130,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 		s = NewSession(client)
 	}
 	c.sessions[client], c.lastSession = s, s
-	s.Add(t, time, index, limit)
+	s.addReusing(t, time, index, limit)
 }
 
 func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {

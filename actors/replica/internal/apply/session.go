@@ -79,9 +79,24 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 
 // Add stores the answer in a turn's effects.
 func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
+	return s.addAs(new(Answer), t, time, index, replyMax)
+}
+
+// addReusing is Add for a session whose answers nothing else refers to. Most requests confirm an
+// earlier answer, and get its memory.
+func (s *Session) addReusing(t *messages.Turn, time int64, index uint64, replyMax int) {
+	a := s.Answers.Get(s.LowWater)
+	if a == nil || s.LowWater == 0 || t.GetRequest().GetLowWater() <= s.LowWater {
+		a = new(Answer)
+	}
+	s.addAs(a, t, time, index, replyMax)
+}
+
+// addAs stores the answer in a, which it overwrites after it has raised the low-water mark.
+func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
 	s.Touched = max(s.Touched, time)
 	s.RaiseLowWater(t.GetRequest().GetLowWater())
-	a := &Answer{
+	*a = Answer{
 		Sequence: t.GetRequest().GetSequence(), Index: index, Reply: t.GetReply(),
 		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(),
 	}

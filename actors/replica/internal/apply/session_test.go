@@ -51,3 +51,18 @@ func TestSessionsStaySmallEnoughToTravel(t *testing.T) {
 		t.Errorf("%d bytes after a restart, want %d", again.replyBytes, s.replyBytes)
 	}
 }
+
+func TestReusingAnswersChangesNoRow(t *testing.T) {
+	want, got := NewSession("0123456789abcdef"), NewSession("0123456789abcdef")
+	// Requests in order, pipelined, overtaken, late and repeated, as sequence and low-water mark.
+	for i, id := range [][2]uint64{{1, 1}, {2, 2}, {3, 2}, {5, 3}, {4, 3}, {6, 6}, {2, 1}, {6, 6}, {30, 7}, {7, 7}, {31, 30}, {0, 31}} {
+		turn := &messages.Turn{
+			Request: &messages.RequestID{Sequence: id[0], LowWater: id[1]}, Reply: make([]byte, i), Fenced: i%3 == 0,
+		}
+		want.Add(turn, 1, uint64(i), 8)
+		got.addReusing(turn, 1, uint64(i), 8)
+		if !proto.Equal(got.row(), want.row()) || got.replyBytes != want.replyBytes {
+			t.Fatalf("after request %v: got %v with %d bytes, want %v with %d", id, got.row(), got.replyBytes, want.row(), want.replyBytes)
+		}
+	}
+}
