@@ -33,6 +33,11 @@ func (l *Log) Term(index uint64) (uint64, error) {
 	case index == l.floor.index:
 		return l.floor.term, nil
 	}
+	// Terms never decrease, so entries between two of one term have that term too.
+	first, _ := l.tail.FirstIndex()
+	if cut, _ := l.tail.Term(first - 1); cut == l.floor.term {
+		return cut, nil
+	}
 	return l.read(index, index+1, 0)[0].GetTerm(), nil
 }
 
