@@ -34,6 +34,8 @@ type recorder struct {
 	tasks    *tasks.Table
 	// indexes are by offset.
 	indexes []indexes
+	// warnAt is the tick from which a large state is logged again.
+	warnAt uint64
 }
 
 // These estimate, in bytes, what the parts of an entry take besides their keys and payloads.
@@ -116,12 +118,15 @@ func writesState(a *activation, done *actors.Effects) bool {
 		a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
 }
 
-// warnLargeState logs a large state, once per activation.
+// warnTicks is the least time between two warnings of a group about large states: ten seconds by default.
+const warnTicks = 200
+
+// warnLargeState logs a large state, at most once per activation.
 func (rc *recorder) warnLargeState(a *activation) {
-	if len(a.state) < actors.StateBytesWarn || a.warned {
+	if len(a.state) < actors.StateBytesWarn || a.warned || rc.env.Tick < rc.warnAt {
 		return
 	}
-	a.warned = true
+	a.warned, rc.warnAt = true, rc.env.Tick+warnTicks
 	rc.env.Logger.Warn("large actor state; move growing data to buckets",
 		"actor", a.ID.String(), "bytes", len(a.state))
 }
