@@ -158,6 +158,11 @@ type Config struct {
 	// machine that reaches such a node can read and change everything. Default off.
 	Insecure bool
 
+	// Memory is the node's memory budget in bytes, at least 256 MiB. It sizes the store, the active
+	// actors and the calls in flight; see docs/operating/memory.md. A node never changes the garbage
+	// collector, so a program with its own main sets GOMEMLIMIT too. Default: four fifths of the control
+	// group's limit, or else half of the machine's memory.
+	Memory int
 	// ReplicaLimits, CoordinatorLimits and APILimits are the limits of a node's parts; zero
 	// fields mean the defaults in docs/reference/limits.md. All nodes of a cluster should
 	// have the same.
@@ -167,6 +172,9 @@ type Config struct {
 	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; more
 	// wait. Default 256: most tasks wait for the network and use little CPU time.
 	Works int
+	// Workers limits how many slow handlers run or wait for something at a time; more are queued. One
+	// kind gets three quarters of them. Default 1024: each costs a goroutine and its batch of turns.
+	Workers int
 	// TaskHandover limits how long a running task may finish on this node after its actor's
 	// mastership has moved away, or after the node began to stop. Then its context ends, and the
 	// new master runs it again. Default 5 minutes; negative: tasks end with the mastership.
@@ -178,7 +186,7 @@ type Config struct {
 	// count their timeouts in ticks, such as ReplicaLimits.ElectionTicks.
 	TickInterval time.Duration
 	// MemTableBytes and CacheBytes size the store's memory; see storage.Config.
-	// Defaults 64 MiB each.
+	// Defaults: a 32nd of Memory, up to 64 MiB, and a 16th of it.
 	MemTableBytes, CacheBytes int
 
 	// FinalizeAfter is how long all members must have run a newer program before the upgrade
@@ -264,6 +272,7 @@ func (c Config) WithDefaults() (Config, error) {
 	if c.Expect == 0 && len(c.Join) == 0 {
 		c.Expect = 1
 	}
+	setDefault(&c.Workers, 1024)
 	setDefault(&c.Partitions, DefaultPartitions)
 	setDefault(&c.Replicas, DefaultReplicas)
 	setDefault(&c.DrainTimeout, DefaultDrainTimeout)
@@ -340,6 +349,7 @@ const (
 	replicasMax   = 9
 	expectMax     = 1000
 	movesMax      = 1000
+	workersMax    = 100_000
 )
 
 func (c Config) check() error {
@@ -351,6 +361,7 @@ func (c Config) check() error {
 		{"Replicas (--replicas)", c.Replicas, 1, replicasMax},
 		{"Expect (--expect)", c.Expect, 0, expectMax},
 		{"MovesMax (--moves-max)", c.MovesMax, 1, movesMax},
+		{"Workers (--workers-max)", c.Workers, 1, workersMax},
 	} {
 		if r.value < r.least || r.value > r.most {
 			return fmt.Errorf("%s is %d; it must be between %d and %d", r.field, r.value, r.least, r.most)
@@ -369,6 +380,9 @@ func (c Config) check() error {
 		if d.value < 0 {
 			return fmt.Errorf("%s is %v; it must not be negative", d.field, d.value)
 		}
+	}
+	if err := c.memoryRequest().Check(); err != nil {
+		return fmt.Errorf("Memory (--memory) %w", err)
 	}
 	if c.Rebalance != RebalanceAuto && c.Rebalance != RebalanceManual {
 		return fmt.Errorf("Rebalance (--rebalance) is %q; it must be %q or %q", c.Rebalance, RebalanceAuto, RebalanceManual)

@@ -30,7 +30,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 	p.links, err = transport.Start(transport.Config{
 		System: o.system, NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), Version: p.cfg.Version,
 		Level: p.self.GetLevel(), Behaviors: versions, ClusterID: p.store.ClusterID(), Listen: p.cfg.PeerListen,
-		Schedules: declared.List(p.cfg.Behaviors), CurrentTLS: p.trust.CurrentPeer,
+		Schedules: declared.List(p.cfg.Behaviors), CurrentTLS: p.trust.CurrentPeer, QueueBytes: p.memory.Plan.PeerQueue,
 		VerifyPeer: func(cert *x509.Certificate, nodeID, name string) error {
 			return p.trust.VerifyPeer(p.members, cert, nodeID, name)
 		},

@@ -34,6 +34,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
 	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,6 +47,7 @@ type parts struct {
 	failure *failure
 	faults  *faults.Injector
 	trust   *trust.TLS
+	memory  *memory.Governor
 
 	store   *storage.Store
 	self    *messages.Member
@@ -93,8 +95,11 @@ type opening struct {
 }
 
 func newParts(cfg Config) *parts {
+	plan := cfg.memoryRequest().Plan()
+	cfg.sizeParts(&plan)
 	return &parts{
-		cfg: cfg, logger: cfg.Logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
+		memory: &memory.Governor{Plan: plan},
+		cfg:    cfg, logger: cfg.Logger, started: time.Now(), failure: &failure{happened: make(chan struct{})},
 		faults: faults.New(faults.Config{Allow: cfg.AllowChaos, ClockOffset: cfg.DebugClockOffset, ClockDrift: cfg.DebugClockDrift}),
 		trust:  &trust.TLS{Source: cfg.Certificates, API: cfg.APITLS, Peer: cfg.PeerTLS},
 	}

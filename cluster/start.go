@@ -73,6 +73,7 @@ func startOnce(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) 
 	if l := n.listener.Load(); l != nil {
 		go l.queue.Run()
 	}
+	n.logMemory()
 	n.logger.Info("node started", "cluster", n.store.ClusterID(), "boot", n.self.GetBoot(),
 		"api", n.Addr(), "peer", n.PeerAddr(), "gossip", n.GossipAddr())
 	return n, nil

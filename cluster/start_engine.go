@@ -27,7 +27,7 @@ import (
 // the loop, the ticks and the events of links and gossip use must exist before those begin.
 func (p *parts) startEngine(o *opening) error {
 	l, awake := loop.New(), make(chan struct{}, 1)
-	p.workers = workers.New(p.cfg.loopOnly)
+	p.workers = workers.New(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
 	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
 	cfg.TaskClient = tasks
@@ -44,7 +44,7 @@ func (p *parts) startEngine(o *opening) error {
 	p.status = status.New(status.Config{
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
-		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get,
+		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{
@@ -87,8 +87,9 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		SchedulesOf: p.links.SchedulesOf, AwaitRestore: p.cfg.AwaitRestore,
 
 		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
-		DiskFull:   func() bool { return p.store.Space().Full },
-		RejoinWait: p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
+		DiskFull:    func() bool { return p.store.Space().Full },
+		MemoryShare: p.memory.Share,
+		RejoinWait:  p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
 
 		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
@@ -124,6 +125,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 
 // tick advances the engine, and lets the other parts follow its route and table.
 func (p *parts) tick(clocks *clock.Monitor) {
+	p.memory.Tick()
 	p.engine.Tick()
 	if p.members.Tick() {
 		p.keepName()

@@ -17,12 +17,10 @@ import (
 
 // Main runs the command line with the process's arguments and exits. Unless GOGC is set, it
 // runs garbage collections less often than Go's default while the heap is small and few streams
-// are open.
+// are open. Unless GOMEMLIMIT is set, the command 'node' limits the heap to fit --memory.
 func Main(behaviors ...*actors.Behavior) {
 	ctx, stop := context.WithCancelCause(context.Background())
-	if os.Getenv("GOGC") == "" {
-		gctune.Start(ctx)
-	}
+	ctx = gctune.Start(ctx)
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {

@@ -95,6 +95,8 @@ type Config struct {
 	SyncedAtStart uint64
 	// DiskFull reports whether the store should get no more data; see replica.Config.
 	DiskFull func() bool
+	// MemoryShare shrinks the limits of memory while the heap is too full; see replica.Config.
+	MemoryShare func() float64
 	// RejoinWait is the longest that the replicas of a restarting node wait for other members to
 	// confirm that its data is current. Default: 1 s. Links connect much sooner, and nodes that
 	// wait for each other answer immediately. Negative: no wait.

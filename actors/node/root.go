@@ -103,7 +103,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		TaskClient: cfg.TaskClient, TaskContext: cfg.TaskContext, TaskTimeout: cfg.TaskTimeout,
 		TasksMax: cfg.TasksMax, TaskHandover: cfg.TaskHandover, TaskAttempt: cfg.Observer.TaskAttempt,
-		DiskFull: cfg.DiskFull, Linked: func(node string) bool { return v.up[node] },
+		DiskFull: cfg.DiskFull, MemoryShare: cfg.MemoryShare, Linked: func(node string) bool { return v.up[node] },
 		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore,
 		Mark: r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {

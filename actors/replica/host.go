@@ -42,7 +42,7 @@ func NewHost(cfg Config) *Host {
 		node: node, members: consensus.NewHost(node),
 		present: map[group.ID]*Replica{}, replicas: map[group.ID]*Replica{}, ended: map[group.ID]*messages.AppliedRow{},
 	}
-	h.masters = master.NewHost(node, func() int { return len(h.present) })
+	h.masters = master.NewHost(node)
 	return h
 }
 

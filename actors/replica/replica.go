@@ -179,6 +179,7 @@ func (r *Replica) answerUnready(message any, state string) {
 func (r *Replica) start(self *actor.PID) {
 	r.env.PID = self
 	r.host.present[r.env.Group] = r
+	r.env.Groups = len(r.host.present)
 	r.loadAfter = r.host.members.Disk.Newest()
 	r.tryLoad()
 }
@@ -216,10 +217,12 @@ func (r *Replica) stop() {
 	}
 	if r.host.present[r.env.Group] == r {
 		delete(r.host.present, r.env.Group)
+		r.env.Groups = len(r.host.present)
 	}
 	r.member.EndTerm()
 	r.reader.Stop()
 	r.member.Stop()
+	r.state.Close()
 }
 
 // work does everything that has accumulated since the last wake-up. Each step may end or begin a

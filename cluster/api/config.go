@@ -52,6 +52,9 @@ type Config struct {
 	NodeFaults NodeFaults
 	// Limits limit the resources that clients can use.
 	Limits Limits
+	// MemoryShare returns the part of Limits.CallBytes that the node can afford now, above 0 and up to 1.
+	// Nil: 1.
+	MemoryShare func() float64
 	// Operations are backup, restore and recovery. Nil: their paths do not exist.
 	Operations Operations
 	// Dashboard has the data of the dashboard, and Pages serves its files. Nil: their paths do
@@ -80,6 +83,9 @@ type Limits struct {
 	// status 413. Default 1 MiB: messages of actors should be small, since each one is in
 	// memory and in the raft log.
 	BodyBytes int
+	// CallBytes limits the calls in flight of all clients, by their payloads and expected replies. Further
+	// calls wait, up to twice as many bytes; beyond that they get status 429. Default 96 MiB.
+	CallBytes int
 	// HeaderBytes limits the headers of a request. Default 64 KiB.
 	HeaderBytes int
 	// IdempotencyKeyBytes limits the header of that name. Default 256.
@@ -142,6 +148,8 @@ type Limits struct {
 	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
 	// one over HTTP/1.1 also needs a file descriptor. Default 50000.
 	LiveQueries int
+	// LiveQueryBytes limits the memory of the distinct requests that they follow. Default 256 MiB.
+	LiveQueryBytes int
 	// WaitTimeoutMax is the longest timeout of a query with the parameter until, and the longest wait for a run. Default 24 h.
 	WaitTimeoutMax time.Duration
 
@@ -170,12 +178,16 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
+	if c.MemoryShare == nil {
+		c.MemoryShare = func() float64 { return 1 }
+	}
 	c.Limits = c.Limits.withDefaults()
 	return c, nil
 }
 
 func (l Limits) withDefaults() Limits {
 	set(&l.BodyBytes, 1<<20)
+	set(&l.CallBytes, 96<<20)
 	set(&l.HeaderBytes, 64<<10)
 	set(&l.IdempotencyKeyBytes, 256)
 	set(&l.HeaderTimeout, 5*time.Second)
@@ -199,6 +211,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.WatchWait, directory.WatchWait)
 	set(&l.Heartbeat, 15*time.Second)
 	set(&l.LiveQueries, 50000)
+	set(&l.LiveQueryBytes, 256<<20)
 	set(&l.WaitTimeoutMax, 24*time.Hour)
 	set(&l.UserRate, 50)
 	set(&l.UserStreams, 32)

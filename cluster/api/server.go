@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
@@ -30,6 +31,7 @@ type Server struct {
 	origins *crossOrigin
 	router  *router
 	guard   *guard
+	uploads *admission.Uploads
 
 	kinds  *dispatch.Kinds
 	access *admin.Access
@@ -67,7 +69,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	endpoints, rpcErrors := routing.Endpoints{}, connect.NewErrorWriter()
 	s := &Server{
-		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches,
+		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: admission.NewUploads(cfg.Limits.CallBytes),
 		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),
 		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
@@ -151,6 +153,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.access.ServesAt(local)
 	}
 	r = withBodyTimeout(w, r, &s.cfg.Limits, s.router.endpoints[r.URL.Path])
+	if body := reserveBody(r, s.uploads, &s.cfg.Limits); body != nil {
+		defer body.finish()
+	}
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
 	}

@@ -113,6 +113,9 @@ type ApprovedStatus = views.ApprovedStatus
 // HandlerStatus is the measured time of a method's handler.
 type HandlerStatus = views.HandlerStatus
 
+// MemoryStatus is a node's memory budget and its use.
+type MemoryStatus = views.MemoryStatus
+
 // WorkersStatus describes the goroutines that run slow handlers.
 type WorkersStatus = views.WorkersStatus
 

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/batch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
@@ -42,6 +43,7 @@ type parts struct {
 	metrics    *dispatch.Metrics
 	kinds      *dispatch.Kinds
 	dispatcher *dispatch.Dispatcher
+	admitted   *admission.Queue
 	questions  *dispatch.Questions
 	reader     *directory.Reader
 	watches    *streams.Watches
@@ -69,8 +71,10 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Name: "ringmaster_watches",
 		Help: "Open event streams over HTTP and gRPC.",
 	})
+	p.admitted = admission.NewQueue(cfg.Engine.Submit, func() int { return int(float64(cfg.Limits.CallBytes) * cfg.MemoryShare()) })
 	live := hub.NewMetrics()
-	for _, c := range append(slices.Concat(p.metrics.Collectors(), live.Collectors(), p.batches.Collectors()), p.callers.Limits.Collector(), p.openLinks, openWatches) {
+	collectors := slices.Concat(p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors())
+	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
 		}
@@ -80,7 +84,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		nodesWith = f.NodesWith
 	}
 	p.kinds = dispatch.NewKinds(cfg.Engine.Kinds(), p.metrics, nodesWith)
-	p.dispatcher = &dispatch.Dispatcher{Engine: cfg.Engine, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer}
+	p.dispatcher = &dispatch.Dispatcher{Engine: admittingEngine{cfg.Engine, p.admitted}, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer}
 	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics)
 	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
 	p.watches = streams.New(life, streams.Config{
@@ -88,7 +92,8 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		WriteTimeout: cfg.Limits.WriteTimeout, Wait: cfg.Limits.WatchWait, Heartbeat: cfg.Limits.Heartbeat,
 	})
 	p.hub = hub.New(hub.Config{
-		Submit: p.questions.Submit, Max: cfg.Limits.LiveQueries, Timeout: cfg.Limits.CallTimeout, Wait: cfg.Limits.WatchWait, Metrics: live,
+		Submit: p.questions.Submit, Max: cfg.Limits.LiveQueries, BytesMax: cfg.Limits.LiveQueryBytes,
+		Timeout: cfg.Limits.CallTimeout, Wait: cfg.Limits.WatchWait, Metrics: live,
 	})
 	return p, nil
 }
@@ -257,7 +262,8 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 func (s *Server) wireLinks(p *parts) {
 	limits := &s.cfg.Limits
 	s.links = links.NewServer(links.Config{
-		Engine: s.cfg.Engine, Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
+		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded,
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
 		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
 		Limits: links.Limits{
 			Links: limits.Links, Calls: limits.LinkCalls, Bytes: limits.LinkBytes, PayloadBytes: limits.BodyBytes,

@@ -62,6 +62,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} takes no more data because its disk is nearly full'
           description: Free space, enlarge the disk or delete actors. Partitions reject commands unless a majority of their replicas has space.
+      - alert: RingmasterMemoryLow
+        expr: (process_resident_memory_bytes > ringmaster_memory_budget_bytes or ringmaster_memory_share < 0.25) and ringmaster_memory_enforced > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is short of memory'
+          description: Raise --memory, or find what fills the heap with a profile from --debug-listen.
+      - alert: RingmasterMemoryRejectsCalls
+        expr: rate(ringmaster_memory_rejected_calls_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} rejects calls for lack of memory'
+          description: Raise --memory, add nodes, or send fewer large requests at a time.
       - alert: RingmasterDiskLow
         expr: ringmaster_disk_low > 0 unless ringmaster_disk_full > 0
         for: 5m

@@ -2,6 +2,9 @@
 # After a change: ringmaster config check /etc/ringmaster/node.yaml && systemctl restart ringmaster
 data-dir: /var/lib/ringmaster
 
+# The default is half of the machine's memory, or four fifths of the unit's MemoryMax.
+# memory: 4GiB
+
 # A cluster on several machines also needs these, and certificates in certs-dir:
 # name: n1
 # listen: 0.0.0.0:7420

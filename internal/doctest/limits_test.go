@@ -21,7 +21,8 @@ import (
 const limitsHead = `# Limits
 
 The limits and timeouts of behaviors and nodes. Those with a flag can also be set by [variables and files](configuration.md). The
-Go client has its own in the options of package {{client}}.
+Go client has its own in the options of package {{client}}. Those with the flag {{--memory}} follow from the [memory budget](../operating/memory.md); their
+defaults here are about those of a budget of 2 GiB.
 
 ## Behavior
 
@@ -57,7 +58,7 @@ var limitSections = []limitSection{
 	{
 		title: "Node", intro: "Fields of {{cluster.Config}}. A cluster has at most $partitionsMax partitions with at most $replicasMax replicas each.",
 		folder: "cluster", typ: "Config",
-		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "MemTableBytes", "CacheBytes"},
+		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes"},
 	},
 	{title: "Client port", intro: "Fields of {{cluster.Config.APILimits}}.", folder: "cluster/api", typ: "Limits"},
 	{
@@ -74,16 +75,22 @@ var limitSections = []limitSection{
 	},
 	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{
-		title: "Workers", intro: "Workers run slow handlers outside the node's loop. These are fixed.",
-		folder: "cluster/internal/workers", constants: []string{"workersMax", "workersPerKind", "workersQueued", "slotTime"},
+		title: "Workers", intro: "Workers run slow handlers outside the node's loop. [Node](#node) has their number; these are fixed.",
+		folder: "cluster/internal/workers", constants: []string{"workersQueued", "slotTime"},
 	},
-	{title: "Links between nodes", intro: "These are fixed.", folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"}},
+	{title: "Links between nodes", intro: "These are fixed, except for the one with a flag.", folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"}},
 	{title: "Gossip", intro: "These are fixed.", folder: "cluster/gossip", typ: "Config", except: []string{"Boot"}},
 	{title: "Storage", intro: "The first two are fields of {{cluster.Config}}. The others are fixed.", folder: "cluster/storage", typ: "Config"},
 }
 
 // limitFlags names the flags that are not called like their fields.
-var limitFlags = map[string]string{"KeptLogBytes": "keep-log", "SnapshotRate": "move-rate"}
+var limitFlags = map[string]string{
+	"KeptLogBytes": "keep-log", "SnapshotRate": "move-rate", "BodyBytes": "request-size-max", "Activations": "active-actors-max",
+	"QueuedRequests": "queued-requests-max", "Workers": "workers-max", "Works": "tasks-max", "Links": "links-max",
+	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max",
+	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory",
+	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory", "QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
+}
 
 // The limits come from the comments of fields and constants, and their defaults from the code.
 func TestReferenceLimits(t *testing.T) {

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -39,38 +38,6 @@ func OpenFilesMax() (uint64, error) {
 	var limit syscall.Rlimit
 	err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit)
 	return limit.Cur, err
-}
-
-// Memory returns the bytes that processes here may use, within the limits of a container.
-func Memory() (uint64, error) {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0, err
-	}
-	var memory uint64
-	for line := range strings.Lines(string(text)) {
-		if rest, found := strings.CutPrefix(line, "MemTotal:"); found {
-			kib, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 10, 64)
-			if err != nil {
-				return 0, err
-			}
-			memory = kib << 10
-		}
-	}
-	if memory == 0 {
-		return 0, errors.New("/proc/meminfo has no MemTotal")
-	}
-	// Version 2 and version 1 of control groups, as containers see their own.
-	for _, file := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			continue
-		}
-		if limit, err := strconv.ParseUint(string(bytes.TrimSpace(text)), 10, 64); err == nil {
-			memory = min(memory, limit)
-		}
-	}
-	return memory, nil
 }
 
 // ClockSynced reports whether a time service keeps the system clock correct.

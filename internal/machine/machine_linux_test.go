@@ -17,7 +17,7 @@ func TestMachine(t *testing.T) {
 	if n, err := OpenFilesMax(); err != nil || n == 0 {
 		t.Errorf("open files: %d, %v", n, err)
 	}
-	if n, err := Memory(); err != nil || n < 1<<20 {
+	if n, _, err := MemoryLimits(); err != nil || n < 1<<20 {
 		t.Errorf("memory: %d, %v", n, err)
 	}
 	if median, err := SyncTime(dir, 3); err != nil || median <= 0 {

@@ -8,8 +8,11 @@ func FileSystemOf(string) (FileSystem, error) { return FileSystem{}, ErrUnsuppor
 // OpenFilesMax returns how many files and connections this process may open.
 func OpenFilesMax() (uint64, error) { return 0, ErrUnsupported }
 
-// Memory returns the bytes that processes here may use, within the limits of a container.
-func Memory() (uint64, error) { return 0, ErrUnsupported }
+// MemoryLimits returns the machine's memory, and the limit of this process's control group.
+func MemoryLimits() (total, limit uint64, err error) { return 0, 0, ErrUnsupported }
+
+// Resident returns the resident memory of this process.
+func Resident() (uint64, error) { return 0, ErrUnsupported }
 
 // ClockSynced reports whether a time service keeps the system clock correct.
 func ClockSynced() (bool, error) { return false, ErrUnsupported }

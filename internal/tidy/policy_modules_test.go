@@ -100,9 +100,9 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/sync",
-		[]string{"cluster/api/internal/batch"},
+		[]string{"cluster/api/internal/admission", "cluster/api/internal/batch"},
 		nil,
-		"the weighted semaphore at which streams of calls wait in turn",
+		"the weighted semaphore at which large bodies and streams of calls wait in turn",
 	},
 	{
 		"golang.org/x/time",

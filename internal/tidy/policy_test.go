@@ -116,6 +116,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
 	{"cluster/api/internal/auth", []string{"messages", "actors", "internal/claims", "cluster/access", "cluster/api/internal/respond"}},
 	{"cluster/api/internal/dispatch", []string{"messages", "actors", "cluster/access", "internal/routes", "actors/ring", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory", "cluster/client/wire", "cluster/internal/gate"}},
+	{"cluster/api/internal/admission", []string{"messages", "actors"}},
 	{"cluster/api/internal/hub", []string{"messages", "actors", "internal/follow", "internal/netyield"}},
 	{"cluster/api/internal/streams", []string{"messages", "actors", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory"}},
 	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/index", "cluster/api/internal/catalog", "cluster/api/internal/hub", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/unary", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire", "internal/declared"}},
@@ -142,7 +143,7 @@ var importRules = []importRule{
 	{"cluster/internal/certwatch", []string{"messages", "actors/ring", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/trust", "cluster/renewal"}},
 	{"cluster/internal/enrollment", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/enroll", "cluster/gossip", "cluster/internal/trust", "cluster/keyring", "cluster/renewal"}},
 	{"cluster/internal/history", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/timeline"}},
-	{"cluster/internal/status", []string{"messages", "actors", "actors/coordinator", "actors/node", "actors/replica", "actors/ring", "actors/ringowner", "actors/supervisor", "cluster/api", "cluster/gossip", "cluster/internal/clock", "cluster/operator", "cluster/storage", "internal/sleep"}},
+	{"cluster/internal/status", []string{"messages", "actors", "actors/coordinator", "actors/node", "actors/replica", "actors/ring", "actors/ringowner", "actors/supervisor", "cluster/api", "cluster/gossip", "cluster/internal/clock", "cluster/operator", "cluster/storage", "internal/sleep", "internal/machine", "internal/memory"}},
 	{"cluster/internal/backend", []string{"messages", "actors", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "actors/ringowner", "cluster/api", "cluster/internal/status", "cluster/storage", "internal/sleep"}},
 	{"cluster/internal/metrics", []string{"messages", "actors", "actors/node", "actors/workflow", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport", "internal/runlist"}},
 	// Changes gossip keys on all members, which it reaches through their API.
@@ -176,7 +177,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
-	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared"}},
+	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 
 	// Uses the exported API of each release, which must keep compiling.
 	{"internal/released", []string{"..."}},
@@ -206,6 +207,7 @@ var importRules = []importRule{
 	{"internal/sleep", nil},
 	{"internal/files", nil},
 	{"internal/machine", nil},
+	{"internal/memory", []string{"internal/machine"}},
 
 	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
@@ -229,9 +231,9 @@ var importRules = []importRule{
 	{"cmd/internal/certdir", []string{"cluster/access", "cluster/certs", "cmd/internal/exit", "cmd/internal/program"}},
 	{"cmd/internal/checkout", []string{"cmd/scaffold"}},
 	{"cmd/internal/codegen", []string{"messages", "cmd/internal/exit", "cmd/internal/protochange", "cmd/internal/prototree", "cmd/protogo", "cmd/scaffold"}},
-	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine", "cmd/internal/runs"}},
-	{"cmd/internal/gctune", []string{"internal/follow"}},
-	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/hugepages", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine"}},
+	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine", "cmd/internal/runs", "internal/memory"}},
+	{"cmd/internal/gctune", []string{"internal/follow", "internal/machine", "internal/memory"}},
+	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine", "actors", "cmd/internal/gctune", "cmd/internal/hugepages", "internal/memory"}},
 	{"cmd/internal/hugepages", nil},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
 	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
@@ -411,6 +413,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/storage/compactions_test.go", "virtual time: nothing may happen in it"},
 	{"sleep", "cluster/transport/serve_test.go", "virtual time: the sleep is the pace of the messages"},
 	{"sleep", "cluster/overview/feed_test.go", "virtual time: the feed runs while the test waits"},
+	{"sleep", "cluster/api/internal/admission/admission_test.go", "virtual time: the sleep is the wait of queued calls"},
 	{"sleep", "cluster/internal/runner/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},

@@ -34,6 +34,9 @@ type Activation struct {
 
 func (a *Activation) activation() *Activation { return a }
 
+// IdleSince is the steady clock's time at which the actor last became idle.
+func (a *Activation) IdleSince() int64 { return a.idleSince }
+
 // Ran returns for how many ticks the current turn of the newest batch has run. It must be
 // called at each tick.
 func (a *Activation) Ran(b *Batch, tick uint64) uint64 {

@@ -45,7 +45,7 @@ type Config struct {
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store), newTasksCollector(cfg),
-		newRunsCollector(cfg),
+		newRunsCollector(cfg), newMemoryCollector(cfg.Status),
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -36,6 +37,7 @@ type Config struct {
 	Gossip       *gossip.Gossip
 	Certificates Certificates
 	Workers      func() api.WorkersStatus
+	Memory       *memory.Governor
 	// NodesWith returns the members that serve a kind.
 	NodesWith      func(kind string) []string
 	DeliveryAlerts func() []api.Alert
@@ -142,6 +144,8 @@ func (r *Reader) combine(s *node.Status) *api.Status {
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
 	status.Alerts = append(status.Alerts, r.diskAlerts(s.BlockingDisks)...)
+	status.Memory = r.Memory()
+	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
 	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())
 	if err := r.cfg.Failure(); err != nil {

@@ -59,11 +59,6 @@ type queuedJob struct {
 }
 
 const (
-	// workersMax is how many handlers may run or wait for something at a time. It bounds memory: a
-	// waiting handler costs a goroutine and its batch of turns.
-	workersMax = 1024
-	// workersPerKind leaves a quarter of the workers to other kinds if all handlers of one block.
-	workersPerKind = workersMax * 3 / 4
 	// workersQueued is how many batches of a kind may wait for a worker. Further ones are rejected,
 	// so that callers see an overload and the queue does not grow without limit.
 	workersQueued = 8192
@@ -78,11 +73,12 @@ const (
 	recentJobs = 64
 )
 
-// New returns a pool with one slot per processor. With off, it wants no handlers, so that all run
-// on the loop.
-func New(off bool) *Pool {
+// New returns a pool with one slot per processor, in which up to most handlers run or wait for something.
+// A quarter of them is left to other kinds if all handlers of one block. With off, it wants no handlers,
+// so that all run on the loop.
+func New(most int, off bool) *Pool {
 	return &Pool{
-		off: off, slots: runtime.GOMAXPROCS(0), runningMax: workersMax, perKindMax: workersPerKind, queueMax: workersQueued,
+		off: off, slots: runtime.GOMAXPROCS(0), runningMax: most, perKindMax: most - most/4, queueMax: workersQueued,
 		idle: processorIdle, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
 	}
 }
@@ -201,7 +197,7 @@ func (p *Pool) Waits() (started uint64, waited time.Duration) {
 
 // watch starts more handlers while some are queued and a processor is idle, which means that the
 // running ones wait for something. Like TCP's slow start, it doubles the number of extra starts at
-// each such check and halves it otherwise: ten checks reach workersMax if all handlers wait, and
+// each such check and halves it otherwise: ten checks reach 1,024 if all handlers wait, and
 // few start in excess if they compute.
 func (p *Pool) watch() {
 	ticker := time.NewTicker(slotTime)

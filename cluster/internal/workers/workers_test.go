@@ -38,7 +38,7 @@ func (p *Pool) start(t *testing.T, kind string, run func()) <-chan struct{} {
 
 // Handlers that wait for each other all run, however few processors there are.
 func TestWaitingHandlersRunTogether(t *testing.T) {
-	w := New(false)
+	w := New(1024, false)
 	w.slots, w.idle = 1, func() bool { return true }
 	var all sync.WaitGroup
 	all.Add(300)
@@ -53,7 +53,7 @@ func TestWaitingHandlersRunTogether(t *testing.T) {
 
 // While the processors are busy, no more handlers run than there are processors.
 func TestBusyProcessorsRunNoMoreHandlers(t *testing.T) {
-	w := New(false)
+	w := New(1024, false)
 	w.slots, w.idle = 2, func() bool { return false }
 	var mu sync.Mutex
 	running, most := 0, 0
@@ -77,7 +77,7 @@ func TestBusyProcessorsRunNoMoreHandlers(t *testing.T) {
 
 // A kind with many slow handlers does not delay another kind by more than one of them.
 func TestKindsTakeTurns(t *testing.T) {
-	w := New(false)
+	w := New(1024, false)
 	w.slots, w.idle = 1, func() bool { return false }
 	gate := make(chan struct{})
 	var mu sync.Mutex
@@ -105,7 +105,7 @@ func TestKindsTakeTurns(t *testing.T) {
 }
 
 func TestWorkersRejectTooManyHandlers(t *testing.T) {
-	w := New(false)
+	w := New(1024, false)
 	w.slots, w.runningMax, w.queueMax = 1, 1, 2
 	gate := make(chan struct{})
 	done := []<-chan struct{}{w.start(t, "a", func() { <-gate }), w.start(t, "a", func() {}), w.start(t, "a", func() {})}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/memory"
 )
 
 // machineChecks need no settings.
@@ -20,8 +21,6 @@ var machineChecks = []check{
 const (
 	// openFilesMin is enough for 1,000 table files of the store and 3,000 connections.
 	openFilesMin = 4096
-	// memoryMin holds recent writes and the cache of the store, and a small heap.
-	memoryMin = 1 << 30
 	// spaceMin is the free space below which the disk may fill up within minutes.
 	spaceMin = 1 << 30
 	// syncSlow and syncTooSlow are the times of an fsync from which the disk limits calls,
@@ -57,12 +56,16 @@ func (d *doctor) checkOpenFiles(context.Context) Finding {
 }
 
 func (d *doctor) checkMemory(context.Context) Finding {
-	memory, err := machine.Memory()
-	switch {
-	case err != nil:
-		return skipped("%v", err)
-	case memory < memoryMin:
-		return warning("give the node at least 1 GiB", "%s for all programs", term.Size(memory))
+	plan := memory.Request{}.Plan()
+	if d.Node != nil {
+		plan = d.Node.MemoryPlan()
 	}
-	return passed("%s for all programs, %d processors", term.Size(memory), runtime.GOMAXPROCS(0))
+	budget, available := term.Size(uint64(plan.Budget)), term.Size(uint64(plan.Available))
+	switch {
+	case plan.Available == 0:
+		return skipped("%v", machine.ErrUnsupported)
+	case plan.Budget > plan.Available:
+		return warning("add memory, or lower --memory; its minimum is "+memory.Format(memory.Min), "a node's budget is %s, but only %s are available", budget, available)
+	}
+	return passed("a node's budget is %s of %s; %d processors", budget, available, runtime.GOMAXPROCS(0))
 }

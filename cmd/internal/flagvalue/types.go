@@ -95,7 +95,7 @@ func (s byteSize) String() string {
 
 func (s byteSize) Type() string { return "size" }
 
-var sizePattern = regexp.MustCompile(`^([0-9][0-9_]*(?:\.[0-9]+)?)\s*(?:b|([kmgt])(?:(i?)b)?)$`)
+var sizePattern = regexp.MustCompile(`^([0-9][0-9_]*(?:\.[0-9]+)?)\s*(?:b|([kmgt])(i?)b?)$`)
 
 // Set rounds up to whole units.
 func (s byteSize) Set(text string) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/gctune"
 	"github.com/ringmaster/ringmaster/cmd/internal/hugepages"
 	"github.com/ringmaster/ringmaster/cmd/internal/systemd"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -30,6 +31,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 			return err
 		}
 	}
+	gctune.Enforce(ctx, cfg.MemoryPlan())
 	hugepages.Advise()
 	hangup, ignoreHangups := hangups()
 	defer ignoreHangups()

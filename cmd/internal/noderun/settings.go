@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // Settings configure a node. The fields besides Config have the values of the flags of 'node'.
@@ -33,9 +32,10 @@ type Settings struct {
 	KeepLog  int
 	MoveRate int
 	// LiveQueries is 0 for a limit that fits the process.
-	LiveQueries int
-	DebugListen string
-	Log         Logging
+	LiveQueries    int
+	EventRetention time.Duration
+	DebugListen    string
+	Log            Logging
 	// Given reports whether a flag was set.
 	Given func(flag string) bool
 	// reloadables are the parts that SIGHUP reloads; see [Settings.OnReload].
@@ -50,7 +50,7 @@ func (s *Settings) checkFlags() error {
 	case s.FinalizeAfter == 0:
 		return exit.Errorf(exit.Usage, "--finalize-after is 0, but a finalized upgrade cannot be undone; use a time such as 24h, or -1s to finalize only by 'ringmaster upgrade finalize'")
 	}
-	return nil
+	return s.checkLimits()
 }
 
 // Validate checks the settings without reading files. It accepts incomplete ones, because a
@@ -86,12 +86,7 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 	if s.TaskHandover == 0 {
 		s.TaskHandover = -1 // in a Config, 0 means the default
 	}
-	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
-	s.ReplicaLimits.SnapshotRate = s.MoveRate
-	s.APILimits.LiveQueries = s.LiveQueries
-	if openFiles, err := machine.OpenFilesMax(); err == nil && s.LiveQueries <= 0 {
-		s.APILimits.LiveQueries = liveQueriesFor(openFiles)
-	}
+	s.completeLimits()
 	if s.CertsDir != "" {
 		if err := s.openCertificates(); err != nil {
 			return err

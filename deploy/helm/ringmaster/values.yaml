@@ -35,6 +35,7 @@ storage:
   # Empty: the default class of the cluster.
   className: ""
 
+# A node takes four fifths of the memory limit as its budget. Without a limit, set RINGMASTER_MEMORY in env.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 2Gi }

@@ -95,6 +95,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	state := change.GetWhole()
 	if d := change.GetDelta(); d != nil {
 		state = Patch(id, c.before(id), d, t.GetVersion())
+		c.group.patched += max(len(state)-len(c.states[id].state), 0)
 	}
 	known := len(c.states)
 	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: c.group.entry.splice(state)}

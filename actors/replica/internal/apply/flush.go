@@ -18,6 +18,8 @@ type flushProgress struct {
 	folded int
 	// bytes is the size of all entries, unfolded that of the entries that are not folded.
 	bytes, unfolded int
+	// patched is the size of the states in the pending write that were computed from deltas.
+	patched int
 	// seen is what was applied when rows were last due, wroteAt the tick of the newest write.
 	seen, wroteAt uint64
 	// urgent is an entry whose effects the store needs soon; see WriteSoon.
@@ -57,8 +59,20 @@ func (s *State) KeepUp() (flush bool) {
 	if len(s.entries)-p.folded >= foldedAtOnce || p.unfolded >= foldedBytes {
 		s.Fold()
 	}
+	bytes := p.bytes + p.patched
+	if p.coming != nil {
+		bytes += p.coming.patched
+	}
+	s.usage.Set(&s.env.Unwritten, bytes)
+	if s.usage.Excessive(s.env.Node, s.env.Unwritten, s.env.Cfg.Limits.UnwrittenBytes) {
+		s.env.Reached("rows were written early to free memory")
+		return true
+	}
 	return len(s.splits) > 0 || p.coming != nil && p.coming.actors >= flushedActors
 }
+
+// Close stops counting the unwritten entries toward the node's limit.
+func (s *State) Close() { s.usage.Set(&s.env.Unwritten, 0) }
 
 // Fold adds the waiting entries to the coming rows. It waits while a write is pending: the
 // store may not show that write yet, and the new rows would start from old ones.
@@ -135,6 +149,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	s.Fold()
 	p, c := &s.progress, s.coming()
 	p.coming, p.writing, p.folded, p.wroteAt = nil, p.folded, 0, s.env.Tick
+	p.patched = c.patched
 	c.expire()
 	ops := c.finish(&s.buffers.Arena)
 	s.Base = c.next
@@ -154,7 +169,7 @@ func (s *State) Written(index uint64) bool {
 		p.bytes -= EntrySize(e.data)
 	}
 	s.entries = slices.Delete(s.entries, 0, p.writing)
-	p.writing, s.recent, s.Stored = 0, recency{}, index
+	p.writing, p.patched, s.recent, s.Stored = 0, 0, recency{}, index
 	return true
 }
 

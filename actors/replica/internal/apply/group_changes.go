@@ -30,6 +30,8 @@ type groupTotals struct {
 	kinds map[string]uint64
 	// actors counts the changed actors.
 	actors int
+	// patched is the size of their states that were computed from deltas, which the entries don't show.
+	patched int
 	// entry is the one that is being added.
 	entry loggedEntry
 }

@@ -30,6 +30,8 @@ type State struct {
 	served     int
 	splits     []*Split
 	progress   flushProgress
+	// usage is the group's part of the node's unwritten bytes.
+	usage shared.Usage
 
 	// sizedAt is the tick at which the partitions' sizes were estimated.
 	sizedAt uint64
@@ -53,7 +55,7 @@ func New(env *shared.Env, buffers *Buffers) *State { return &State{env: env, buf
 func (s *State) Reset(base *messages.AppliedRow) {
 	*s = State{
 		Unwritten: Unwritten{Applied: base.GetIndex()}, Base: base, Stored: base.GetIndex(), EffectsAt: s.env.Cfg.Steady(),
-		env: s.env, buffers: s.buffers, served: rows.Count(base),
+		env: s.env, buffers: s.buffers, served: rows.Count(base), usage: s.usage,
 	}
 	s.partitions = newPartitions(s.env, base, &s.Unwritten)
 }

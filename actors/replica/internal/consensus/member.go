@@ -259,6 +259,7 @@ func (mb *Member) TickRemoval() { mb.removal.ticked() }
 func (mb *Member) TickStorage() {
 	mb.sender.ticked()
 	mb.receiver.ticked()
+	mb.state.Fold() // only then is the size of the states behind small deltas known
 	if mb.state.FlushDue(mb.raft.log.Bytes) {
 		mb.Flush()
 	}

@@ -3,6 +3,7 @@ package master
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
@@ -28,6 +29,10 @@ type activations struct {
 	buckets map[actors.ActorID]*rows.Overlay
 	// moreExpired is set if the last check for idle actors has reached its limit.
 	moreExpired bool
+	// listed is set while Host.active has these activations, and released is their part of
+	// Host.releasedBytes.
+	listed   bool
+	released shared.Usage
 }
 
 func newActivations(env *shared.Env, state *apply.State, host *Host, l *ledger) *activations {
@@ -68,19 +73,14 @@ type activation struct {
 	ownOverlay rows.Overlay
 }
 
-// activationOverhead is about what an active actor costs beside its state, in bytes, including
-// the garbage collector's headroom.
-const activationOverhead = 3 << 10
-
-// stateCopies is the memory of a state in multiples of its encoded size. The state is kept encoded,
-// and decoded at about twice that size.
-const stateCopies = 3
-
 // get returns the record of an actor that is about to run.
 func (as *activations) get(pt *apply.Partition, id actors.ActorID, b *actors.Behavior) *activation {
 	a := as.pool.Get(id)
 	if a == nil {
 		as.makeRoom()
+		if !as.listed {
+			as.host.active, as.listed = append(as.host.active, as), true
+		}
 		id.Kind = b.Kind() // one string for all actors
 		a = &activation{Activation: turns.Activation{ID: id, Behavior: b}, pt: pt}
 		a.overlay = cmp.Or(as.buckets[id], &a.ownOverlay)
@@ -104,26 +104,12 @@ func (as *activations) makeRoom() {
 	}
 }
 
-// markIdle records that an actor has no requests, and passivates the least recently used actors
-// while the node's active actors take too much memory.
+// markIdle records that an actor has no requests, so that it may be passivated to free memory.
 func (as *activations) markIdle(a *activation) {
-	if !as.pool.Idle(a, as.env.Cfg.Steady()) {
-		return
+	if as.pool.Idle(a, as.env.Cfg.Steady()) {
+		as.weigh(a)
+		as.shrink()
 	}
-	as.setWeight(a, activationOverhead+stateCopies*len(a.state)+a.cacheBytes)
-	for as.host.activeBytes > as.env.Cfg.Limits.ActivationBytes {
-		oldest, ok := as.pool.LeastRecent()
-		if !ok {
-			return
-		}
-		as.passivate(oldest)
-	}
-}
-
-// setWeight updates an actor's share of the node's memory.
-func (as *activations) setWeight(a *activation, bytes int) {
-	as.host.activeBytes += bytes - a.weight
-	a.weight = bytes
 }
 
 // A group passivates up to expiredPerPartition idle actors for each partition at a time, and a
@@ -136,6 +122,7 @@ const passivationTicks = 20
 
 // passivateExpired is called at each tick.
 func (as *activations) passivateExpired() {
+	as.shrink() // the limit may have fallen
 	if as.env.Tick%passivationTicks != 0 && !as.moreExpired {
 		return
 	}
@@ -233,6 +220,8 @@ func (as *activations) dropAll() {
 		as.release(a)
 		as.setWeight(a, 0)
 	}
+	as.host.active = slices.DeleteFunc(as.host.active, func(other *activations) bool { return other == as })
+	as.released.Set(&as.host.releasedBytes, 0)
 }
 
 // recall takes the state and the buckets of a turn that is committed and not in the rows.
@@ -264,5 +253,6 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 // written forgets the states and buckets that the store has now.
 func (as *activations) written(index uint64) {
 	as.live.written(index)
+	as.released.Set(&as.host.releasedBytes, as.live.bytes)
 	maps.DeleteFunc(as.buckets, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 }

@@ -19,22 +19,23 @@ type Host struct {
 	Turns  turns.Config
 	Rounds *rounds.Scheduler
 	Tasks  *taskpool.Pool
-	// groups returns the number of replicas on the node, which share the time for index builds.
-	groups func() int
 
 	programs  programs
 	schedules *schedules.Watcher
-	// activeBytes is about the memory that the active actors take.
+	// active has the activations of all masters, and activeBytes is about the memory that they take.
+	active      []*activations
 	activeBytes int
-	spareRuns   spareRuns
-	live        live.Usage
-	entries     proposal.Encoder
+	// releasedBytes is the size of the states of passivated actors that the store does not have yet.
+	releasedBytes int
+	spareRuns     spareRuns
+	live          live.Usage
+	entries       proposal.Encoder
 }
 
 // NewHost returns the host of a node's masters.
-func NewHost(node *shared.Node, groups func() int) *Host {
+func NewHost(node *shared.Node) *Host {
 	cfg, p := &node.Cfg, programs{node}
-	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), groups: groups, programs: p, schedules: schedules.NewWatcher(node), Turns: turns.Config{
+	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), programs: p, schedules: schedules.NewWatcher(node), Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,

@@ -20,11 +20,9 @@ import (
 // A master therefore maintains all indexes of its partition, including those that its program
 // does not declare. Slaves only store the changes.
 type indexes struct {
-	env   *shared.Env
-	state *apply.State
-	log   Log
-	// groups returns the number of replicas on the node.
-	groups   func() int
+	env      *shared.Env
+	state    *apply.State
+	log      Log
 	pipeline *pipeline
 	live     *liveRows
 	pt       *apply.Partition

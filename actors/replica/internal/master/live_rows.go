@@ -32,6 +32,8 @@ func (l *liveRow) writtenBy(index uint64) bool {
 type liveRows struct {
 	// byActor has the rows of all actors that are not warm. Those of warm ones may be old or missing.
 	byActor map[actors.ActorID]*liveRow
+	// bytes is about the size of their states.
+	bytes int
 	// changed are the activations with a live row.
 	changed []*activation
 }
@@ -43,7 +45,11 @@ func (l *liveRows) put(id actors.ActorID, row *liveRow) {
 	if l.byActor == nil {
 		l.byActor = map[actors.ActorID]*liveRow{}
 	}
+	if old := l.byActor[id]; old != nil {
+		l.bytes -= len(old.state)
+	}
 	l.byActor[id] = row
+	l.bytes += len(row.state)
 }
 
 // record notes that a batch changes the state of an activation.
@@ -76,7 +82,14 @@ func (l *liveRows) all() map[actors.ActorID]*liveRow {
 
 // written forgets the rows that the store has now.
 func (l *liveRows) written(index uint64) {
-	maps.DeleteFunc(l.byActor, func(_ actors.ActorID, row *liveRow) bool { return row.writtenBy(index) })
+	l.bytes = 0
+	maps.DeleteFunc(l.byActor, func(_ actors.ActorID, row *liveRow) bool {
+		written := row.writtenBy(index)
+		if !written {
+			l.bytes += len(row.state)
+		}
+		return written
+	})
 	l.changed = slices.DeleteFunc(l.changed, func(a *activation) bool {
 		if a.live.writtenBy(index) {
 			a.live = liveRow{}

@@ -136,6 +136,7 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		Unreadable: row.GetBehaviorVersion() > a.Behavior.Version(),
 	}
 	a.warm = true
+	rn.active.weigh(a)
 	if run.Start.Unreadable {
 		a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
 			refused := t.NeedsState()

@@ -47,7 +47,7 @@ func (m *Master) speculate() {
 	}
 	for _, part := range ledger.parts {
 		s.recorder.indexes = append(s.recorder.indexes, indexes{
-			env: env, state: state, log: m.log, groups: m.host.groups, pipeline: s.pipeline, live: &s.active.live,
+			env: env, state: state, log: m.log, pipeline: s.pipeline, live: &s.active.live,
 			pt: part.Partition,
 		})
 	}

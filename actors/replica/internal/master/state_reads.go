@@ -35,11 +35,15 @@ type stateRead struct {
 type statesRead struct {
 	runner *runner
 	reads  []*stateRead
+	// read counts those that the background has done.
+	read int
 }
 
 const (
 	// statesPerBatch states share the cost of a goroutine and of a pass of the loop.
 	statesPerBatch = 64
+	// stateBatchBytes ends a batch early; its other reads wait for the next one.
+	stateBatchBytes = 512 << 10
 	// stateBatchesMax limits the threads that wait for the disk, per group.
 	stateBatchesMax = 8
 )
@@ -72,12 +76,18 @@ func (rn *runner) takeState(a *activation) (*messages.ActorRow, error) {
 func (rn *runner) readStates() {
 	s, cfg, replica := &rn.stateReads, &rn.env.Cfg, rn.env.PID
 	for ; len(s.waiting) > 0 && s.running < stateBatchesMax; s.running++ {
+		if !rn.mayActivate() {
+			rn.env.Reached("an activation waited for memory")
+			return
+		}
 		n := min(len(s.waiting), statesPerBatch)
 		batch := &statesRead{runner: rn, reads: slices.Clone(s.waiting[:n])}
 		s.waiting = slices.Delete(s.waiting, 0, n)
 		cfg.Background(func() {
-			for _, read := range batch.reads {
+			for bytes := 0; batch.read < n && bytes < stateBatchBytes; batch.read++ {
+				read := batch.reads[batch.read]
 				read.row, read.err = apply.ReadActorRow(cfg.Store, read.key, read.id)
+				bytes += len(read.row.GetState())
 			}
 			cfg.System.Root.Send(replica, batch)
 		})
@@ -92,7 +102,8 @@ func (batch *statesRead) Deliver() {
 		return
 	}
 	rn.stateReads.running--
-	for _, read := range batch.reads {
+	rn.stateReads.waiting = slices.Insert(rn.stateReads.waiting, 0, batch.reads[batch.read:]...)
+	for _, read := range batch.reads[:batch.read] {
 		read.done = true
 		rn.startOrIdle(read.act)
 	}

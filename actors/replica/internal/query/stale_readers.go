@@ -15,7 +15,7 @@ import (
 
 // staleReaders are the activations that run queries away from the master. Each one has the
 // committed state of an actor, and is dropped when an entry changes that. Limits.Readers
-// bounds them.
+// and a part of Limits.ActivationBytes bound them.
 type staleReaders struct {
 	env   *shared.Env
 	state *apply.State
@@ -25,6 +25,8 @@ type staleReaders struct {
 	pool  turns.Pool[*staleReader]
 	// queued counts the requests that wait for a reader or run on it.
 	queued int
+	// bytes is about the memory of the readers.
+	bytes int
 	// looked is the newest entry that was checked for changes to the readers' actors.
 	looked uint64
 }
@@ -34,6 +36,7 @@ type staleReader struct {
 	turns.Activation
 	buckets *turns.GuardedBuckets
 	version uint64
+	weight  int // its part of staleReaders.bytes
 	queue   []*staleRead
 	running *Batch
 	// start is what the activation starts from; nil once it was sent.
@@ -52,6 +55,9 @@ type Batch struct {
 // readTries limits how often a query is retried because the state changed under it. After that it
 // is redirected to the master.
 const readTries = 3
+
+// readersShare divides Limits.ActivationBytes into what the readers of a node may take besides.
+const readersShare = 4
 
 // run queues a query at the reader of its actor.
 func (rs *staleReaders) run(rd *staleRead) {
@@ -92,7 +98,8 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	if err != nil {
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
-	for rs.pool.Len() >= rs.state.ForAll(rs.env.Cfg.Limits.Readers) {
+	limits := &rs.env.Cfg.Limits
+	for rs.pool.Len() >= rs.state.ForAll(limits.Readers) || rs.bytes > rs.env.PerGroup(limits.ActivationBytes/readersShare) {
 		oldest, ok := rs.pool.LeastRecent()
 		if !ok {
 			break
@@ -101,8 +108,9 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	}
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
-		version:    row.GetVersion(), buckets: turns.Guard(pt.Buckets(id)),
+		version:    row.GetVersion(), buckets: turns.Guard(pt.Buckets(id)), weight: shared.ActivationBytes(row.GetState()),
 	}
+	rs.bytes += a.weight
 	a.start = &turns.Start{
 		Stored:  actors.Stored{State: row.GetState(), Version: row.GetBehaviorVersion(), Timers: timers},
 		Buckets: a.buckets,
@@ -225,6 +233,8 @@ func (rs *staleReaders) applied() {
 // from the state that it has.
 func (rs *staleReaders) drop(a *staleReader) {
 	rs.pool.Remove(a)
+	rs.bytes -= a.weight
+	a.weight = 0
 	a.buckets.Close()
 	queue := a.queue
 	a.queue = nil

@@ -11,10 +11,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// tailBytesMin is the log that a group may keep in memory however many groups its node has.
+const tailBytesMin = 64 << 10
+
 // Cuttable returns the entry up to which the log should be cut now. It returns 0 if the log is
 // short enough, or the rows are not written yet. Cutting it to half of its limit makes cuts rare.
 func (l *Log) Cuttable() uint64 {
-	limit := l.env.Cfg.Limits.LogBytes
+	limits := &l.env.Cfg.Limits
+	limit := min(limits.LogBytes, max(l.env.PerGroup(limits.UnwrittenBytes), tailBytesMin))
 	if l.Bytes <= limit {
 		return 0
 	}

@@ -120,6 +120,9 @@ type Config struct {
 	Forgot func(partition uint64, master string, last, known uint64) (ends bool)
 	// DiskFull reports whether the store should get no more data. Nil: never.
 	DiskFull func() bool
+	// MemoryShare returns the part of Limits.ActivationBytes and Limits.UnwrittenBytes that the node can
+	// afford now, above 0 and up to 1. Nil: 1.
+	MemoryShare func() float64
 	// Fatal is called on the loop when the store failed: the node must stop.
 	Fatal  func(error)
 	Limits Limits

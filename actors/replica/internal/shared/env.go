@@ -23,6 +23,10 @@ type Node struct {
 	Cfg Config
 	// Inbox is the actor that receives for all of them; nil until it has started.
 	Inbox *actor.PID
+	// Groups is the number of replicas on the node.
+	Groups int
+	// Unwritten is the memory of their committed effects that the store does not have yet.
+	Unwritten int
 }
 
 // defaultTaskHandover outlasts most calls to other systems, and still lets a deploy finish.

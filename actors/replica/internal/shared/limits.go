@@ -35,8 +35,8 @@ type Limits struct {
 	// ones are passivated. Default 4096.
 	Activations int
 	// ActivationBytes limits the memory of a node's active actors, by estimate: 3 KiB each
-	// and three times the state. Default 512 MiB: 100,000 actors with states of half a KiB
-	// take about 450 MiB.
+	// and three times the state. Those that answer stale queries get another quarter. Default 512 MiB: 100,000
+	// actors with states of half a KiB take about 450 MiB.
 	ActivationBytes int
 	// IdleAfter is how long an actor stays in memory without requests; a behavior may
 	// override it. Default 10 minutes.
@@ -58,6 +58,9 @@ type Limits struct {
 	BusyFlushTicks uint64
 	// FlushBytes of committed entries cause an earlier write of rows. Default 8 MiB.
 	FlushBytes int
+	// UnwrittenBytes limits the committed effects of all groups of a node that are not written as rows
+	// yet; above it, the largest groups write theirs. It also limits their logs in memory. Default 96 MiB.
+	UnwrittenBytes int
 	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
 	// of it stays on disk for each partition after the first. Default 1 MiB.
 	LogBytes int
@@ -197,6 +200,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.FlushTicks, 20)
 	set(&l.BusyFlushTicks, 100)
 	set(&l.FlushBytes, 8<<20)
+	set(&l.UnwrittenBytes, 96<<20)
 	set(&l.LogBytes, 1<<20)
 	set(&l.LogBytesMax, 16<<20)
 	set(&l.KeptLogBytes, 0)

@@ -34,9 +34,6 @@ import (
 )
 
 const (
-	// topicBytesMax limits the memory of all topics. A topic outlives its followers until its poll
-	// ends, so the limit of followers does not bound them.
-	topicBytesMax = 256 << 20
 	// topicBytes is about what a topic costs besides its request.
 	topicBytes = 2 << 10
 	// userRequestBytesMax limits the request that an end user follows. Polls cannot be canceled, so
@@ -50,6 +47,9 @@ type Config struct {
 	Submit func(call *messages.Call, done func(*messages.Reply))
 	// Max limits the followers.
 	Max int
+	// BytesMax limits the memory of all topics. A topic outlives its followers until its poll
+	// ends, so the limit of followers does not bound them.
+	BytesMax int
 	// Timeout limits one call, besides the Wait of a poll.
 	Timeout, Wait time.Duration
 	Metrics       *Metrics
@@ -119,8 +119,8 @@ func (h *Hub) admit(q query) (*topic, *actors.Error) {
 		return nil, shuttingDown()
 	case ts.followers >= h.engine.Max:
 		return nil, h.overloaded(fmt.Sprintf("this node has %d live queries and waits, its limit (--live-queries)", ts.followers))
-	case t == nil && ts.bytes+q.bytes() > topicBytesMax:
-		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit", topicBytesMax>>20))
+	case t == nil && ts.bytes+q.bytes() > h.engine.BytesMax:
+		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)", h.engine.BytesMax>>20))
 	case t == nil:
 		t = &topic{engine: h.engine, query: q, left: h.leave, ended: func() { h.remove(q) }}
 		ts.byQuery[q] = t

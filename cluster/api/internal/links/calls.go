@@ -43,7 +43,7 @@ func (l *link) read() {
 			l.endMalformed(err)
 			return
 		}
-		if !l.awaitDrained() {
+		if !l.awaitDrained() || !l.awaitMemory() {
 			return
 		}
 	}
@@ -145,4 +145,31 @@ func (l *link) awaitDrained() bool {
 		}
 		<-l.drained
 	}
+}
+
+const (
+	// throttledBytes of payloads in flight make a link share the blame for a crowded node.
+	throttledBytes = 256 << 10
+	// throttledPong is the interval of keepalives while a link is not read. The client's own go
+	// unanswered then, and it would take the node for dead.
+	throttledPong = 200 * time.Millisecond
+)
+
+// awaitMemory blocks the reader while calls wait for memory and this link has many bytes in flight.
+// Further calls then wait in the client. It reports false when the link has ended.
+func (l *link) awaitMemory() bool {
+	throttled := func() bool { return l.bytes.Load() > throttledBytes && l.cfg.Crowded() }
+	if !throttled() {
+		return true
+	}
+	pong := time.NewTicker(throttledPong)
+	defer pong.Stop()
+	for throttled() && !l.isEnding() {
+		select {
+		case <-l.drained:
+		case <-pong.C:
+			l.queuePong()
+		}
+	}
+	return !l.isEnding()
 }

@@ -52,6 +52,8 @@ type Config struct {
 	Dispatcher *dispatch.Dispatcher
 	Questions  *dispatch.Questions
 	Metrics    *dispatch.Metrics
+	// Crowded reports whether many calls wait for memory.
+	Crowded func() bool
 	// Hub answers the long polls of live queries.
 	Hub *hub.Hub
 	// Budget limits the events that all watches of the node read ahead.
@@ -147,7 +149,7 @@ func (s *Server) admit(l *link) *respond.Problem {
 		return respond.ShuttingDown()
 	}
 	if len(s.links) >= s.cfg.Limits.Links {
-		return respond.Overloaded(fmt.Sprintf("this node has %d links, its limit; use another node, or share clients", len(s.links)))
+		return respond.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients", len(s.links)))
 	}
 	s.links[l] = struct{}{}
 	notify(s.linked)

@@ -70,7 +70,7 @@ func (ws *Watches) Begin(ctx context.Context) (watch context.Context, release fu
 	case ws.life.Err() != nil:
 		return nil, nil, respond.ShuttingDown()
 	case ws.open >= ws.cfg.Max:
-		return nil, nil, respond.Overloaded(fmt.Sprintf("this node has %d watches, its limit; use another node, or close some watches", ws.open))
+		return nil, nil, respond.Overloaded(fmt.Sprintf("this node has %d watches, its limit (--watches-max); use another node, or close some watches", ws.open))
 	}
 	permitted, unfollow, p := ws.cfg.Callers.Stream(ctx)
 	if p != nil {

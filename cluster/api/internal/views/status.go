@@ -69,6 +69,8 @@ type Status struct {
 	// Handlers are the methods that have run on this node, the slowest first.
 	Handlers []HandlerStatus `json:"handlers,omitempty"`
 	Workers  WorkersStatus   `json:"workers"`
+	// Memory is zero if the node runs an older release.
+	Memory MemoryStatus `json:"memory"`
 	// Tasks counts the tasks of this node.
 	Tasks TaskStates `json:"tasks"`
 	// Former are the nodes that were removed from the cluster.
@@ -296,4 +298,18 @@ type FailingActor struct {
 	RestsMillis uint64 `json:"rests_ms,omitempty"`
 	// Stack is that of the last panic, if the node still has it.
 	Stack string `json:"stack,omitempty"`
+}
+
+// MemoryStatus is a node's memory budget and its use.
+type MemoryStatus struct {
+	BudgetBytes int64 `json:"budget_bytes"`
+	// Source is where the budget comes from: "configured", "cgroup", "machine" or "assumed".
+	Source string `json:"source"`
+	// ResidentBytes is the resident memory of the whole process; 0 if the system does not report it.
+	ResidentBytes int64 `json:"resident_bytes"`
+	// Enforced means that the budget covers the whole process. Otherwise it only sizes the node's parts.
+	Enforced bool `json:"enforced"`
+	// Share is the part of their planned memory that active actors, unwritten rows and calls may take. It
+	// is below 1 while the heap is too full.
+	Share float64 `json:"share"`
 }

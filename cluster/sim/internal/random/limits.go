@@ -30,6 +30,7 @@ func Limits(r *rand.Rand) (replica.Limits, coordinator.Limits) {
 		GatherMax:          maybeSmall(r, 100*time.Microsecond, 20*time.Millisecond),
 		GatherAbove:        maybeSmall(r, 10*time.Microsecond, time.Millisecond),
 	}
+	l.UnwrittenBytes = l.FlushBytes
 	if l.LogBytes > 0 {
 		l.LogBytesMax = l.LogBytes * (1 + r.IntN(4))
 	}

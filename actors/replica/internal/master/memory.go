@@ -1,0 +1,52 @@
+package master
+
+import "github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+
+// shrunkAtOnce limits the passivations of one call of shrink, which blocks the loop.
+const shrunkAtOnce = 256
+
+// weigh estimates an actor's memory from its state.
+func (as *activations) weigh(a *activation) {
+	as.setWeight(a, shared.ActivationBytes(a.state)+a.cacheBytes)
+}
+
+// setWeight updates an actor's share of the node's memory.
+func (as *activations) setWeight(a *activation, bytes int) {
+	as.host.activeBytes += bytes - a.weight
+	a.weight = bytes
+}
+
+// shrink passivates the node's least recently used idle actors, of any group, while the active ones take
+// too much memory.
+func (as *activations) shrink() {
+	limit := as.env.Within(as.env.Cfg.Limits.ActivationBytes)
+	for n := 0; n < shrunkAtOnce && as.host.activeBytes > limit; n++ {
+		var owner *activations
+		var oldest *activation
+		for _, group := range as.host.active {
+			if a, ok := group.pool.LeastRecent(); ok && (oldest == nil || a.IdleSince() < oldest.IdleSince()) {
+				owner, oldest = group, a
+			}
+		}
+		if oldest == nil {
+			return
+		}
+		as.env.ReachedIf(owner != as, "an actor was passivated for one of another group")
+		owner.passivate(oldest)
+	}
+}
+
+// mayActivate reports whether there is memory for further actors. A small request can activate a large
+// state, so the limits of requests don't bound it. Each reason to wait ends without new activations:
+// handlers return, entries commit, and rows are written.
+func (rn *runner) mayActivate() bool {
+	as, host, limits := rn.active, rn.host, &rn.env.Cfg.Limits
+	as.released.Set(&host.releasedBytes, as.live.bytes)
+	if as.released.Excessive(rn.env.Node, host.releasedBytes, limits.UnwrittenBytes) {
+		rn.log.Flush()
+		return false
+	}
+	// Only busy actors can exceed the limit for long. A group without any has no part in that.
+	as.shrink()
+	return host.activeBytes/2 <= rn.env.Within(limits.ActivationBytes) || len(as.pool.Running()) == 0
+}

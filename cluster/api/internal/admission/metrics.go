@@ -1,0 +1,21 @@
+package admission
+
+import "github.com/prometheus/client_golang/prometheus"
+
+// Collectors returns the metrics of a queue.
+func (q *Queue) Collectors() []prometheus.Collector {
+	return []prometheus.Collector{
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "ringmaster_memory_calls_bytes", Help: "Estimated memory of the calls of clients that run or wait on this node.",
+		}, func() float64 {
+			running, waiting := q.Bytes()
+			return float64(running + waiting)
+		}),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "ringmaster_memory_delayed_calls_total", Help: "Calls that waited for memory.",
+		}, func() float64 { return float64(q.delayed.Load()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "ringmaster_memory_rejected_calls_total", Help: "Calls that were rejected because they got no memory in time.",
+		}, func() float64 { return float64(q.rejected.Load()) }),
+	}
+}

@@ -1,0 +1,35 @@
+package cluster
+
+import "github.com/ringmaster/ringmaster/internal/memory"
+
+func (c *Config) memoryRequest() memory.Request {
+	return memory.Request{Budget: c.Memory, MemTable: max(c.MemTableBytes, 0), Cache: max(c.CacheBytes, 0)}
+}
+
+// sizeParts sets the limits that follow from the memory budget, unless they are set.
+func (c *Config) sizeParts(plan *memory.Plan) {
+	c.MemTableBytes, c.CacheBytes = plan.MemTable, plan.Cache
+	setDefault(&c.ReplicaLimits.ActivationBytes, plan.Activations)
+	setDefault(&c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
+	// The store copies a write of half a memtable or more once again, and keeps it until the next flush.
+	setDefault(&c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
+	setDefault(&c.ReplicaLimits.LiveBytes, plan.LivePolls)
+	setDefault(&c.APILimits.CallBytes, plan.Calls)
+	setDefault(&c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
+	setDefault(&c.APILimits.WatchBytes, plan.Watches)
+	setDefault(&c.APILimits.LiveQueries, plan.LiveQueries)
+	setDefault(&c.APILimits.LiveQueryBytes, 2*plan.LivePolls)
+}
+
+// logMemory logs the budget and the sizes that follow from it.
+func (p *parts) logMemory() {
+	plan, c := &p.memory.Plan, &p.cfg
+	p.logger.Info("memory budget", "budget", memory.Format(plan.Budget), "source", plan.Source,
+		"memtable", memory.Format(c.MemTableBytes), "cache", memory.Format(c.CacheBytes),
+		"active_actors", memory.Format(c.ReplicaLimits.ActivationBytes), "unwritten", memory.Format(c.ReplicaLimits.UnwrittenBytes),
+		"calls", memory.Format(c.APILimits.CallBytes), "live_queries", c.APILimits.LiveQueries)
+	if plan.Available > 0 && plan.Budget > plan.Available {
+		p.logger.Warn("the memory budget exceeds the available memory, so the kernel may kill the node; add memory, or lower --memory",
+			"budget", memory.Format(plan.Budget), "available", memory.Format(plan.Available), "minimum", memory.Format(memory.Min))
+	}
+}

@@ -1,0 +1,82 @@
+package machine
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// MemoryLimits returns the machine's memory, and the lowest limit of this process's control group and
+// its ancestors. That limit is 0 unless it is below the machine's memory.
+func MemoryLimits() (total, limit uint64, err error) { return memoryLimits(os.DirFS("/")) }
+
+func memoryLimits(root fs.FS) (total, limit uint64, err error) {
+	text, err := fs.ReadFile(root, "proc/meminfo")
+	if err != nil {
+		return 0, 0, err
+	}
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); len(f) > 1 && f[0] == "MemTotal:" {
+			kib, _ := strconv.ParseUint(f[1], 10, 64) // 0 is rejected below
+			total = kib << 10
+		}
+	}
+	if total == 0 {
+		return 0, 0, errors.New("/proc/meminfo has no MemTotal")
+	}
+	for _, file := range limitFiles(root) {
+		text, _ := fs.ReadFile(root, file) // most of them don't exist, or contain "max"
+		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 && n < total && (limit == 0 || n < limit) {
+			limit = n
+		}
+	}
+	return total, limit, nil
+}
+
+// limitFiles returns the files that may limit this process, for both versions of control groups. They
+// include those at the root of the mount, where a container sees its own group.
+func limitFiles(root fs.FS) []string {
+	var files []string
+	add := func(mount, group string, names ...string) {
+		for group = path.Join("/", group); ; group = path.Dir(group) {
+			for _, name := range names {
+				files = append(files, path.Join(mount, group, name))
+			}
+			if group == "/" {
+				return
+			}
+		}
+	}
+	var v1, v2 string
+	text, _ := fs.ReadFile(root, "proc/self/cgroup") // without it, only the roots count
+	for line := range strings.Lines(string(text)) {
+		switch f := strings.SplitN(strings.TrimSpace(line), ":", 3); {
+		case len(f) < 3:
+		case f[1] == "":
+			v2 = f[2]
+		case slices.Contains(strings.Split(f[1], ","), "memory"):
+			v1 = f[2]
+		}
+	}
+	add("sys/fs/cgroup", v2, "memory.max", "memory.high")
+	add("sys/fs/cgroup/memory", v1, "memory.limit_in_bytes")
+	return files
+}
+
+// Resident returns the resident memory of this process.
+func Resident() (uint64, error) {
+	text, err := os.ReadFile("/proc/self/statm")
+	if err != nil {
+		return 0, err
+	}
+	fields := strings.Fields(string(text))
+	if len(fields) < 2 {
+		return 0, errors.New("/proc/self/statm has no resident size")
+	}
+	pages, err := strconv.ParseUint(fields[1], 10, 64)
+	return pages * uint64(os.Getpagesize()), err
+}

@@ -1,0 +1,40 @@
+package machine
+
+import (
+	"testing"
+	"testing/fstest"
+)
+
+func TestMemoryLimits(t *testing.T) {
+	const unit = "sys/fs/cgroup/system.slice/ringmaster.service/"
+	for name, c := range map[string]struct {
+		groups string
+		files  map[string]string
+		want   uint64
+	}{
+		"no groups":    {},
+		"v2 container": {"0::/\n", map[string]string{"sys/fs/cgroup/memory.max": "1000\n", "sys/fs/cgroup/memory.high": "max\n"}, 1000},
+		"v2 unit":      {"0::/system.slice/ringmaster.service\n", map[string]string{unit + "memory.max": "1000\n", unit + "memory.high": "900\n"}, 900},
+		"v2 parent": {
+			"0::/system.slice/ringmaster.service\n",
+			map[string]string{unit + "memory.max": "max\n", "sys/fs/cgroup/system.slice/memory.max": "800\n"}, 800,
+		},
+		"v1 unit":      {"5:cpu:/other\n4:memory:/a/b\n", map[string]string{"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": "700\n"}, 700},
+		"v1 container": {"4:memory:/docker/abc\n", map[string]string{"sys/fs/cgroup/memory/memory.limit_in_bytes": "600\n"}, 600},
+		"v1 unlimited": {"4:memory:/\n", map[string]string{"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n"}, 0},
+	} {
+		root := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal:       4 kB\n")}, "proc/self/cgroup": {Data: []byte(c.groups)}}
+		for file, text := range c.files {
+			root[file] = &fstest.MapFile{Data: []byte(text)}
+		}
+		if total, limit, err := memoryLimits(root); total != 4096 || limit != c.want || err != nil {
+			t.Errorf("%s: got %d, %d, %v; want 4096, %d", name, total, limit, err, c.want)
+		}
+	}
+}
+
+func TestResident(t *testing.T) {
+	if n, err := Resident(); err != nil || n < 1<<20 {
+		t.Errorf("got %d, %v", n, err)
+	}
+}
