@@ -100,7 +100,7 @@ func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 	})
 	env := shared.NewEnv(node, 1, 1)
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
-	host, state := NewHost(node, func() int { return 1 }), apply.New(env, &apply.Buffers{})
+	host, state := NewHost(node), apply.New(env, &apply.Buffers{})
 	state.Reset(&messages.AppliedRow{})
 	f.Master = &Master{env: env, state: state, host: host, reader: query.New(env, state, f.log, &host.Turns)}
 	f.elect()
