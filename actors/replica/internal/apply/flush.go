@@ -105,7 +105,9 @@ func (s *State) coming() *groupChanges {
 
 // UnwrittenKinds returns the kinds that match, and whose states an unwritten entry has changed.
 func (s *State) UnwrittenKinds(match func(kind string) bool) []string {
-	// The applied rows name the kinds of all folded entries, so these are rarely decoded again.
+	// The applied rows name the kinds of all folded entries, so these are rarely decoded again. Many
+	// small groups would otherwise decode most of their entries here, with an allocation for each field.
+	s.Fold()
 	entries, named := s.entries, false
 	for _, k := range s.Base.GetKinds() {
 		named = named || match(k.GetKind())

@@ -53,14 +53,27 @@ func (mb *Member) Deliver(from string, m *pb.Message) {
 func (mb *Member) Work() {
 	in := &mb.inbox
 	arrived, written := in.messages, in.written
-	in.messages, in.written = arrived[len(arrived):], written[len(written):]
+	in.messages, in.written = nil, nil
 	for _, m := range arrived {
 		mb.step(m)
 	}
 	for _, w := range written {
 		mb.finish(w)
 	}
+	in.messages, in.written = recycle(arrived, in.messages), recycle(written, in.written)
 	mb.Advance()
+}
+
+// recycledMax limits the length of a recycled queue, so that a burst does not keep its memory.
+const recycledMax = 64
+
+// recycle returns the emptied queue of handled items, unless others were queued meanwhile.
+func recycle[T any](handled, queued []T) []T {
+	if len(queued) > 0 || cap(handled) > recycledMax {
+		return queued
+	}
+	clear(handled)
+	return handled[:0]
 }
 
 // finish does what waited for a write.

@@ -16,7 +16,8 @@ func (mb *Member) Propose(data []byte) (index uint64, err error) {
 		return 0, err
 	}
 	index, mb.raft.proposed = mb.raft.log.Last+1, data
-	if l := mb.raft.leading; l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
+	l := mb.raft.leading
+	if l.proposals.add(mb.env.Tick); l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
 		l.progress.witness = index
 	}
 	return index, nil

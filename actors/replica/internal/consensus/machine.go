@@ -53,7 +53,16 @@ type leadership struct {
 	// drainUntil is the tick that ends mode.Draining.
 	drainUntil uint64
 	following  following
+	proposals  recentProposals
 }
+
+// recentProposals has the ticks of a master's newest proposals, the oldest first.
+type recentProposals [4]uint64
+
+func (r *recentProposals) add(tick uint64) { *r = recentProposals{r[1], r[2], r[3], tick} }
+
+// frequent reports whether all of them are from this tick or the one before.
+func (r *recentProposals) frequent(tick uint64) bool { return r[0] > 0 && tick-r[0] <= 1 }
 
 // inFlightBytes limits the entries on their way to a slave. When it catches up, heartbeats wait
 // behind them on the link and on both loops, and must still arrive before an election starts.

@@ -117,10 +117,11 @@ func (mb *Member) send(m *pb.Message) {
 	mb.host.Network.Send(mb.env.Group, node, m)
 }
 
-// commitTicks is the interval of appends that carry only the commit index. They are rare while
-// turns wait for a round, because that round's entry will carry the index.
+// commitTicks is the interval of appends that carry only the commit index. Each costs almost as
+// much as an entry. So they are rare while the next entry will soon carry the index: turns wait for
+// a round, or the group takes part in most rounds.
 func (mb *Member) commitTicks() uint64 {
-	if l := mb.raft.leading; l != nil && l.master.Gathering() {
+	if l := mb.raft.leading; l != nil && (l.master.Gathering() || l.proposals.frequent(mb.env.Tick)) {
 		return uint64(mb.env.Cfg.Limits.ElectionTicks)
 	}
 	return 1

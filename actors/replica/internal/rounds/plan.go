@@ -12,6 +12,9 @@ import (
 // recently pending at a time predicts how many the next round can have, and a round waits for
 // them. It waits for no more than half of them if nothing else is in flight: two rounds that
 // alternate keep disk and processor busy at the same time.
+//
+// That doubles the number of entries, and each group adds its own to a round. So a round with many
+// small entries waits for all callers, and for longer.
 type plan struct {
 	limits *shared.Limits
 	// latency is the recent mean time to commit, in nanoseconds.
@@ -20,6 +23,8 @@ type plan struct {
 	concurrency int
 	// collected counts the turns that wait for the next round, inFlight the proposed ones.
 	collected, inFlight int
+	// batches counts the groups with collected turns.
+	batches int
 	// since is when the first turn was collected, urgentSince the first urgent one.
 	since, urgentSince int64
 	urgent             bool
@@ -43,6 +48,17 @@ const (
 	memory = 8
 	// latencyMax limits one sample, so that a group without a majority does not dominate the mean.
 	latencyMax = int64(time.Second)
+)
+
+// These describe a round with many small entries; compare BenchmarkShrunken before and after a change.
+const (
+	// scatteredCallers is the least concurrency. Fewer callers leave the processor idle anyway.
+	scatteredCallers = 32
+	// scatteredBatches is the least number of entries, and scatteredTurns limits their mean size.
+	scatteredBatches = 4
+	scatteredTurns   = 24
+	// scatteredFactor times the usual wait is the longest that such a round waits.
+	scatteredFactor = 2
 )
 
 // collect adds turns to the next round.
@@ -76,16 +92,27 @@ func (p *plan) startsAt(backlog int) int64 {
 		// time from the handlers.
 		return since + slowMost
 	}
-	if p.latency < int64(p.limits.GatherAbove) || p.collected >= p.concurrency || p.inFlight == 0 && halfAreBack {
-		return since // commits are fast, or most recent callers are back
+	switch {
+	case p.latency < int64(p.limits.GatherAbove) || p.collected >= p.concurrency:
+		return since // commits are fast, or all recent callers are back
+	case backlog == 0 && p.urgent && p.scattered():
+		return since + scatteredFactor*min(p.latency, most)
+	case p.inFlight == 0 && halfAreBack:
+		return since
 	}
 	return since + min(p.latency, most)
+}
+
+// scattered reports whether many callers are spread over so many groups that the fixed cost of the
+// entries outweighs that of their turns.
+func (p *plan) scattered() bool {
+	return p.concurrency >= scatteredCallers && p.batches >= scatteredBatches && p.collected < scatteredTurns*p.batches
 }
 
 // start starts a round with the collected turns.
 func (p *plan) start() {
 	p.concurrency = max(p.collected+p.inFlight, p.concurrency-p.concurrency/memory-1)
-	p.collected, p.urgent = 0, false
+	p.collected, p.batches, p.urgent = 0, 0, false
 }
 
 // committed records an entry and its time to commit, in nanoseconds.

@@ -16,7 +16,9 @@ func TestRoundStart(t *testing.T) {
 		took           time.Duration
 		// slow turns were collected at time 0, fast ones at 10 ms.
 		slow, fast, backlog int
-		want                time.Duration
+		// batches is the number of groups that have them.
+		batches int
+		want    time.Duration
 	}{
 		{name: "a lone caller on a slow disk", last: 1, took: 9 * ms, fast: 1, want: 10 * ms},
 		{name: "fast commits", last: 20, took: ms / 2, fast: 1, want: 10 * ms},
@@ -30,11 +32,18 @@ func TestRoundStart(t *testing.T) {
 		{name: "workers are almost done", last: 20, took: 2 * ms, slow: 16, backlog: 2, want: 0},
 		{name: "workers have enough for now", last: 20, took: 2 * ms, slow: 15, backlog: 3, want: 48 * ms},
 		{name: "a fast turn among slow ones", last: 20, took: 2 * ms, slow: 5, fast: 1, backlog: 15, want: 12 * ms},
+		{name: "half are back in few groups", last: 80, took: 2 * ms, fast: 40, batches: 3, want: 10 * ms},
+		{name: "half are back in many groups", last: 80, took: 2 * ms, fast: 40, batches: 8, want: 14 * ms},
+		{name: "all are back in many groups", last: 80, took: 2 * ms, fast: 80, batches: 8, want: 10 * ms},
+		{name: "many groups with large entries", last: 400, took: 2 * ms, fast: 200, batches: 8, want: 10 * ms},
+		{name: "many groups with few callers", last: 20, took: 2 * ms, fast: 10, batches: 8, want: 10 * ms},
+		{name: "many groups with fast commits", last: 80, took: ms / 2, fast: 10, batches: 8, want: 10 * ms},
+		{name: "many groups with slow turns", last: 80, took: 2 * ms, slow: 40, batches: 8, want: 0},
 	}
 	for _, test := range tests {
 		p := plan{
 			limits: new(shared.WithDefaults(shared.Limits{})), inFlight: test.inFlight, latency: int64(test.took),
-			concurrency: test.last,
+			concurrency: test.last, batches: test.batches,
 		}
 		p.collect(test.slow, false, 0)
 		p.collect(test.fast, test.fast > 0, int64(10*ms))

@@ -60,6 +60,7 @@ func (s *Scheduler) Join(replica *shared.Env, t *Ticket, turns int, urgent bool)
 	}
 	if t.Collected == 0 {
 		s.waiting = append(s.waiting, waiter{replica, t})
+		s.plan.batches++
 	}
 	s.plan.collect(turns-t.Collected, urgent, cfg.Steady())
 	t.Collected = turns

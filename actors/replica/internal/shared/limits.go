@@ -22,7 +22,8 @@ type Limits struct {
 	// never.
 	GatherAbove time.Duration
 	// GatherMax limits that wait, which is the time to commit. Results of slow handlers wait
-	// up to twelve times as long, at most 48 ms, while more of them are queued for a worker. Default 12 ms.
+	// up to twelve times as long, at most 48 ms, while more of them are queued for a worker. Many
+	// callers that are spread over four or more of a node's groups wait up to twice as long. Default 12 ms.
 	GatherMax time.Duration
 	// EntryBytes is the size at which a log entry is closed and the next one opened.
 	// Default 512 KiB.
