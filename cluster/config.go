@@ -38,6 +38,8 @@ const (
 	DefaultJoinStable   = 10 * time.Second
 	DefaultRejoinWait   = time.Second
 	DefaultMovesMax     = 4
+	// DefaultSplitBytes is 1 GiB, which a move copies in half a minute at the default rate.
+	DefaultSplitBytes = 1 << 30
 	// DefaultFinalizeAfter is a day: most faults of a new version show within one.
 	DefaultFinalizeAfter = 24 * time.Hour
 )
@@ -102,6 +104,10 @@ type Config struct {
 	// MovesMax limits the groups that move at a time, in the whole cluster. Default 4:
 	// snapshots share disks and links with calls.
 	MovesMax int
+	// SplitBytes is the size on disk above which groups split, which limits what one move copies.
+	// Groups never merge, so it must be at least 64 MiB. All nodes should have the same value.
+	// Default 1 GiB.
+	SplitBytes int
 	// RejoinWait limits how long a restarted node waits for other nodes to confirm that its
 	// data is current; see docs/operating/replace.md. Default 1 s.
 	RejoinWait time.Duration
@@ -282,6 +288,7 @@ func (c Config) WithDefaults() (Config, error) {
 	setDefault(&c.JoinStable, DefaultJoinStable)
 	setDefault(&c.RejoinWait, DefaultRejoinWait)
 	setDefault(&c.MovesMax, DefaultMovesMax)
+	setDefault(&c.SplitBytes, DefaultSplitBytes)
 	if c.FinalizeAfter == 0 {
 		c.FinalizeAfter = DefaultFinalizeAfter
 	}
@@ -350,6 +357,8 @@ const (
 	expectMax     = 1000
 	movesMax      = 1000
 	workersMax    = 100_000
+	// splitBytesMin is well above the log of a busy group, which counts toward its size.
+	splitBytesMin = 64 << 20
 )
 
 func (c Config) check() error {
@@ -383,6 +392,9 @@ func (c Config) check() error {
 	}
 	if err := c.memoryRequest().Check(); err != nil {
 		return fmt.Errorf("Memory (--memory) %w", err)
+	}
+	if c.SplitBytes < splitBytesMin {
+		return fmt.Errorf("SplitBytes (--split-size) is %d bytes; it must be at least 64 MiB, because groups never merge", c.SplitBytes)
 	}
 	if c.Rebalance != RebalanceAuto && c.Rebalance != RebalanceManual {
 		return fmt.Errorf("Rebalance (--rebalance) is %q; it must be %q or %q", c.Rebalance, RebalanceAuto, RebalanceManual)

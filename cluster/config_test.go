@@ -52,6 +52,7 @@ func TestConfigErrors(t *testing.T) {
 		{"advertise all addresses", Config{Advertise: "0.0.0.0"}, "--advertise"},
 		{"advertise IPv6", Config{Advertise: "fd00::1"}, ""},
 		{"advertise IPv6 in brackets", Config{Advertise: "[fd00::1]"}, ""},
+		{"small groups", Config{SplitBytes: 1 << 20}, "--split-size"},
 		{"too many partitions", Config{Partitions: 5000}, "--partitions"},
 		{"negative copies", Config{Replicas: -1}, "--replicas"},
 		{"negative expect", Config{Expect: -1}, "--expect"},

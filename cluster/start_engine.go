@@ -109,6 +109,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		ReplicaLimits: p.cfg.ReplicaLimits, CoordinatorLimits: p.cfg.CoordinatorLimits,
 		OwnerLimits: ringowner.Limits{
 			FinalizeAfter: p.cfg.FinalizeAfter, ReplaceAfter: p.cfg.ReplaceAfter, JoinStable: p.cfg.JoinStable, MovesMax: p.cfg.MovesMax,
+			SplitBytes: p.cfg.SplitBytes,
 		},
 
 		Faults: p.cfg.Faults, Logger: p.logger, Fatal: p.failure.fail,

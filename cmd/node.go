@@ -109,6 +109,8 @@ func ringFlags(c *cobra.Command, n *noderun.Settings) {
 	f.DurationVar(&n.JoinStable, "join-stable", cluster.DefaultJoinStable, "uninterrupted uptime before a node receives replicas; same value on all nodes")
 	f.Var(flagvalue.Rate(&n.MoveRate), "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
 	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent moves of groups, cluster-wide; same value on all nodes")
+	n.SplitSize = cluster.DefaultSplitBytes >> 20
+	f.Var(flagvalue.Size(&n.SplitSize, 1<<20), "split-size", "size above which groups of partitions split, such as 4GiB; default unit: MiB; same value on all nodes")
 	f.DurationVar(&n.FinalizeAfter, "finalize-after", cluster.DefaultFinalizeAfter, "time on a newer version before the upgrade finalizes automatically; negative: only by 'upgrade finalize'; same value on all nodes")
 	flagvalue.MayBeNegative(f, "finalize-after")
 	f.BoolVar(&n.AwaitRestore, "await-restore", false, "start no declared schedule until a backup was restored; same value on all nodes")

@@ -38,5 +38,16 @@ func (p *planner) advice() []string {
 		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED:
 		}
 	}
+	if why := p.whyTooLarge(); why != "" {
+		all = append(all, p.sizes.excess()+": "+why)
+	}
 	return all
+}
+
+// whyTooLarge returns why a group stays above Limits.SplitBytes; empty: none does, or it splits soon.
+func (p *planner) whyTooLarge() string {
+	if p.sizes.lasted(2) {
+		return "it splits once all replicas are complete, no group moves, and no member is dead or leaving"
+	}
+	return p.sizes.obstacle
 }

@@ -197,6 +197,11 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 	return slices.Equal(want, have)
 }
 
+// complete reports whether a group has exactly the replicas of its assignment, and none of them lags.
+func (m master) complete(a *messages.Assignment) bool {
+	return m.has(a.GetReplicas()) && len(m.GetCurrent()) >= len(m.GetVoters())
+}
+
 // masters returns each group's master by the reports. If several replicas claim it,
 // the newest term wins.
 func (c *clusterState) masters() map[group.ID]master {

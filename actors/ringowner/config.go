@@ -62,6 +62,11 @@ type Limits struct {
 	// MovesPerNode limits the moves that copy to or from one node, or remove from it.
 	// Default: 2.
 	MovesPerNode int
+	// SplitBytes is the size above which groups split. Default: 1 GiB.
+	SplitBytes int
+	// SplitAfter is how long a group must stay above SplitBytes. Default: 30 s, three
+	// estimates of the size: overwritten data counts until the store has compacted it.
+	SplitAfter time.Duration
 	// MoveGiveUp is how long the destination of a move may be silent before the move is
 	// canceled. Default: 30 s, longer than a restart.
 	MoveGiveUp time.Duration
@@ -105,6 +110,8 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.BackoffMax, time.Minute)
 	setDefault(&l.MovesMax, 4)
 	setDefault(&l.MovesPerNode, 2)
+	setDefault(&l.SplitBytes, 1<<30)
+	setDefault(&l.SplitAfter, 30*time.Second)
 	setDefault(&l.MoveGiveUp, 30*time.Second)
 	setDefault(&l.ReplaceAfter, 5*time.Minute)
 	setDefault(&l.ForgetAfter, 10*time.Second)

@@ -54,7 +54,7 @@ type parts struct {
 
 func newParts(e *env, client *tableClient) *parts {
 	c := newClusterState(e)
-	p := &planner{env: e, cluster: c}
+	p := &planner{env: e, cluster: c, sizes: &sizes{env: e, cluster: c}}
 	return &parts{
 		client: client, cluster: c, planner: p,
 		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}},
@@ -140,6 +140,7 @@ func (o *owner) onTick(ctx actor.Context, now int64) {
 		o.client.load()
 	}
 	if o.hasTable() {
+		o.planner.updateSizes()
 		o.sendNextCommand()
 		o.masterships.balance(ctx)
 	}
@@ -218,6 +219,7 @@ func (o *owner) useTable(ctx actor.Context, table *messages.Table) {
 	}
 	o.observe(Event{Kind: TableLoaded, Epoch: table.GetEpoch()})
 	o.membership.onNewTable()
+	o.planner.updateSizes()
 	if ring.SharesLogs(table) {
 		// Moves and splits take several steps, each with a new table. Shared logs mean few
 		// groups, so checking more often is cheap.

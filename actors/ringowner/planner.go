@@ -14,6 +14,7 @@ import (
 type planner struct {
 	*env
 	cluster *clusterState
+	sizes   *sizes
 	// goal is nil until the first plan.
 	goal *goal
 }
@@ -116,21 +117,39 @@ func (p *planner) keep(a *messages.Assignment) {
 	}
 }
 
-// dueSplits returns the partitions that must start new groups to balance the members. An
-// approved plan is applied first, and members that are dead or leaving are removed first: others
-// may take their place.
-func (p *planner) dueSplits() []uint64 {
-	if p.cluster.table.GetApproved() != nil ||
-		slices.ContainsFunc(p.cluster.table.GetStandings(), func(s *messages.Standing) bool { return excluded(s.GetState()) }) {
-		return nil
-	}
-	return p.plan().splits
+func (p *planner) updateSizes() { p.sizes.update(len(p.replicaHolders())) }
+
+// maySplit reports whether groups may split. An approved plan is applied first, and members that
+// are dead or leaving are removed first: others may take their place.
+func (p *planner) maySplit() bool {
+	return p.cluster.table.GetApproved() == nil &&
+		!slices.ContainsFunc(p.cluster.table.GetStandings(), func(s *messages.Standing) bool { return excluded(s.GetState()) })
 }
 
-// splitting reports whether a split is due or in progress. Balancing moves wait for it: they
-// would copy partitions that are to stay.
-func (p *planner) splitting() bool {
-	return len(p.dueSplits()) > 0 || slices.ContainsFunc(p.cluster.groups, (*messages.Assignment).GetSplitting)
+// dueSplits returns the partitions that must start new groups, and why. Splits that balance the
+// members come first, because they make the groups smaller too.
+func (p *planner) dueSplits() (starts []uint64, reason string) {
+	switch {
+	case !p.maySplit():
+	case len(p.plan().splits) > 0:
+		return p.plan().splits, fmt.Sprintf("%d nodes share the masterships", len(p.replicaHolders()))
+	case p.sizes.lasted(1):
+		return p.sizes.starts, p.sizes.excess()
+	}
+	return nil, ""
+}
+
+// awaitedSplit describes the split that balancing moves wait for; empty: there is none. They would
+// copy partitions that are to stay, or too much at once.
+func (p *planner) awaitedSplit() string {
+	const first = "the groups of partitions split first"
+	switch {
+	case slices.ContainsFunc(p.cluster.groups, (*messages.Assignment).GetSplitting), p.maySplit() && len(p.plan().splits) > 0:
+		return first
+	case p.maySplit() && p.sizes.delaysMoves():
+		return first + ": " + p.sizes.excess()
+	}
+	return ""
 }
 
 // movesLevel is the feature level that moves require: every node must be able to create
@@ -156,8 +175,8 @@ func (p *planner) movesBlocked() string {
 			return fmt.Sprintf("%s has not reported for %v", m.GetName(), p.cluster.silentFor(id).Round(time.Second))
 		}
 	}
-	if p.splitting() {
-		return "the groups of partitions split first"
+	if split := p.awaitedSplit(); split != "" {
+		return split
 	}
 	if p.cfg.Manual && p.cluster.table.GetApproved() == nil {
 		return "moves wait for approval: ringmaster rebalance plan"

@@ -1,7 +1,6 @@
 package ringowner
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
@@ -12,19 +11,17 @@ import (
 // startSplits splits the groups once all of them are complete and in place. A split copies no
 // data, so it needs no approval.
 func (mv *mover) startSplits() *command {
-	starts := mv.planner.dueSplits()
+	starts, reason := mv.planner.dueSplits()
 	if len(starts) == 0 || mv.cluster.table.GetRestoring() != 0 ||
 		!ring.Allows(mv.cluster.table, ring.Level2) || !mv.cluster.canReconfigure() {
 		return nil
 	}
 	masters := mv.cluster.masters()
 	for _, a := range mv.cluster.groups {
-		m := masters[group.Of(a)]
-		if a.GetSplitting() || len(a.GetTarget()) > 0 || !m.has(a.GetReplicas()) || len(m.GetCurrent()) < len(m.GetVoters()) {
+		if a.GetSplitting() || len(a.GetTarget()) > 0 || !masters[group.Of(a)].complete(a) {
 			return nil
 		}
 	}
-	reason := fmt.Sprintf("%d nodes share the masterships", len(mv.planner.replicaHolders()))
 	request := &messages.SplitRequest{Epoch: mv.cluster.table.GetEpoch(), Starts: starts, Reason: reason}
 	return newCommand(Split.Name(), request, func() {
 		mv.observe(Event{Kind: SplitStarted, Partition: starts[0], Detail: reason})

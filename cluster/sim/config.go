@@ -77,7 +77,8 @@ type Config struct {
 	CoordinatorLimits coordinator.Limits
 	// OwnerLimits are those of the ring owner. Some defaults are lower than on real nodes,
 	// since virtual minutes cost real time: a new node is stable after 1 s, and a member
-	// that is silent for 8 s is dead.
+	// that is silent for 8 s is dead. Disks report the size of their rows only if SplitBytes
+	// is set.
 	OwnerLimits ringowner.Limits
 	// Backup is restored before the test's body begins. The run has its number of
 	// partitions and begins at its time. Behaviors must include its kinds.
@@ -157,6 +158,7 @@ func (c Config) withDefaults() Config {
 	set(&c.OwnerLimits.JoinStableMax, 5*time.Second)
 	set(&c.OwnerLimits.ReplaceAfter, 8*time.Second)
 	set(&c.OwnerLimits.MoveGiveUp, 4*time.Second)
+	set(&c.OwnerLimits.SplitAfter, 3*time.Second)
 	set(&c.OwnerLimits.LoadInterval, 5*time.Second)
 	set(&c.OwnerLimits.BackoffMax, 8*time.Second)
 	if c.Workload == nil {

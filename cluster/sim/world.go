@@ -66,7 +66,7 @@ func newWorld(cfg Config, start launcher) *World {
 	})
 	w.fleet = machine.NewFleet(machine.Config{
 		Scheduler: scheduler, Journal: w.journal, Random: &streams, Ring: audit,
-		Logger: cfg.Logger, Epoch: epoch, Tick: cfg.Tick, Plant: cfg.Plant,
+		Logger: cfg.Logger, Epoch: epoch, Tick: cfg.Tick, Plant: cfg.Plant, SizedDisks: cfg.OwnerLimits.SplitBytes > 0,
 		Engine: func(node int) (disk.Engine, error) { return forDisk(cfg.Engine(node)) },
 		Launch: func(h *machine.Host, l *machine.Life) (machine.Program, error) { return start(w, h, l) },
 	})

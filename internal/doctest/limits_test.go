@@ -71,7 +71,7 @@ var limitSections = []limitSection{
 	},
 	{
 		title: "Ring owner", intro: "These are fixed, except for the one with a flag. [Node](#node) has the ring owner's other settings.",
-		folder: "actors/ringowner", typ: "Limits", except: []string{"MovesMax", "ReplaceAfter", "FinalizeAfter"},
+		folder: "actors/ringowner", typ: "Limits", except: []string{"MovesMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
 	},
 	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{
@@ -87,7 +87,7 @@ var limitSections = []limitSection{
 var limitFlags = map[string]string{
 	"KeptLogBytes": "keep-log", "SnapshotRate": "move-rate", "BodyBytes": "request-size-max", "Activations": "active-actors-max",
 	"QueuedRequests": "queued-requests-max", "Workers": "workers-max", "Works": "tasks-max", "Links": "links-max",
-	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max",
+	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
 	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory",
 	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory", "QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
 }

@@ -68,7 +68,7 @@ var importRules = []importRule{
 	{"actors/replica/internal/pass", []string{"messages", "internal/splice", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/group"}},
 	{"actors/replica/internal/consensus", []string{"messages", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/raftlog", "actors/replica/internal/pass", "actors/internal/..."}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/...", "internal/window", "internal/follow"}},
-	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/..."}},
+	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/...", "internal/english"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
 	{"actors/bootstrap", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/node", []string{"messages", "actors", "actors/..."}},

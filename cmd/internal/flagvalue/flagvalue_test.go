@@ -73,6 +73,7 @@ func notations(home string) []notation {
 		{args: "--count|1.000", fails: "not a whole number"},
 		{args: "--weight|-1", fails: "out of range"},
 		{args: "--weight|5000000000", fails: "out of range"},
+		{args: "--split-size|0GiB", fails: "above 0; the default is 1024"},
 		{args: "--weight|0", fails: "above 0; the default is 1"},
 		{args: "--share|7 %", want: func(v *flagValues) { v.Share = 0.07 }},
 		{args: "--share|0,5", fails: "0.25"},
@@ -122,6 +123,7 @@ func TestFlagNotations(t *testing.T) {
 			f.DurationVar(&got.Offset, "offset", 0, "")
 			MayBeNegative(f, "offset")
 			f.Var(Size(&got.KeepLog, 1<<20), "keep-log", "")
+			f.Var(Size(new(1024), 1<<20), "split-size", "")
 			f.Var(Rate(&got.Rate), "rate", "")
 			f.IntVar(&got.Count, "count", 0, "")
 			f.Uint32Var(&got.Weight, "weight", 1, "")

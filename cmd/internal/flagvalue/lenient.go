@@ -42,6 +42,8 @@ func MakeLenient(c *cobra.Command) {
 			set = setInteger
 		case kind == "float64":
 			set = setFraction
+		case kind == "size" && slices.Contains(zeroMeansDefault, f.Name):
+			set = pflag.Value.Set
 		case kind == "stringSlice" && isPath(f):
 			set = setPaths
 		case kind == "stringSlice":

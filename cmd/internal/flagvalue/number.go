@@ -48,6 +48,7 @@ func setFraction(v pflag.Value, text string) error {
 // writes 0 means none.
 var zeroMeansDefault = []string{
 	"partitions", "replicas", "weight", "moves-max", "drain-timeout", "replace-after", "join-stable", "rejoin-wait",
+	"split-size",
 }
 
 // rejectZero wraps the function that sets a flag, if 0 would select the flag's default.

@@ -39,6 +39,7 @@ func (s *Settings) checkLimits() error {
 func (s *Settings) completeLimits() {
 	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
 	s.ReplicaLimits.SnapshotRate = s.MoveRate
+	s.SplitBytes = s.SplitSize << 20
 	s.ReplicaLimits.EventTTL = int64(s.EventRetention)
 	s.ReplicaLimits.Watches = s.APILimits.Watches
 	if s.APILimits.BodyBytes > 0 {

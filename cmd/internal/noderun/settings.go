@@ -31,6 +31,8 @@ type Settings struct {
 	// KeepLog is in MiB, MoveRate in bytes per second.
 	KeepLog  int
 	MoveRate int
+	// SplitSize is in MiB.
+	SplitSize int
 	// LiveQueries is 0 for a limit that fits the process.
 	LiveQueries    int
 	EventRetention time.Duration

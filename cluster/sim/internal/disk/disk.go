@@ -45,6 +45,8 @@ type Config struct {
 	// Index is that of the node, and Open opens an empty engine for it.
 	Index int
 	Open  func(node int) (Engine, error)
+	// Sized makes the store report the size of its rows, which costs a scan.
+	Sized bool
 }
 
 // errDiskBroken is a failed write or sync.
@@ -135,7 +137,11 @@ func (d *Disk) Open(boot uint64) (rows.Store, error) {
 		d.number = binary.BigEndian.Uint64(value)
 	}
 	d.found, d.boot = d.number, boot
-	return &store{Engine: d.engine, disk: d, boot: boot}, nil
+	s := &store{Engine: d.engine, disk: d, boot: boot}
+	if d.cfg.Sized {
+		return sizedStore{s}, nil
+	}
+	return s, nil
 }
 
 // Close closes all engines.
@@ -165,6 +171,18 @@ func (s *store) Submit(w *rows.Write) {
 	if s.disk.boot == s.boot {
 		s.disk.submit(w)
 	}
+}
+
+// sizedStore is a store that can tell the size of its rows.
+type sizedStore struct{ *store }
+
+// EstimateBytes returns the size of the keys and values in a range.
+func (s sizedStore) EstimateBytes(from, to []byte) (bytes uint64, err error) {
+	err = s.Engine.Scan(from, to, func(key, value []byte) error {
+		bytes += uint64(len(key) + len(value))
+		return nil
+	})
+	return bytes, err
 }
 
 func (d *Disk) submit(w *rows.Write) {

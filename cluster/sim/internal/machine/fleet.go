@@ -30,6 +30,8 @@ type Config struct {
 	Logger    *slog.Logger
 	// Engine opens the empty storage engine of a disk.
 	Engine func(node int) (disk.Engine, error)
+	// SizedDisks makes the disks report the size of their rows.
+	SizedDisks bool
 	// Epoch is when virtual time begins, in nanoseconds since 1970.
 	Epoch int64
 	// Tick is how often a node's clock ticks.
@@ -85,7 +87,7 @@ func (f *Fleet) Add(expect int) *Host {
 		env: f.Env, Index: len(f.Hosts), ID: f.newNodeID(), Name: name, Address: name, Expect: expect, Slowness: 1,
 		corrupted: map[uint64]uint64{},
 	}
-	h.Disk = disk.New(disk.Config{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine}, ports{h})
+	h.Disk = disk.New(disk.Config{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine, Sized: f.SizedDisks}, ports{h})
 	f.Hosts = append(f.Hosts, h)
 	f.Scheduler.Add(ports{h})
 	f.Ring.Add(ports{h})
