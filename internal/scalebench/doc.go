@@ -1,3 +1,3 @@
-// Package scalebench has the benchmarks behind the figures in docs/scale.md. They run a built
-// program as real processes with default settings, on Linux. Run them with "make scalebench".
+// Package scalebench has the benchmarks behind docs/scale.md and docs/operating/capacity.md. They
+// run a built program as real processes, on Linux. Run them with "make scalebench".
 package scalebench

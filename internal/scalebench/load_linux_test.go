@@ -32,7 +32,7 @@ type load struct {
 	nodes   *nodes
 	client  *client.Client
 	keys    int
-	payload []byte
+	payload func() []byte
 	running sync.WaitGroup
 	stopped atomic.Bool
 
@@ -52,9 +52,14 @@ func (n *nodes) dial() *client.Client {
 // load starts the callers and warms up. With a rate, calls start at fixed intervals instead,
 // however many are pending.
 func (n *nodes) load(keys, rate int) *load {
-	debug.SetGCPercent(400) // as in "ringmaster bench"
 	payload, err := proto.Marshal(&registerpb.WriteRequest{Value: strings.Repeat(".", valueBytes)})
 	n.check(err)
+	return n.loadWith(keys, rate, func() []byte { return payload })
+}
+
+// loadWith is load with other requests.
+func (n *nodes) loadWith(keys, rate int, payload func() []byte) *load {
+	debug.SetGCPercent(400) // as in "ringmaster bench"
 	l := &load{nodes: n, client: n.dial(), keys: keys, payload: payload}
 	if rate > 0 {
 		l.running.Go(func() {
@@ -75,7 +80,7 @@ func (n *nodes) load(keys, rate int) *load {
 // call makes one call. With again, its reply starts the next.
 func (l *load) call(began time.Time, again bool) {
 	l.running.Add(1)
-	call := &messages.Call{Kind: "register", Key: strconv.Itoa(rand.IntN(l.keys)), Method: "Write", Payload: l.payload, TimeoutMs: 5000}
+	call := &messages.Call{Kind: "register", Key: strconv.Itoa(rand.IntN(l.keys)), Method: "Write", Payload: l.payload(), TimeoutMs: 5000}
 	l.client.Go(call, func(reply *messages.Reply) {
 		defer l.running.Done()
 		now := time.Now()
