@@ -24,6 +24,8 @@
 // load. At most Config.Pipeline batches wait for the disk at a time. A second goroutine
 // waits for them in order and calls Done.
 //
+// Large snapshots become table files that bypass the write-ahead log; see NewBulk.
+//
 // From format 3 on, large values are in files of their own, and their rows have pointers; see
 // internal/valuelog.
 //
