@@ -1,7 +1,8 @@
 # Linters that need type information. internal/tidy checks import rules, sizes and words.
 version: "2"
 run:
-  timeout: 10m
+  # CI runs it at the lowest priority, beside the tests.
+  timeout: 25m
 issues:
   # Show all findings, not three of each kind.
   max-issues-per-linter: 0

@@ -137,8 +137,12 @@ func TestTrials(t *testing.T) {
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
 			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
-			if tr.few && os.Getenv("LONG") == "" {
+			switch {
+			case os.Getenv("LONG") != "":
+			case tr.few:
 				list = seeds(t, 1)
+			default:
+				list = seeds(t, 4)
 			}
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
