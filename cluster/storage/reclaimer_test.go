@@ -68,6 +68,9 @@ func TestDeletedRowsReturnTheirSpace(t *testing.T) {
 		{name: "restart", deletions: points, settled: true, restart: true},
 		{name: "snapshot", deletions: points, settled: true, snapshot: true},
 	} {
+		if testing.Short() && !test.snapshot {
+			continue // one case is enough for the race detector
+		}
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cfg := Config{FS: Memory(), MemTableBytes: 8 << 20}

@@ -87,8 +87,11 @@ func TestPowerLossKeepsLargeValues(t *testing.T) { testPowerLosses(t, 0, 2) }
 func TestManyPowerLossesKeepLargeValues(t *testing.T) {
 	slow.Test(t)
 	seeds := uint64(4)
-	if os.Getenv("LONG") != "" {
+	switch {
+	case os.Getenv("LONG") != "":
 		seeds = 400
+	case testing.Short():
+		t.Skip("TestPowerLossKeepsLargeValues is enough for the race detector")
 	}
 	testPowerLosses(t, 2, 2+seeds)
 }
