@@ -39,6 +39,10 @@ func TestMemoryDoesNotGrow(t *testing.T) {
 				for range calls {
 					w.step(c, rng)
 				}
+				// Histories that wait for their check would count as kept. These empty ones push them through.
+				for range cap(j.queue) + 1 {
+					j.queue <- &subject{}
+				}
 				var held runtime.MemStats
 				runtime.GC()
 				runtime.GC()
