@@ -26,6 +26,9 @@ type timedBody struct {
 	rpc bool
 }
 
+// arriving is a body of package h2.
+type arriving interface{ Arrived() bool }
+
 // withBodyTimeout limits how long the body of a request may take, even if no handler reads it: the
 // server reuses the connection only after the body's end. It returns a copy of the request,
 // because net/http depends on the type of the original body.
@@ -33,7 +36,7 @@ func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e r
 	if r.Body == nil || r.Body == http.NoBody {
 		return r
 	}
-	if b, ok := r.Body.(interface{ Arrived() bool }); ok && b.Arrived() { // usual with package h2
+	if b, ok := r.Body.(arriving); ok && b.Arrived() { // usual with package h2
 		return r
 	}
 	b := &timedBody{ReadCloser: r.Body, control: http.NewResponseController(w), timeout: limits.BodyTimeout, step: limits.BodyBytes, rpc: e.RPC}

@@ -2,10 +2,14 @@ package api
 
 import (
 	"context"
+	"encoding/binary"
 	"net/http"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,38 +24,65 @@ func (e admittingEngine) Submit(c *messages.Call, done func(*messages.Reply)) {
 	e.queue.Submit(c, done)
 }
 
-// reservedBody is a large body that waits for memory before its first read, which follows the check of
-// the client's permissions.
+// reservedBody is a body that waits for memory once it turns out to be large. That is during a read, so it
+// follows the check of the client's permissions.
 type reservedBody struct {
 	*timedBody
 	ctx     context.Context
 	uploads *admission.Uploads
-	size    int64
-	// release is nil before the first read.
+	// size is the declared size, or negative without one. limit is the most that handlers read.
+	size, limit int64
+	// read counts the bytes before the reservation. In gRPC, prefix is the first of them: flags and length.
+	read   int
+	prefix [5]byte
+	grpc   bool
+	// release is nil before the reservation.
 	release func()
 }
 
-// reserveBody makes a request from withBodyTimeout wait for memory if its body is large. It returns nil
-// otherwise. Streams of HTTP/2 never wait: they share a window, which those that wait would fill.
-func reserveBody(r *http.Request, uploads *admission.Uploads, limits *Limits) *reservedBody {
+// reserveBody makes a request from withBodyTimeout wait for memory if its body may be large. It returns
+// nil otherwise. Requests to other HTTP/2 servers never wait: they share a window, which they would fill.
+func reserveBody(r *http.Request, uploads *admission.Uploads, limits *Limits, e routing.Endpoint) *reservedBody {
 	body, ok := r.Body.(*timedBody)
-	if !ok || r.ProtoMajor != 1 || r.ContentLength <= admission.SmallBody {
+	if !ok || e.Streams || r.ContentLength >= 0 && r.ContentLength <= admission.SmallBody {
 		return nil
 	}
-	b := &reservedBody{timedBody: body, ctx: r.Context(), uploads: uploads, size: min(r.ContentLength, int64(limits.BodyBytes))}
+	if _, own := body.ReadCloser.(arriving); r.ProtoMajor != 1 && !own {
+		return nil
+	}
+	b := &reservedBody{
+		timedBody: body, ctx: r.Context(), uploads: uploads, size: r.ContentLength, limit: int64(limits.BodyBytes),
+		grpc: strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"),
+	}
 	r.Body = b
 	return b
 }
 
 // Read implements io.Reader.
 func (b *reservedBody) Read(p []byte) (n int, err error) {
-	if b.release == nil {
-		if b.release, err = b.uploads.Reserve(b.ctx, b.size); err != nil {
+	if b.release == nil && (b.size >= 0 || b.read >= h2.FreeBytes) {
+		if b.release, err = b.uploads.Reserve(b.ctx, b.expected()); err != nil {
 			return 0, err
 		}
 		b.renew() // the sender is not to blame for the wait
 	}
-	return b.timedBody.Read(p)
+	n, err = b.timedBody.Read(p)
+	if b.release == nil {
+		copy(b.prefix[min(b.read, len(b.prefix)):], p[:n])
+		b.read += n
+	}
+	return n, err
+}
+
+// expected returns the size to reserve.
+func (b *reservedBody) expected() int64 {
+	switch {
+	case b.size >= 0:
+		return min(b.size, b.limit)
+	case b.grpc:
+		return min(int64(binary.BigEndian.Uint32(b.prefix[1:])), b.limit)
+	}
+	return b.limit
 }
 
 // finish ends the reservation.

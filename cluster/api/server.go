@@ -152,8 +152,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		s.access.ServesAt(local)
 	}
-	r = withBodyTimeout(w, r, &s.cfg.Limits, s.router.endpoints[r.URL.Path])
-	if body := reserveBody(r, s.uploads, &s.cfg.Limits); body != nil {
+	endpoint := s.router.endpoints[r.URL.Path]
+	r = withBodyTimeout(w, r, &s.cfg.Limits, endpoint)
+	if body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint); body != nil {
 		defer body.finish()
 	}
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {

@@ -14,15 +14,22 @@ import (
 	"golang.org/x/net/http2"
 )
 
+// FreeBytes is how much of a body a handler can read before the client may send the rest. Until then,
+// the handler can pause without blocking other requests of the connection.
+const FreeBytes = 16 << 10
+
 const (
 	// maxStreams limits the open requests of a connection. Clients queue further ones.
 	maxStreams = 250
 	// maxHandlers also counts the handlers of canceled requests that have not returned yet.
 	maxHandlers = 4 * maxStreams
-	// streamWindow limits the unread bytes of one request body.
+	// firstWindow limits the unread bytes of a request body until its handler reads beyond FreeBytes.
+	firstWindow = 2 * FreeBytes
+	// streamWindow limits them afterwards.
 	streamWindow = 1 << 20
-	// connWindow limits those of a connection. One stream that nobody reads cannot block the others.
-	connWindow = 2 * streamWindow
+	// connWindow limits those of a connection. It has room for every first window, so neither handlers that
+	// wait for memory nor one that stops reading can block the others.
+	connWindow = maxStreams*firstWindow + 2*streamWindow
 	// defaultWindow is the size of all windows until a peer changes it.
 	defaultWindow = 1<<16 - 1
 	// maxWindow is the largest window that the protocol allows.
@@ -82,6 +89,8 @@ type stream struct {
 	// missing is the rest of the declared Content-Length, or negative without one.
 	missing int64
 	inflow  inflow
+	// widened means that the window has grown to streamWindow. Before that, consumed bytes are not returned.
+	widened bool
 	// received means that the request is complete; discards, that the handler has closed its body.
 	received, discards bool
 	// expectsContinue means that the client waits for status 100 before it sends the body.
@@ -119,7 +128,7 @@ func newConn(socket net.Conn, cfg Config) *conn {
 	c.queued.L = &c.mu
 	c.queue.settings(
 		http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams},
-		http2.Setting{ID: http2.SettingInitialWindowSize, Val: streamWindow},
+		http2.Setting{ID: http2.SettingInitialWindowSize, Val: firstWindow},
 		http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: headerListBytes(cfg)},
 	)
 	c.queue.windowUpdate(0, connWindow-defaultWindow)
@@ -297,8 +306,19 @@ func (c *conn) release(n int) {
 // releaseStream returns consumed bytes to the windows of a stream and its connection.
 func (c *conn) releaseStream(st *stream, n int) {
 	c.release(n)
-	if increment := st.inflow.release(n); increment > 0 && !st.received {
+	if !st.widened {
+		st.inflow.consumed += n
+	} else if increment := st.inflow.release(n); increment > 0 && !st.received {
 		c.queue.windowUpdate(st.id, increment)
+	}
+}
+
+// widen lets the client send the rest of a body whose handler reads beyond FreeBytes.
+func (c *conn) widen(st *stream) {
+	if !st.widened && st.inflow.consumed >= FreeBytes && !st.received && !st.discards {
+		st.widened = true
+		c.queue.windowUpdate(st.id, st.inflow.release(streamWindow-firstWindow))
+		c.wake()
 	}
 }
 

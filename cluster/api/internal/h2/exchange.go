@@ -26,7 +26,7 @@ type exchange struct {
 func newExchange(ctx context.Context, c *conn, id uint32, r *http.Request, h http.Handler) *exchange {
 	e := &exchange{handler: h}
 	st := &e.stream
-	st.id, st.missing, st.inflow.open, st.changed.L = id, r.ContentLength, streamWindow, &c.mu
+	st.id, st.missing, st.inflow.open, st.changed.L = id, r.ContentLength, firstWindow, &c.mu
 	e.body = body{c, st}
 	e.response = response{conn: c, stream: st, head: r.Method == http.MethodHead}
 	if st.received = r.Body == http.NoBody; !st.received {
@@ -75,7 +75,7 @@ func (b *body) Read(p []byte) (int, error) {
 		c.queue.headers(st.id, []hpack.HeaderField{{Name: ":status", Value: "100"}}, false)
 		c.wake()
 	}
-	for st.body.Len() == 0 {
+	for c.widen(st); st.body.Len() == 0; c.widen(st) {
 		switch {
 		case st.err != nil:
 			return 0, st.err

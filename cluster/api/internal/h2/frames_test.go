@@ -136,12 +136,12 @@ func TestMistakesOfClients(t *testing.T) {
 		{"large headers", "HEADERS 1 431", func(p *peer) { p.request(1, true, "a", large, "b", large) }},
 		{"data after the end", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(1, true); p.fill(1, 1) }},
 		{"lower stream ID", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(3, true); p.request(1, true) }},
-		{"beyond the stream's window", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, false); p.fill(1, streamWindow+1) }},
+		{"beyond the stream's window", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, false); p.fill(1, defaultWindow+1) }},
 		{"stream window too large", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, true); p.WriteWindowUpdate(1, maxWindow) }},
-		{"beyond the connection's window", "GOAWAY 5 FLOW_CONTROL_ERROR", func(p *peer) {
-			for i, n := range []int{streamWindow, streamWindow, 1} {
-				p.request(uint32(2*i+1), false)
-				p.fill(uint32(2*i+1), n)
+		{"beyond the connection's window", fmt.Sprint("GOAWAY ", 2*(connWindow/defaultWindow)+1, " FLOW_CONTROL_ERROR"), func(p *peer) {
+			for i := range uint32(connWindow/defaultWindow + 1) {
+				p.request(2*i+1, false)
+				p.fill(2*i+1, defaultWindow)
 			}
 		}},
 		{"connection window too large", "GOAWAY 0 FLOW_CONTROL_ERROR", func(p *peer) { p.WriteWindowUpdate(0, maxWindow) }},

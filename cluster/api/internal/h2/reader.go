@@ -254,7 +254,7 @@ func (r *reader) onData(st *stream, f *http2.DataFrame) error {
 	switch {
 	case st == nil || st.received:
 		code = http2.ErrCodeStreamClosed
-	case size > st.inflow.open:
+	case size > st.inflow.open+defaultWindow-firstWindow: // clients may send before they have read the settings
 		code = http2.ErrCodeFlowControl
 	case st.missing >= 0 && int64(len(data)) > st.missing:
 		code = http2.ErrCodeProtocol

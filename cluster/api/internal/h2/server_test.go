@@ -161,10 +161,45 @@ func TestBodiesLargerThanAllWindows(t *testing.T) {
 
 func TestUnreadBodiesReturnTheirWindow(t *testing.T) {
 	s := newSite(t, &patient, false, func(_ http.ResponseWriter, r *http.Request) { io.CopyN(io.Discard, r.Body, 1) })
-	data := make([]byte, streamWindow)
-	for range 3 * connWindow / streamWindow {
+	data := make([]byte, firstWindow)
+	for range 2 * connWindow / firstWindow {
 		s.do(t, http.MethodPost, "/", bytes.NewReader(data)).Body.Close()
 	}
+}
+
+func TestPausedBodiesBlockNoOther(t *testing.T) {
+	var paused, clients sync.WaitGroup
+	resume := make(chan struct{})
+	s := newSite(t, &patient, false, func(w http.ResponseWriter, r *http.Request) {
+		n, _ := io.CopyN(io.Discard, r.Body, FreeBytes)
+		if r.URL.Path == "/pause" {
+			paused.Done()
+			<-resume
+		}
+		rest, _ := io.Copy(io.Discard, r.Body)
+		fmt.Fprint(w, n+rest)
+	})
+	data := make([]byte, streamWindow)
+	post := func(path string) {
+		r, err := s.client.Post(s.URL+path, "", bytes.NewReader(data))
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer r.Body.Close()
+		if got, _ := io.ReadAll(r.Body); string(got) != fmt.Sprint(len(data)) {
+			t.Errorf("%s read %s bytes", path, got)
+		}
+	}
+	post("/") // the others share its connection
+	for range 2 * connWindow / streamWindow {
+		paused.Add(1)
+		clients.Go(func() { post("/pause") })
+	}
+	paused.Wait()
+	post("/")
+	close(resume)
+	clients.Wait()
 }
 
 func TestExpectContinue(t *testing.T) {
