@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cmd/internal/bench"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
@@ -131,7 +130,7 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	if err != nil {
 		return err
 	}
-	c, err := dialBench(ctx, &b.remote)
+	c, err := b.remote.Dial(ctx)
 	if err != nil {
 		return err
 	}
@@ -165,31 +164,6 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 		return exit.Errorf(exit.Unavailable, "no command succeeded: %s", report.ErrorSample)
 	}
 	return nil
-}
-
-// dialWait limits the first connection to the cluster.
-const dialWait = 10 * time.Second
-
-// dialBench connects the Go client.
-func dialBench(ctx context.Context, remote *nodeapi.Remote) (*client.Client, error) {
-	tls, err := remote.TLSConfig()
-	if err != nil {
-		return nil, err
-	}
-	token, err := remote.Token()
-	if err != nil {
-		return nil, err
-	}
-	opts := []client.Option{client.WithTimeout(remote.Timeout)}
-	if token != "" {
-		opts = append(opts, client.WithToken(token))
-	}
-	if tls != nil {
-		opts = append(opts, client.WithTLS(tls))
-	}
-	ctx, cancel := context.WithTimeout(ctx, dialWait)
-	defer cancel()
-	return client.Dial(ctx, remote.Addrs, opts...)
 }
 
 func benchText(p *term.Page, r *bench.Report) {

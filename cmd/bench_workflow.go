@@ -31,7 +31,7 @@ func benchWorkflow(ctx context.Context, env *cli.Env, b *benchConfig) error {
 			clients[i] = executeOverHTTP(c)
 		}
 	} else {
-		c, err := dialBench(ctx, &b.remote)
+		c, err := b.remote.Dial(ctx)
 		if err != nil {
 			return err
 		}

@@ -221,7 +221,7 @@ var importRules = []importRule{
 	{"cmd/internal/cli", []string{"actors", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/exit", []string{"messages", "actors", "cluster/api", "cluster/client"}},
 	{"cmd/internal/flagvalue", []string{"cluster/api", "cluster/hostport", "cmd/internal/term"}},
-	{"cmd/internal/nodeapi", []string{"actors", "cluster/access", "cluster/api", "cluster/certs", "cluster/operator", "cmd/internal/certdir", "cmd/internal/exit", "internal/files", "internal/sleep"}},
+	{"cmd/internal/nodeapi", []string{"actors", "cluster/access", "cluster/api", "cluster/certs", "cluster/client", "cluster/operator", "cmd/internal/certdir", "cmd/internal/exit", "internal/files", "internal/sleep"}},
 	{"cmd/internal/program", []string{"actors/ring"}},
 	{"cmd/internal/settings", []string{"actors", "cluster", "cmd/configfile", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/term", []string{"cluster/api", "internal/english"}},
