@@ -98,6 +98,12 @@ func TestListActors(t *testing.T) {
 	if got := n.do(http.MethodGet, "/v1/actors/register", "").body; got != `{"kind":"register","actors":[],"next":""}` {
 		t.Errorf("none: %s", got)
 	}
+	if got := n.do(http.MethodGet, "/v1/counts", "").body; !strings.Contains(got, `{"kind":"counter","count":38,"precision":"exact"}`) || !strings.Contains(got, `"register","count":0,`) {
+		t.Errorf("counts: %s", got)
+	}
+	if got := n.do(http.MethodGet, "/v1/counts?kind=counter&prefix=o", "").body; got != `{"counts":[{"kind":"counter","count":1,"precision":"exact"}]}` {
+		t.Errorf("counts of a prefix: %s", got)
+	}
 	// The list fails if one partition does not answer.
 	n.engine.hold = func(c *messages.Call, done func(*messages.Reply)) bool {
 		if c.GetPartition() != 3 {

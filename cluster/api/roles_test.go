@@ -92,6 +92,7 @@ func TestRolesOverHTTP(t *testing.T) {
 		{"HEAD", "/metrics", "", "viewer operator admin"},
 		{"GET", "/v1/actors/counter", "", "viewer operator admin"},
 		{"GET", "/v1/actors/counter?%77here=", "", "admin"},
+		{"GET", "/v1/counts", "", "viewer operator admin"},
 		{"GET", "/v1/indexes?kind=none", "", "viewer operator admin"},
 		{"GET", "/v1/actors/counter/a", "", "admin"},
 		{"GET", "/v1/actors/counter/a/watch?from=nonsense", "", "admin"},

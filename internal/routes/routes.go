@@ -82,6 +82,7 @@ var table = []Route{
 	{"GET /v1/members", View, "", "Lists the members as this node sees them."},
 	{"GET /v1/members/{name}/{decision}", View, "", "Describes what a POST to the same path would do."},
 	{"GET /v1/ring", View, "", "Shows the hash range, replicas and master of each partition."},
+	{"GET /v1/counts", View, "", "Counts the actors of each kind; estimates large numbers."},
 	{"GET /v1/indexes", View, "", "Lists the indexes and their states."},
 	{"GET /v1/events", View, "", "Lists changes of members and placement, oldest first."},
 	{"GET /v1/events/watch", View, "", "Streams changes of members and placement."},

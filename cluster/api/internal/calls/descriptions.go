@@ -19,7 +19,7 @@ import (
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
 const IndexesPath = "/v1/indexes"
 
-// Descriptions describes the kinds of a node: their methods, messages and indexes.
+// Descriptions describes the kinds of a node: their methods, messages, indexes and counts.
 type Descriptions struct {
 	Kinds     *dispatch.Kinds
 	Reader    *directory.Reader
@@ -41,6 +41,7 @@ func (d *Descriptions) Endpoints() routing.Endpoints {
 	return routing.Endpoints{
 		"/v1/kinds":     routing.Get(d.serveKinds),
 		"/v1/schema":    routing.Get(d.serveSchema),
+		"/v1/counts":    routing.Get(d.serveCounts),
 		IndexesPath:     routing.Get(d.serveIndexes),
 		"/openapi.json": routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
 	}
