@@ -182,6 +182,13 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 	if e.Key != "bad" || !strings.Contains(e.Error, "307") {
 		t.Errorf("the failing event is %+v", e)
 	}
+	var list delivery.List
+	if err := json.Unmarshal([]byte(s.request(http.MethodGet, delivery.Path, "", http.StatusOK)), &list); err != nil {
+		t.Fatal(err)
+	}
+	if v := list.Subscriptions[0]; v.Error != e.Error || !v.OldestPending.Equal(e.Time) || v.Events != nil {
+		t.Errorf("the list has %+v, and the failing event is %+v", v, e)
+	}
 	s.awaitMetric(`failing_events{subscription="chat"} 1`)
 	s.awaitMetric(`attempts_total{result="failed",subscription="chat"}`)
 	s.do("skip", e.ID)
@@ -193,6 +200,10 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 	in.await(t, "bad", "bc")
 	s.do("resend", e.ID)
 	in.await(t, "bad", "bca")
+	s.await("no lag", func(v *delivery.Status) bool { return v.OldestPending.IsZero() && v.Error == "" })
+	s.pause()
+	s.post("good", "!")
+	s.await("the lag of an unread event", func(v *delivery.Status) bool { return v.OldestPending.After(e.Time) })
 }
 
 func TestRestoredSubscriptionContinues(t *testing.T) {

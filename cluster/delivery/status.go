@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
@@ -63,6 +64,8 @@ func (s *Service) show(ctx context.Context, r *request) (any, error) {
 type progress struct {
 	cursor      *messages.SubscriptionCursor
 	undelivered *messages.UndeliveredEvents
+	// unread has the next event that the cursor will read, if there is one.
+	unread []*messages.Event
 }
 
 func (s *Service) progress(ctx context.Context, m *messages.Subscription, partition uint64, withEvents bool) (p progress, err error) {
@@ -71,18 +74,16 @@ func (s *Service) progress(ctx context.Context, m *messages.Subscription, partit
 	if err != nil || c.GetSubscription().GetId() != m.GetId() {
 		return p, err // a new subscription may not have arrived yet
 	}
-	if subscription.Full(c) || s.definition(m).Paused {
-		// A cursor that reads no events does not notice their expiry.
-		next, err := calls.events(ctx, partition, &messages.WatchEvents{Kind: m.GetKind(), After: c.GetAfter(), Limit: 1})
-		if err != nil {
-			return p, err
-		}
-		if next.GetGap() {
-			c.Gaps++
-		}
+	next, err := calls.events(ctx, partition, &messages.WatchEvents{Kind: m.GetKind(), After: c.GetAfter(), Limit: 1})
+	if err != nil {
+		return p, err
 	}
-	p.cursor = c
-	if withEvents {
+	// A cursor that reads no events does not notice their expiry.
+	if next.GetGap() && (subscription.Full(c) || s.definition(m).Paused) {
+		c.Gaps++
+	}
+	p.cursor, p.unread = c, next.GetEvents()
+	if _, failing := subscription.Count(c); withEvents || failing > 0 {
 		p.undelivered, err = subscription.Undelivered.Call(ctx, calls, key, &emptypb.Empty{})
 	}
 	return p, err
@@ -98,9 +99,19 @@ func (s *Service) status(ctx context.Context, m *messages.Subscription, withEven
 			continue
 		}
 		v.add(p.cursor)
+		for _, e := range p.unread {
+			v.addPending(timeOf(e.GetEvent().GetTime()))
+		}
 		events = append(events, p.undelivered.GetEvents()...)
 	}
-	v.Events = undelivered(events)
+	list := undelivered(events)
+	if len(list) > 0 && !list[0].Skipped {
+		v.addPending(list[0].Time)
+		v.Error = list[0].Error
+	}
+	if withEvents {
+		v.Events = list
+	}
 	switch {
 	case v.Paused:
 		v.State = StatePaused
@@ -123,6 +134,12 @@ func (s *Status) add(c *messages.SubscriptionCursor) {
 	s.Gaps += c.GetGaps()
 	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(s.LastGap) {
 		s.LastGap = at
+	}
+}
+
+func (s *Status) addPending(at time.Time) {
+	if s.OldestPending.IsZero() || at.Before(s.OldestPending) {
+		s.OldestPending = at
 	}
 }
 

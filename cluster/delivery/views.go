@@ -58,6 +58,11 @@ type Status struct {
 	// Gaps counts how often events expired before their delivery.
 	Gaps    uint64    `json:"gaps"`
 	LastGap time.Time `json:"last_gap,omitzero"`
+	// OldestPending is the time of the oldest event that is failing or not read yet. Its age is the
+	// subscription's lag. It is zero if there is no such event.
+	OldestPending time.Time `json:"oldest_pending,omitzero"`
+	// Error is that of the oldest failing event.
+	Error string `json:"error,omitempty"`
 	// Unavailable are the partitions that did not answer, and are missing from the counts.
 	Unavailable []uint64 `json:"unavailable,omitempty"`
 	// Events are the failing and then the skipped events, oldest first, and 1000 at most.
