@@ -91,6 +91,8 @@ type Partition struct {
 	ID     uint64 `json:"id"`
 	Master string `json:"master"`
 	Term   uint64 `json:"term"`
+	// Group is the first of the partitions that share its log.
+	Group uint64 `json:"group,omitempty"`
 	// State is one of the states of [operator.Partition].
 	State    string    `json:"state"`
 	Replicas []Replica `json:"replicas"`
@@ -193,7 +195,7 @@ func partitionsOf(c *operator.ClusterStatus) (list []Partition, rates []float64)
 			replicas[j] = Replica{Node: r.Node, Role: roleOf(p, &r), Up: r.Up, Arriving: r.Arriving, Leaving: r.Leaving}
 		}
 		list[i] = Partition{
-			ID: p.ID, Master: p.Master, Term: p.Term, State: p.State, Replicas: replicas, Bytes: rounded(p.Bytes),
+			ID: p.ID, Group: p.Group, Master: p.Master, Term: p.Term, State: p.State, Replicas: replicas, Bytes: rounded(p.Bytes),
 			Target: p.Target, MoveReason: p.MoveReason, MoveSince: p.MoveSince, Step: p.Step,
 		}
 		rates[i] = threeDigits(p.CallsPerSec)
