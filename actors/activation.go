@@ -33,6 +33,8 @@ type Activation struct {
 	broken bool
 	// dirty is set if an upgrade has made the state differ from the stored one.
 	dirty bool
+	// exists is set if the actor is stored, and withheld if state is not the stored one; see Stored.
+	exists, withheld bool
 	// older is set if an older version of the behavior wrote the stored state.
 	older   bool
 	buckets Buckets
@@ -96,9 +98,11 @@ func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stor
 
 // restore decodes the stored state and upgrades it to the behavior's version.
 func (a *Activation) restore(stored Stored) error {
+	a.exists, a.withheld = stored.Withheld, stored.Withheld
 	if len(stored.State) == 0 && stored.Version == 0 {
 		return nil
 	}
+	a.exists = true
 	b := a.behavior
 	if err := decodePartial(stored.State, a.state); err != nil {
 		return failed(err, "%s: its stored state, %d bytes, is not a %s: %s; was it written by another behavior?",
@@ -229,7 +233,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	if t.effects != nil {
 		t.effects.moveTo(a, &effects)
 	}
-	a.state = state
+	a.state, a.exists = state, a.exists || changed || len(effects.Buckets)+len(effects.Timers) > 0
 	if changed {
 		a.last, a.dirty, a.older = next, false, false
 		effects.Changed, effects.State = true, next

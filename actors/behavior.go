@@ -30,6 +30,8 @@ type Behavior struct {
 	state   protoreflect.MessageType
 	methods []*Method
 	byName  map[string]*Method
+	// builtins are not among them; see Builtin.
+	builtins [2]*Method
 	// served is the descriptor that Serve selected, and service its parsed options.
 	served  protoreflect.ServiceDescriptor
 	service *Service
@@ -147,6 +149,7 @@ func Define(kind string, options ...Option) *Behavior {
 	}
 	b.bindService()
 	b.markInternal()
+	b.defineBuiltins()
 	b.defineIndexes()
 	b.checkOptions()
 	b.checkSchedules()

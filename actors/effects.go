@@ -15,6 +15,9 @@ type Stored struct {
 	Version uint64
 	// Timers are the active timers, by name.
 	Timers []*messages.TimerChange
+	// Withheld is set if the actor has a state that the behavior cannot read. It is for the engine,
+	// which then only deletes or replaces the actor.
+	Withheld bool
 }
 
 // Buckets is the store from which an activation reads its actor's buckets. It includes the effects
@@ -73,6 +76,8 @@ type Effects struct {
 	// Stale is set if nothing ran, because the timer or task in Input was canceled or replaced.
 	Stale bool
 	State []byte
+	// Version is the version of the behavior that wrote State, if it is an older one; otherwise 0.
+	Version uint64
 	// Buckets are the entries written or removed, by bucket and key, each once.
 	Buckets []*messages.BucketWrite
 	// Sends are in the order in which they were made. The replica fills in partition, sequence

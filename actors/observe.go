@@ -35,6 +35,7 @@ func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 		}
 		c.methods, c.byName[m.Name] = append(c.methods, &observed), &observed
 	}
+	c.defineBuiltins()
 	c.tasks = make(map[string]*WorkMethod, len(b.tasks))
 	for name, task := range b.tasks {
 		c.tasks[name] = new(*task)

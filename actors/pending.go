@@ -201,7 +201,7 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(canceled)
 	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false
 	a.dropRecent()
-	a.cleared, a.cache = true, nil
+	a.cleared, a.cache, a.exists, a.withheld = true, nil, false, false
 }
 
 // Taken confirms that the [Buckets] store includes the effects of all turns so far, and that no

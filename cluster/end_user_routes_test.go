@@ -35,7 +35,7 @@ const (
 var othersKeys = []string{"bob", "bob/alice", "alice2", "alic", "Alice", "alice ", "alice%2F1", "alice\\1", "/alice", "*", "{sub}", "watch"}
 
 // closedPaths are the paths that no end user may use, with any HTTP method.
-const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/schema /v1/tickets /v1/indexes /v1/status /v1/ring /v1/audit
+const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/schema /v1/descriptors /v1/tickets /v1/indexes /v1/status /v1/ring /v1/audit
 	/grpc.reflection.v1.ServerReflection/ServerReflectionInfo /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo
 	/v1/counts /v1/actors/{kind} /v1/actors/{kind}?where /v1/actors/{kind}/watch /ringmaster.ActorService/List /ringmaster.ActorService/Find
 	/v1/members /v1/members/{name}/{decision} /v1/members/{name}/drain /v1/members/{name}/undrain /v1/members/{name}/decommission

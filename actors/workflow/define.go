@@ -81,6 +81,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		d.fail("actors.Version would prevent rollbacks; use workflow.Version")
 	}
 	*d.behavior.Hints() = library.Hints{
+		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
 	}

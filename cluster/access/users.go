@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/claims"
 	"github.com/ringmaster/ringmaster/internal/routes"
 )
@@ -72,6 +73,9 @@ func (i *Identity) EndUser() bool { return slices.Contains(i.Roles, RoleUser) }
 // AllowsActor is [Identity.Allows] for one actor, or for a whole kind if the key is empty. It is
 // the only check that admits end users.
 func (i *Identity) AllowsActor(p Permission, id actors.ActorID, method string) bool {
+	if builtin.Is(method) {
+		return i.Allows(p|Admin|ReadState, id.Kind, method)
+	}
 	if !i.EndUser() {
 		return i.Allows(p, id.Kind, method)
 	}
@@ -87,6 +91,9 @@ func (i *Identity) allowsKey(key string) bool {
 // LacksActor is [Identity.Lacks] for [Identity.AllowsActor]. For an end user, it names only what
 // the request or the user's own credentials contain.
 func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) string {
+	if builtin.Is(method) {
+		p |= Admin | ReadState
+	}
 	switch {
 	case !i.EndUser():
 	case p&^(Call|ReadState) != 0 || id.Key == "":

@@ -73,6 +73,7 @@ var table = []Route{
 	{"POST /v1/tickets", Describe, "", "Issues a ticket, within the rights of the caller's token, which must have a ticket key."},
 	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods, tasks and declared schedules."},
 	{"GET /v1/schema", Describe, "", "Describes the methods and message types of one kind."},
+	{"GET /v1/descriptors", Describe, "", "Returns the protobuf descriptors of one kind's state, buckets and requests."},
 	{"GET /openapi.json", Describe, "", "Describes the methods of all behaviors in OpenAPI."},
 	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to gRPC tools."},
 	{"POST /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to older gRPC tools."},
@@ -147,7 +148,7 @@ var table = []Route{
 
 	// Each request on a link is checked again.
 	{"GET /v1/link", Describe, "", "Upgrades the connection to the link of a Go client."},
-	{LinkCall, Call, "", "Calls or deletes an actor, or follows a query, over a link."},
+	{LinkCall, Call, "", "Calls or deletes an actor, or follows a query, over a link. Storing or comparing its data needs admin."},
 	{LinkList, View, "", "Lists actors or indexes over a link."},
 	{LinkRead, ReadState, "", "Reads or filters states over a link."},
 	{LinkWatch, ReadState, "", "Reads events over a link."},
@@ -168,7 +169,7 @@ var table = []Route{
 	{"POST /v1/rebalance/cancel", Operate, "cancel moves", "Cancels the applied plan; running moves continue."},
 	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup."},
 	{"POST /v1/backup/release", Operate, "", "Ends the pause of a backup."},
-	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup."},
+	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs."},
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},

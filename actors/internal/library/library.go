@@ -36,6 +36,8 @@ type Hints struct {
 	// EmptyUntilTimers names a query. Once its reply is empty, it stays empty until a turn changes
 	// the actor's timers or deletes the actor.
 	EmptyUntilTimers string
+	// NoPut is why admins can't store the data of an actor without a handler; empty: they can.
+	NoPut string
 }
 
 // Sized is a value that estimates its memory.

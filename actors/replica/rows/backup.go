@@ -18,8 +18,8 @@ type View struct {
 	partition uint64
 	snapshot  Snapshot
 	applied   *messages.AppliedRow
-	// from is the key of the next row; rows and checksum cover those before it.
-	from           []byte
+	// spans are the ranges of keys that are left to read; rows and checksum cover the rest.
+	spans          [][2][]byte
 	rows, checksum uint64
 	number         uint64
 	size           int
@@ -29,8 +29,22 @@ type View struct {
 // NewView returns a view of the snapshot's rows in chunks of about size bytes. applied is
 // the partition's applied row in the snapshot.
 func NewView(partition uint64, s Snapshot, applied *messages.AppliedRow, size int) *View {
-	from, _ := SpaceSpan(Space(applied.GetGeneration(), partition))
-	return &View{partition: partition, snapshot: s, applied: applied, from: from, size: size}
+	from, to := SpaceSpan(Space(applied.GetGeneration(), partition))
+	return &View{partition: partition, snapshot: s, applied: applied, spans: [][2][]byte{{from, to}}, size: size}
+}
+
+// LimitToKind leaves only the states, buckets and timers of a kind in the view, and the tasks and
+// sends, whose keys name no kind. Call it before Next.
+func (v *View) LimitToKind(kind string) {
+	space := Space(v.applied.GetGeneration(), v.partition)
+	v.spans = nil
+	for _, row := range []byte{rowBucket, rowTask, rowTimer, rowSend, rowActor} { // in the order of keys
+		from := rowKey(space, row)
+		if row != rowTask && row != rowSend {
+			from = appendNames(from, kind)
+		}
+		v.spans = append(v.spans, [2][]byte{from, PrefixEnd(from)})
+	}
 }
 
 // Index returns the index of the newest entry whose effects are in the view.
@@ -42,8 +56,7 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 		return nil, nil
 	}
 	c := &messages.BackupChunk{Partition: v.partition, Number: v.number}
-	_, end := SpaceSpan(Space(v.applied.GetGeneration(), v.partition))
-	piece, _, next, err := ReadPiece(v.snapshot, v.from, end, v.size)
+	piece, _, next, err := ReadPiece(v.snapshot, v.spans[0][0], v.spans[0][1], v.size)
 	for _, row := range piece {
 		if err == nil {
 			err = errors.Join(v.toWallTime(row), v.convertCursor(row))
@@ -54,8 +67,11 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	}
 	c.Rows = piece
 	c.Checksum = Checksum(c.GetRows())
-	v.from, v.rows, v.checksum = next, v.rows+uint64(len(piece)), RunningChecksum(v.checksum, c.GetChecksum())
-	if next == nil {
+	v.rows, v.checksum = v.rows+uint64(len(piece)), RunningChecksum(v.checksum, c.GetChecksum())
+	if v.spans[0][0] = next; next == nil {
+		v.spans = v.spans[1:]
+	}
+	if len(v.spans) == 0 {
 		v.done = true
 		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, v.applied, v.rows, v.checksum
 	}

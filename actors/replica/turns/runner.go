@@ -90,7 +90,7 @@ func (r *Runner) runWithoutState(b *Batch, why error) {
 	for i := range b.Turns {
 		t := &b.Turns[i]
 		if !t.NeedsState() {
-			why = r.activate(&Start{Stored: actors.Stored{Timers: b.Start.Stored.Timers}})
+			why = r.activate(&Start{Stored: actors.Stored{Timers: b.Start.Stored.Timers, Withheld: true}, Buckets: b.Start.Buckets})
 		}
 		if why != nil {
 			t.Ran, t.Err = true, why

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,6 +88,12 @@ func (m *Master) admitCall(req *call.Request) {
 	}
 	if problem == nil {
 		problem = misuse(c, method)
+	}
+	if problem == nil && builtin.Is(c.GetMethod()) {
+		if err := m.kinds.programs.builtins(); err != nil {
+			m.reads.answerError(t, actors.ToReply(err))
+			return
+		}
 	}
 	if problem != nil {
 		if version := m.kinds.newer.versionOf(t.pt, id); version > 0 {

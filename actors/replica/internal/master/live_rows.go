@@ -53,11 +53,11 @@ func (l *liveRows) put(id actors.ActorID, row *liveRow) {
 }
 
 // record notes that a batch changes the state of an activation.
-func (l *liveRows) record(a *activation, b *batch) {
+func (l *liveRows) record(a *activation, b *batch, behaviorVersion uint64) {
 	if a.live.batch == nil {
 		l.changed = append(l.changed, a)
 	}
-	a.live = liveRow{state: a.state, version: a.version, behaviorVersion: a.Behavior.Version(), batch: b, offset: a.pt.Offset}
+	a.live = liveRow{state: a.state, version: a.version, behaviorVersion: behaviorVersion, batch: b, offset: a.pt.Offset}
 	if !a.warm {
 		l.publish(a)
 	}

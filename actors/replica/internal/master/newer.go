@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +33,7 @@ type newerKind struct {
 	// count and version are the result of the last scan, or of the first one so far.
 	count, version uint64
 	scan           *newerScan // nil: none is in progress
-	// changed is set if an actor was deleted since the last scan began.
+	// changed is set if an actor was deleted or replaced since the last scan began.
 	changed bool
 }
 
@@ -92,9 +93,9 @@ func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 	return 0
 }
 
-// committed notes a committed turn, which may have deleted a newer actor.
+// committed notes a committed turn, which may have deleted or replaced a newer actor.
 func (n *newerActors) committed(t *messages.Turn) {
-	if k := n.find(t.GetKind()); k != nil && t.GetState().GetDeleted() && (k.count > 0 || k.scan != nil) {
+	if k := n.find(t.GetKind()); k != nil && (t.GetState().GetDeleted() || t.GetMethod() == builtin.Put) && (k.count > 0 || k.scan != nil) {
 		k.changed = true
 	}
 }

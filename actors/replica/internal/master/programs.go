@@ -35,6 +35,15 @@ func (p programs) taskOptions() *actors.Error {
 	return p.require(ring.Level3, "workflows, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
 }
 
+// builtins returns why admins cannot store the data of actors, or nil if they can. A node of an older
+// release might pass such a call on from any caller.
+func (p programs) builtins() *actors.Error {
+	if p.node.WritesLevel3() {
+		return nil
+	}
+	return p.require(ring.Level3, "imports of states and restores of single actors")
+}
+
 // require returns the error of a turn that uses features of a level, or nil if the cluster uses it.
 func (p programs) require(level uint32, features string) *actors.Error {
 	table := p.node.Table()

@@ -55,7 +55,7 @@ const (
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
 	rc.pipeline.makeWay(a.ID)
 	e := &messages.Turn{
-		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: a.Behavior.Version(),
+		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
 		Reply: done.Reply, Rejection: done.Rejection,
 	}
 	rc.indexes[a.pt.Offset].record(a, done)
@@ -103,7 +103,7 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 	default:
 		return 0
 	}
-	rc.active.live.record(a, b)
+	rc.active.live.record(a, b, e.GetBehaviorVersion())
 	if d := e.GetState().GetDelta(); d != nil {
 		return len(d.GetMiddle())
 	}

@@ -19,6 +19,9 @@ func (n *Node) Method(c *messages.Call) (*actors.Behavior, *actors.Method, *mess
 	if !ok {
 		method, ok = b.Method(c.GetMethod())
 	}
+	if !ok && c.GetCause() == nil {
+		method, ok = b.Builtin(c.GetMethod())
+	}
 	if !ok {
 		return nil, nil, &messages.Reply{
 			Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("%s has no method %q", c.GetKind(), c.GetMethod()),

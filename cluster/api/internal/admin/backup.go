@@ -245,6 +245,9 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer b.Views.close(view)
+	if kind := q.Get("kind"); kind != "" {
+		view.limitToKind(kind)
+	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	for {

@@ -87,6 +87,16 @@ func (b *BackupViews) take(id string, partition uint64) *openView {
 	return v
 }
 
+// limitToKind omits the rows that an export of a kind does not need, if the view can. Readers
+// skip them too, because older nodes send all rows.
+func (v *openView) limitToKind(kind string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if view, ok := v.view.(interface{ LimitToKind(kind string) }); ok {
+		view.LimitToKind(kind)
+	}
+}
+
 // renew restarts the idle time of all views of an attempt, since the backup progresses.
 func (b *BackupViews) renew(id string) {
 	b.mu.Lock()

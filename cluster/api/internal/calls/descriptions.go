@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/api/openapi"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/descriptors"
 )
 
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
@@ -39,11 +41,12 @@ func (d *Descriptions) Endpoints() routing.Endpoints {
 		return openapi.Document(behaviors, d.Callers.Policy != nil)
 	})
 	return routing.Endpoints{
-		"/v1/kinds":     routing.Get(d.serveKinds),
-		"/v1/schema":    routing.Get(d.serveSchema),
-		"/v1/counts":    routing.Get(d.serveCounts),
-		IndexesPath:     routing.Get(d.serveIndexes),
-		"/openapi.json": routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
+		"/v1/kinds":      routing.Get(d.serveKinds),
+		"/v1/schema":     routing.Get(d.serveSchema),
+		"/v1/counts":     routing.Get(d.serveCounts),
+		descriptors.Path: routing.Get(d.serveDescriptors),
+		IndexesPath:      routing.Get(d.serveIndexes),
+		"/openapi.json":  routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
 	}
 }
 
@@ -55,28 +58,48 @@ func (d *Descriptions) serveKinds(w http.ResponseWriter, _ *http.Request) {
 	respond.JSON(w, http.StatusOK, view)
 }
 
-// serveSchema answers GET /v1/schema. Another node answers for a kind that only it serves.
 func (d *Descriptions) serveSchema(w http.ResponseWriter, r *http.Request) {
+	if b := d.behaviorOf(w, r); b != nil {
+		respond.JSON(w, http.StatusOK, views.Schema(b))
+	}
+}
+
+func (d *Descriptions) serveDescriptors(w http.ResponseWriter, r *http.Request) {
+	b := d.behaviorOf(w, r)
+	if b == nil {
+		return
+	}
+	kind, err := descriptors.Of(b)
+	if err != nil {
+		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, err.Error()).Write(w)
+		return
+	}
+	respond.JSON(w, http.StatusOK, kind)
+}
+
+// behaviorOf returns the behavior in the parameter kind, or nil if it has answered the request.
+// Another node answers for a kind that only it serves.
+func (d *Descriptions) behaviorOf(w http.ResponseWriter, r *http.Request) *actors.Behavior {
 	values, p := parse.Query(r, "kind")
 	if p != nil {
 		p.Write(w)
-		return
+		return nil
 	}
 	name := values.Get("kind")
 	if name == "" {
 		respond.Invalid("the parameter kind is missing; this node has %v", d.Kinds.Names()).Write(w)
-		return
+		return nil
 	}
 	k := d.Kinds.Get(name)
 	if k == nil {
 		if node := d.Forwarder.nodeFor(r, name); node != "" {
 			d.Forwarder.forward(w, r, name, node)
-			return
+			return nil
 		}
 		respond.NotFound(d.Kinds.Unknown(name)).Write(w)
-		return
+		return nil
 	}
-	respond.JSON(w, http.StatusOK, views.Schema(k.Behavior))
+	return k.Behavior
 }
 
 func (d *Descriptions) serveIndexes(w http.ResponseWriter, r *http.Request) {

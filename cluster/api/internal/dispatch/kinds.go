@@ -5,12 +5,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
@@ -42,6 +44,8 @@ type Kind struct {
 	Callable []string
 	// Deletion counts deletes of actors as if they were a method.
 	Deletion *Method
+	// Builtins returns the methods that only admins call, over links. They have no metrics until then.
+	Builtins map[string]func() *Method
 	// types are the possible message types of events, by full name.
 	types map[string]protoreflect.MessageDescriptor
 }
@@ -71,6 +75,11 @@ func NewKinds(behaviors []*actors.Behavior, m *Metrics, nodesWith func(kind stri
 			if !am.Internal {
 				k.Callable = append(k.Callable, am.Name)
 			}
+		}
+		k.Builtins = map[string]func() *Method{}
+		for _, name := range []string{builtin.Put, builtin.Compare} {
+			am, _ := b.Builtin(name)
+			k.Builtins[name] = sync.OnceValue(func() *Method { return m.method(am) })
 		}
 		ks.byName[b.Kind()] = k
 	}

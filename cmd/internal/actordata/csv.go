@@ -1,0 +1,236 @@
+package actordata
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// The columns that are not fields. No field can have these names.
+const (
+	keyColumn     = "(key)"
+	versionColumn = "(version)"
+	base64Column  = "(base64)"
+)
+
+// CSV converts states to the rows of a table and back. It is safe for concurrent use.
+type CSV struct {
+	types  *Types
+	header []string
+	// fields has nil for the other columns.
+	fields []protoreflect.FieldDescriptor
+}
+
+// IsCSVHeader reports whether a row is the header of an export.
+func IsCSVHeader(header []string) bool {
+	return slices.ContainsFunc(header, func(name string) bool { return strings.EqualFold(strings.TrimSpace(name), keyColumn) })
+}
+
+// CSVHeader returns the header of an export: the key, the version, each field, and the binary form.
+func (t *Types) CSVHeader() []string {
+	header, fields := []string{keyColumn, versionColumn}, t.State.Descriptor().Fields()
+	for i := range fields.Len() {
+		header = append(header, fields.Get(i).JSONName())
+	}
+	return append(header, base64Column)
+}
+
+// CSV returns the converter for a table. Its columns may have any order, and all but the key may
+// be missing.
+func (t *Types) CSV(header []string) (*CSV, error) {
+	md := t.State.Descriptor()
+	if md.ParentFile().Package() == "google.protobuf" && md.Fields().Len() > 0 {
+		return nil, fmt.Errorf("the state of %s is a %s, which has no columns; use JSON Lines", t.Kind, md.FullName())
+	}
+	c, known := &CSV{types: t}, t.CSVHeader()
+	for _, name := range header {
+		name = strings.TrimSpace(name)
+		i := slices.Index(known, name)
+		if i < 0 {
+			i = slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, strings.ReplaceAll(name, "_", "")) })
+		}
+		switch {
+		case name == "": // spreadsheets add empty columns
+		case i < 0:
+			return nil, fmt.Errorf("the column %.80q is not a field of %s", name, actors.DescribeMessage(md))
+		case slices.Contains(c.header, known[i]):
+			return nil, fmt.Errorf("the column %q appears twice", name)
+		default:
+			name = known[i]
+		}
+		c.header, c.fields = append(c.header, name), append(c.fields, md.Fields().ByJSONName(name))
+	}
+	if !slices.Contains(c.header, keyColumn) {
+		return nil, fmt.Errorf("the column %s is missing", keyColumn)
+	}
+	return c, nil
+}
+
+// Row returns the cells of an actor. binary reports whether its state needed base64.
+func (c *CSV) Row(a Actor) (row []string, binary bool) {
+	state := c.types.toText(c.types.State, a.State)
+	var values map[string]json.RawMessage
+	_ = json.Unmarshal(state.json, &values) // without JSON, the cells stay empty
+	for name := range values {
+		if name[0] == '[' { // extensions have no column
+			values, state.binary = nil, a.State
+		}
+	}
+	for i, name := range c.header {
+		switch value := values[name]; {
+		case name == keyColumn:
+			row = append(row, textCell(a.Key))
+		case name == versionColumn:
+			row = append(row, strconv.FormatUint(a.Version, 10))
+		case name == base64Column && state.binary != nil:
+			row = append(row, "'"+base64.StdEncoding.EncodeToString(state.binary))
+		case value == nil:
+			row = append(row, "")
+		default:
+			row = append(row, valueCell(c.fields[i], value))
+		}
+	}
+	return row, state.binary != nil
+}
+
+// Parse reads a row. An empty cell is a field without a value.
+func (c *CSV) Parse(row []string) (Actor, error) {
+	a, object := Actor{Kind: c.types.Kind, KeepBuckets: true}, []byte{'{'}
+	var state text
+	if len(row) < len(c.header) { // the file may be cut off
+		return a, fmt.Errorf("the row has %d cells, and the header %d", len(row), len(c.header))
+	}
+	for i, cell := range row {
+		var err error
+		switch {
+		case cell == "":
+		case i >= len(c.header) || c.header[i] == "":
+			return a, fmt.Errorf("cell %d has no column in the header", i+1)
+		case !utf8.ValidString(cell):
+			err = errors.New("it is not valid UTF-8")
+		case c.header[i] == keyColumn:
+			a.Key, err = cellText(cell)
+		case c.header[i] == versionColumn:
+			a.Version, err = strconv.ParseUint(cell, 10, 64)
+		case c.header[i] == base64Column:
+			state.binary, err = base64.StdEncoding.DecodeString(strings.TrimPrefix(cell, "'"))
+		default:
+			if len(object) > 1 {
+				object = append(object, ',')
+			}
+			object, err = appendValue(append(appendString(object, c.header[i]), ':'), c.fields[i], cell)
+		}
+		if err != nil {
+			return a, fmt.Errorf("column %s: %w", c.header[i], err)
+		}
+	}
+	err := actors.ValidateKey(a.Key)
+	if err != nil {
+		return a, err
+	}
+	if len(object) > 1 || state.binary == nil {
+		state.json = append(object, '}')
+	}
+	if a.State, err = c.types.fromText(c.types.State, state); err != nil {
+		return a, fmt.Errorf("state: %w", err)
+	}
+	return a, nil
+}
+
+// A cell has one of three forms:
+//
+//   - After an apostrophe, the rest is literal. This keeps a spreadsheet from running a formula, and
+//     from converting a text or rounding a number.
+//   - With a double quote at the start, it is a JSON string, for characters that CSV readers change.
+//   - Otherwise it is the text or number itself, or the JSON of a list or message.
+var (
+	// exactNumber matches the numbers that spreadsheets save as they read them.
+	exactNumber = regexp.MustCompile(`^-?(0|[1-9]\d{0,10}|(0|[1-9]\d{0,5})\.\d{0,3}[1-9])$`)
+	// converted matches texts that spreadsheets take for a formula, number, date or truth value.
+	converted = regexp.MustCompile(`^['"=+\-@#＝＋－＠]|^[\d\s.,:/%$€£()+-]+([eE][+-]?\d+)?$|^(?i:true|false)$|^\d{1,4}[-/ ]\pL{3}([-/ ]\d+)?$|^(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL{0,6}[-/ ]?\d{1,4}$`)
+	// innerFormula matches a formula within a cell. A spreadsheet that expects semicolons ignores the
+	// quotes around such a cell, and splits it.
+	innerFormula = regexp.MustCompile(`[;\n][\s"\\]*[=+\-@＝＋－＠]`)
+)
+
+func textCell(s string) string {
+	switch {
+	case s != strings.TrimSpace(s) || innerFormula.MatchString(s) || strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
+		return jsonCell(appendString(nil, s))
+	case s == "" || converted.MatchString(s) && (s[0] == '-' || !exactNumber.MatchString(s)):
+		return "'" + s
+	}
+	return s
+}
+
+// jsonCell escapes the semicolons that precede a formula. In JSON, they can only be within strings.
+func jsonCell(value []byte) string {
+	return innerFormula.ReplaceAllStringFunc(string(value), func(s string) string { return `\u003b` + s[1:] })
+}
+
+func valueCell(fd protoreflect.FieldDescriptor, value json.RawMessage) string {
+	var s string
+	if json.Unmarshal(value, &s) != nil || value[0] != '"' || isJSON(fd) {
+		s = jsonCell(value)
+		if isNumber := s[0] == '-' || s[0] >= '0' && s[0] <= '9'; !isNumber || exactNumber.MatchString(s) {
+			return s
+		}
+		return "'" + s
+	}
+	if fd.Kind() != protoreflect.StringKind && exactNumber.MatchString(s) || s == "" && !fd.HasPresence() {
+		return s
+	}
+	return textCell(s)
+}
+
+// isJSON reports whether the cells of a field have JSON rather than text.
+func isJSON(fd protoreflect.FieldDescriptor) bool {
+	if fd.IsList() || fd.Message() == nil {
+		return fd.IsList()
+	}
+	return fd.Message().FullName() != "google.protobuf.Timestamp" && fd.Message().FullName() != "google.protobuf.Duration"
+}
+
+func cellText(cell string) (string, error) {
+	if cell[0] != '"' {
+		return strings.TrimPrefix(cell, "'"), nil
+	}
+	var s string
+	if json.Unmarshal([]byte(cell), &s) != nil {
+		return "", errors.New("a cell that starts with a double quote must be a JSON string; for other text, put an apostrophe before it")
+	}
+	return s, nil
+}
+
+// appendValue appends the JSON of a cell.
+func appendValue(object []byte, fd protoreflect.FieldDescriptor, cell string) ([]byte, error) {
+	if isJSON(fd) {
+		if cell = strings.TrimPrefix(cell, "'"); strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false") {
+			cell = strings.ToLower(cell)
+		}
+		if !json.Valid([]byte(cell)) {
+			return nil, fmt.Errorf("%.40q is not JSON", cell)
+		}
+		return append(object, cell...), nil
+	}
+	s, err := cellText(cell)
+	lower := strings.ToLower(s)
+	switch _, notNumber := strconv.ParseInt(s, 10, 32); {
+	case fd.Kind() == protoreflect.BoolKind && (lower == "true" || lower == "false"):
+		return append(object, lower...), err
+	case fd.Kind() == protoreflect.EnumKind && (notNumber == nil || s == "null"):
+		return append(object, s...), err
+	}
+	return appendString(object, s), err // protobuf's JSON accepts numbers as strings
+}

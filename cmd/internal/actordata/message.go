@@ -1,0 +1,102 @@
+package actordata
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// text is a message as an export has it.
+type text struct {
+	// json is nil if the message has no JSON form.
+	json []byte
+	// binary is nil unless json lacks something, such as unknown fields.
+	binary []byte
+}
+
+// toText converts an encoded message. mt is nil if its type is unknown.
+func (t *Types) toText(mt protoreflect.MessageType, data []byte) text {
+	m, readable := t.readable(mt, data)
+	if readable != nil {
+		if back, err := t.fromJSON(mt, readable); err == nil && proto.Equal(m, back) {
+			return text{json: readable}
+		}
+	}
+	if m != nil && mt == t.State {
+		// A cluster encodes the states that it imports again, and the next export must be the same.
+		if again, err := encode(m); err == nil {
+			data = again
+		}
+	}
+	return text{json: readable, binary: append([]byte{}, data...)}
+}
+
+// readable returns a message and its JSON form without spaces, as far as they exist.
+func (t *Types) readable(mt protoreflect.MessageType, data []byte) (proto.Message, []byte) {
+	if mt == nil {
+		return nil, nil
+	}
+	m := mt.New().Interface()
+	if (proto.UnmarshalOptions{AllowPartial: true, Resolver: t.dynamic}).Unmarshal(data, m) != nil {
+		return nil, nil
+	}
+	loose, err := protojson.MarshalOptions{AllowPartial: true, EmitDefaultValues: true, Resolver: t.dynamic}.Marshal(m)
+	var compact bytes.Buffer
+	if err != nil || json.Compact(&compact, loose) != nil {
+		return m, nil
+	}
+	return m, compact.Bytes()
+}
+
+// fromText returns the encoding of a message.
+func (t *Types) fromText(mt protoreflect.MessageType, in text) ([]byte, error) {
+	if in.json == nil {
+		return in.binary, nil
+	}
+	m, err := t.fromJSON(mt, in.json)
+	switch {
+	case err != nil:
+		return nil, err
+	case in.binary == nil:
+		return encode(m)
+	}
+	// An edit of the JSON must not be ignored.
+	_, readable := t.readable(mt, in.binary)
+	stored, err := t.fromJSON(mt, readable)
+	if err != nil || !proto.Equal(m, stored) {
+		return nil, errors.New("it differs from its base64 form, which the export added for data that JSON could not show; remove one of the two")
+	}
+	return in.binary, nil
+}
+
+// jsonPosition is the start of protojson's errors. Its position is not that in the file.
+var jsonPosition = regexp.MustCompile(`^proto: |\(line \d+:\d+\): `)
+
+func (t *Types) fromJSON(mt protoreflect.MessageType, data []byte) (proto.Message, error) {
+	m := mt.New().Interface()
+	if err := (protojson.UnmarshalOptions{AllowPartial: true, Resolver: t.dynamic}).Unmarshal(data, m); err != nil {
+		cause := jsonPosition.ReplaceAllString(strings.ReplaceAll(err.Error(), "\u00a0", " "), "")
+		return nil, fmt.Errorf("it is not a %s: %.200s", mt.Descriptor().FullName(), cause)
+	}
+	return m, nil
+}
+
+func encode(m proto.Message) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(m)
+}
+
+// StateFields returns the fields of a state in JSON, by their names; nil if it has no such form.
+func (t *Types) StateFields(state []byte) map[string]json.RawMessage {
+	var fields map[string]json.RawMessage
+	if _, readable := t.readable(t.State, state); json.Unmarshal(readable, &fields) != nil {
+		return nil
+	}
+	return fields
+}

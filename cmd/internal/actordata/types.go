@@ -1,0 +1,116 @@
+package actordata
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/descriptors"
+)
+
+// Types has the message types of one kind. It is safe for concurrent use.
+type Types struct {
+	// Kind and Version are those of the behavior.
+	Kind    string
+	Version uint64
+	// State is the type of the state.
+	State protoreflect.MessageType
+
+	described *descriptors.Kind
+	dynamic   *dynamicpb.Types
+	// generated is set if this program has code for the same types, which is faster.
+	generated bool
+}
+
+// Resolver finds the types in fields of type Any, and extensions.
+type Resolver interface {
+	protoregistry.MessageTypeResolver
+	protoregistry.ExtensionTypeResolver
+}
+
+// FetchTypes asks a cluster for the types of a kind. own is this program's behavior of the kind, or
+// nil. It stands in for the answer of a node that is too old to have one.
+func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *actors.Behavior) (*Types, error) {
+	described, err := nodeapi.Get[descriptors.Kind](ctx, nodes, descriptors.Path+"?"+url.Values{"kind": {kind}}.Encode())
+	if err == nil {
+		return newTypes(&described, own)
+	}
+	if _, answered := errors.AsType[*nodeapi.ProblemError](err); !answered {
+		return nil, err
+	}
+	// A node that serves the kind lacks the route.
+	served, listErr := nodeapi.Get[api.KindsView](ctx, nodes, "/v1/kinds")
+	switch {
+	case listErr != nil || !slices.ContainsFunc(served.Kinds, func(k api.KindView) bool { return k.Kind == kind }):
+		return nil, err
+	case own == nil:
+		return nil, exit.Errorf(exit.Failed, "this program lacks the types of %s, and the node is too old to provide them; run this command with the cluster's program", kind)
+	}
+	return TypesOf(own)
+}
+
+// TypesOf returns the types of one of this program's behaviors.
+func TypesOf(b *actors.Behavior) (*Types, error) {
+	described, err := descriptors.Of(b)
+	if err != nil {
+		return nil, err
+	}
+	return newTypes(described, b)
+}
+
+func newTypes(described *descriptors.Kind, own *actors.Behavior) (*Types, error) {
+	set := &descriptorpb.FileDescriptorSet{}
+	if err := proto.Unmarshal(described.Files, set); err != nil {
+		return nil, fmt.Errorf("invalid descriptors of %s: %w", described.Kind, err)
+	}
+	files, err := protodesc.FileOptions{AllowUnresolvable: true}.NewFiles(set)
+	if err != nil {
+		return nil, fmt.Errorf("invalid descriptors of %s: %w", described.Kind, err)
+	}
+	t := &Types{Kind: described.Kind, Version: described.Version, described: described, dynamic: dynamicpb.NewTypes(files)}
+	if own != nil {
+		mine, err := descriptors.Of(own)
+		t.generated = err == nil && bytes.Equal(mine.Files, described.Files)
+	}
+	var ok bool
+	if t.State, ok = t.message(described.State); !ok {
+		return nil, fmt.Errorf("invalid descriptors of %s: they lack the state, %s", described.Kind, described.State)
+	}
+	return t, nil
+}
+
+// message finds a type among the kind's files.
+func (t *Types) message(name string) (protoreflect.MessageType, bool) {
+	dynamic, err := t.dynamic.FindMessageByName(protoreflect.FullName(name))
+	if err != nil {
+		return nil, false
+	}
+	if t.generated {
+		if generated, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name)); err == nil {
+			return generated, true
+		}
+	}
+	return dynamic, true
+}
+
+// Request returns the request of a command that clients may call.
+func (t *Types) Request(method string) (protoreflect.MessageType, bool) {
+	return t.message(t.described.Requests[method])
+}
+
+// Resolver finds only the types in the kind's files, so that all programs write the same JSON.
+func (t *Types) Resolver() Resolver { return t.dynamic }
