@@ -130,7 +130,8 @@ func WithReceipt(r *Receipt) CommandOption {
 // [Delete] and [Watch].
 type Directory interface {
 	Client
-	// ListActors returns one page of the actors of a kind, in the order of their keys.
+	// ListActors returns one page of the actors of a kind, in the order of their keys unless the
+	// query names another.
 	ListActors(ctx context.Context, q ListQuery) (*ListPage, error)
 	// CountActors counts the actors of a kind whose keys start with prefix.
 	CountActors(ctx context.Context, kind, prefix string) (uint64, error)
@@ -149,7 +150,7 @@ type ListQuery struct {
 	Kind string
 	// Prefix selects the keys that start with it. An empty prefix selects all.
 	Prefix string
-	// After selects the keys after this one. With Where, it is the Next of the previous page.
+	// After selects the keys that follow this one in the list. With Where, it is the Next of the previous page.
 	After string
 	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
 	Limit int
@@ -158,6 +159,13 @@ type ListQuery struct {
 	Where string
 	// MaxLag allows stale reads; see [MaxLag].
 	MaxLag time.Duration
+	// Descending reverses the order.
+	Descending bool
+	// States adds each actor's stored state to the page; [ListStates] decodes them.
+	States bool
+	// CountOnly asks for the number of actors, as Total, instead of a page. It cannot be combined
+	// with States.
+	CountOnly bool
 }
 
 // ListPage is one page of a list.
@@ -168,6 +176,8 @@ type ListPage struct {
 	// MaxAge is how old the page can be, because partitions answer at different moments: it
 	// reflects every command that was acknowledged this long before it was returned.
 	MaxAge time.Duration
+	// Total answers a query with CountOnly.
+	Total uint64
 }
 
 // List iterates over the actors of a kind whose keys start with prefix, in the order of their
@@ -210,11 +220,11 @@ func Inspect[S proto.Message](ctx context.Context, d Directory, kind, key string
 	if err != nil {
 		return none, nil, err
 	}
-	state := messageType[S]().New().Interface()
-	if err := proto.Unmarshal(stored.GetState(), state); err != nil {
-		return none, nil, fmt.Errorf("the state of %s/%s is not a %s: %w", kind, key, state.ProtoReflect().Descriptor().FullName(), err)
+	state, err := decodeState[S](ActorID{kind, key}, stored.GetState())
+	if err != nil {
+		return none, nil, err
 	}
-	return state.(S), stored, nil
+	return state, stored, nil
 }
 
 // Delete deletes an actor with its state, buckets and timers, in a turn of its own. Declared schedules

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,16 +52,26 @@ func (b *Behavior) defineIndexes() {
 // Indexes returns the indexes in the order of their declaration.
 func (b *Behavior) Indexes() []*index.Index { return slices.Clone(b.indexes) }
 
-// Plan returns the index entries that answer a lookup. Its errors are [*Error]s.
+// Plan is [Behavior.Select] for an ascending lookup whose entries are adjacent.
 func (b *Behavior) Plan(ask *messages.FindActors) (*index.Range, error) {
 	r, err := index.Plan(b.state.Descriptor(), b.indexes, ask.GetWhere(), ask.GetAfter())
+	return r, b.lookupError(err)
+}
+
+// Select returns the index entries that answer a lookup. Its errors are [*Error]s.
+func (b *Behavior) Select(ask *messages.FindActors, descending bool) (*index.Selection, error) {
+	s, err := index.Select(b.state.Descriptor(), b.indexes, ask, descending)
+	return s, b.lookupError(err)
+}
+
+func (b *Behavior) lookupError(err error) error {
 	switch {
 	case errors.Is(err, index.ErrNoIndex):
-		return nil, &Error{Code: CodeNotFound, Message: fmt.Sprintf("%s: %v. A new index works once every node runs the program that declares it", b.kind, err)}
+		return &Error{Code: CodeNotFound, Message: fmt.Sprintf("%s: %v. A new index works once every node runs the program that declares it", b.kind, err)}
 	case err != nil:
-		return nil, invalidf("%v", err)
+		return invalidf("%v", err)
 	}
-	return r, nil
+	return nil
 }
 
 // Lookup checks a query with a filter and converts it to the question for partitions. It is for
@@ -76,17 +87,41 @@ func (q ListQuery) Lookup() (*messages.FindActors, error) {
 	if err != nil {
 		return nil, invalidf("%v", err)
 	}
+	return &messages.FindActors{Kind: q.Kind, Where: q.Where, After: after, Limit: q.pageSize(), Count: q.CountOnly}, nil
+}
+
+// Question is like [ListQuery.Lookup], but takes any query.
+func (q ListQuery) Question() (*messages.ReadPage, error) {
+	if q.CountOnly && q.States {
+		return nil, invalidf("a count has no states; request either the count or the states")
+	}
+	ask := &messages.ReadPage{Descending: q.Descending, States: q.States}
+	if q.Where == "" {
+		ask.Selection = &messages.ReadPage_List{List: &messages.ListActors{
+			Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: q.pageSize(), Count: q.CountOnly,
+		}}
+		return ask, nil
+	}
+	find, err := q.Lookup()
+	if err != nil {
+		return nil, err
+	}
+	ask.Selection = &messages.ReadPage_Find{Find: find}
+	return ask, nil
+}
+
+func (q ListQuery) pageSize() uint32 {
 	const pageMax = 1000
 	if q.Limit <= 0 || q.Limit > pageMax {
-		q.Limit = pageMax
+		return pageMax
 	}
-	return &messages.FindActors{Kind: q.Kind, Where: q.Where, After: after, Limit: uint32(q.Limit)}, nil
+	return uint32(q.Limit)
 }
 
 // Find iterates over the actors of a kind that match a filter, in the order of the [Index]
-// that answers it. It activates no actor. A filter compares fields with =, <, <=, >, >= or
-// "starts with", and joins conditions with "and". Each ? stands for one of the values; see
-// [Where].
+// that answers it. It activates no actor. A filter compares fields with =, !=, <, <=, >, >=,
+// "in" or "starts with", and joins conditions with "and". Each ? stands for one of the values; see
+// [Where]. Fields that are compared with "in" don't count for the order.
 //
 //	actors.Find(ctx, client, "user", "country = ? and age >= ?", country, 18)
 //
@@ -102,7 +137,9 @@ func Find(ctx context.Context, d Directory, kind, filter string, values ...any) 
 
 // Where returns a filter for [ListQuery]. If there are values, it replaces each ? with the next
 // one, quoted so that user input cannot change the filter. A value is a string, []byte, bool,
-// number, enum or time.Time.
+// number, enum or time.Time. After "in", it can be a slice of them.
+//
+//	actors.Where("customer = ? and status in ?", customer, []pb.Status{pb.Status_OPEN, pb.Status_PAID})
 func Where(filter string, values ...any) (string, error) {
 	if len(values) > 0 {
 		parts := strings.Split(filter, "?")
@@ -110,11 +147,11 @@ func Where(filter string, values ...any) (string, error) {
 			return "", invalidf("the filter %.80q has %d placeholders for %d values", filter, len(parts)-1, len(values))
 		}
 		for i, v := range values {
-			text, ok := filterText(v)
-			if !ok {
-				return "", invalidf("value %d of the filter is a %T; use a string, []byte, bool, number, enum or time.Time", i+1, v)
+			text, err := placeholderText(parts[i], v)
+			if err != nil {
+				return "", invalidf("value %d of the filter %v", i+1, err)
 			}
-			parts[i] += strconv.Quote(text)
+			parts[i] += text
 		}
 		filter = strings.Join(parts, "")
 	}
@@ -122,6 +159,32 @@ func Where(filter string, values ...any) (string, error) {
 		return "", invalidf("%v", err)
 	}
 	return filter, nil
+}
+
+// placeholderText returns the quoted form of a value whose placeholder follows a text.
+func placeholderText(before string, value any) (string, error) {
+	if text, ok := filterText(value); ok {
+		return strconv.Quote(text), nil
+	}
+	const types = `a string, []byte, bool, number, enum or time.Time, or a slice of them after "in"`
+	// Elsewhere, a list would be read as a value without quotes, and its elements as conditions.
+	before, opened := strings.CutSuffix(strings.TrimSpace(before), "(")
+	slice, words := reflect.ValueOf(value), strings.Fields(before)
+	if n := len(words); slice.Kind() != reflect.Slice || n < 2 || !strings.EqualFold(words[n-1], "in") {
+		return "", fmt.Errorf("is a %T; use %s", value, types)
+	}
+	texts := make([]string, slice.Len())
+	for i := range texts {
+		text, ok := filterText(slice.Index(i).Interface())
+		if !ok {
+			return "", fmt.Errorf("contains a %T; use %s", slice.Index(i).Interface(), types)
+		}
+		texts[i] = strconv.Quote(text)
+	}
+	if opened {
+		return strings.Join(texts, ", "), nil
+	}
+	return "(" + strings.Join(texts, ", ") + ")", nil
 }
 
 func filterText(value any) (text string, ok bool) {

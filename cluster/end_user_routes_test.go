@@ -38,6 +38,7 @@ var othersKeys = []string{"bob", "bob/alice", "alice2", "alic", "Alice", "alice 
 const closedPaths = `/ /metrics /openapi.json /readyz?verbose /v1/kinds /v1/schema /v1/descriptors /v1/tickets /v1/indexes /v1/status /v1/ring /v1/audit
 	/grpc.reflection.v1.ServerReflection/ServerReflectionInfo /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo
 	/v1/counts /v1/actors/{kind} /v1/actors/{kind}?where /v1/actors/{kind}/watch /ringmaster.ActorService/List /ringmaster.ActorService/Find
+	/v1/actors/{kind}?states /ringmaster.ActorService/Search
 	/v1/members /v1/members/{name}/{decision} /v1/members/{name}/drain /v1/members/{name}/undrain /v1/members/{name}/decommission
 	/v1/members/{name}/recommission /v1/events /v1/events/watch /v1/history /v1/history/node /v1/masterships /v1/dashboard/watch
 	/v1/dashboard/node /v1/rebalance /v1/rebalance/plan /v1/rebalance/apply /v1/rebalance/cancel /v1/upgrade /v1/upgrade/finalize
@@ -90,7 +91,7 @@ func oddRequests() (list []siteRequest) {
 	for path := range strings.FieldsSeq(`diary/alice/../bob diary/alice%2F..%2Fbob diary/alice/%2E%2E/bob diary/./bob diary//bob /diary/bob
 		diary/%62ob %64iary/bob diary%2Fbob diary/alice%00 diary/alice;bob diary/alice/bob diary/alice/watch/bob diary/ diary diary/watch
 		diary/%77atch ring/table ringmaster-subscription/alice product/alice diar/alice`) {
-		for _, end := range []string{"", "/", "/Read", "/Read/live", "/watch", "/history", "?key=bob", "?prefix=b"} {
+		for _, end := range []string{"", "/", "/Read", "/Read/live", "/watch", "/history", "?key=bob", "?prefix=b", "?states=true"} {
 			for _, method := range []string{"GET", "POST", "DELETE"} {
 				list = append(list, httpRequest(method+" /v1/actors/"+path+end, ""))
 			}
@@ -124,6 +125,9 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 		access.RouteLinkRead: {
 			ask(&messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "diary", Key: key}}}),
 			ask(&messages.Question{Question: &messages.Question_Find{Find: &messages.FindActors{Kind: "diary"}}}),
+			ask(&messages.Question{Question: &messages.Question_Page{Page: &messages.ReadPage{
+				Selection: &messages.ReadPage_List{List: &messages.ListActors{Kind: "diary", Prefix: key}}, States: true, StateBytes: 1000,
+			}}}),
 			ask(&messages.Question{Question: &messages.Question_Failing{Failing: &messages.AskFailing{}}}),
 		},
 		access.RouteLinkWatch: {ask(&messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{Kind: "diary", Key: key}}})},

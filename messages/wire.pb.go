@@ -618,6 +618,7 @@ type Question struct {
 	//	*Question_List
 	//	*Question_Find
 	//	*Question_Indexes
+	//	*Question_Page
 	//	*Question_Read
 	//	*Question_Watch
 	//	*Question_Outcome
@@ -691,6 +692,15 @@ func (x *Question) GetIndexes() *ListIndexes {
 	return nil
 }
 
+func (x *Question) GetPage() *ReadPage {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Page); ok {
+			return x.Page
+		}
+	}
+	return nil
+}
+
 func (x *Question) GetRead() *ReadActor {
 	if x != nil {
 		if x, ok := x.Question.(*Question_Read); ok {
@@ -746,6 +756,11 @@ type Question_Indexes struct {
 	Indexes *ListIndexes `protobuf:"bytes,61,opt,name=indexes,proto3,oneof"`
 }
 
+type Question_Page struct {
+	// Answered like its list or find.
+	Page *ReadPage `protobuf:"bytes,62,opt,name=page,proto3,oneof"`
+}
+
 type Question_Read struct {
 	// Answered by ActorState; CODE_NOT_FOUND if the actor does not exist.
 	Read *ReadActor `protobuf:"bytes,2,opt,name=read,proto3,oneof"`
@@ -771,6 +786,8 @@ func (*Question_List) isQuestion_Question() {}
 func (*Question_Find) isQuestion_Question() {}
 
 func (*Question_Indexes) isQuestion_Question() {}
+
+func (*Question_Page) isQuestion_Question() {}
 
 func (*Question_Read) isQuestion_Question() {}
 
@@ -861,6 +878,118 @@ func (x *ListActors) GetCount() bool {
 	return false
 }
 
+// ReadPage adds options to a list or a lookup. It is a question of its own, which older nodes
+// reject. They would ignore new fields of ListActors, or relay them without checking the
+// permission to read states.
+type ReadPage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Selection:
+	//
+	//	*ReadPage_List
+	//	*ReadPage_Find
+	Selection isReadPage_Selection `protobuf_oneof:"selection"`
+	// Reverses the order, and with it the meaning of after.
+	Descending bool `protobuf:"varint,3,opt,name=descending,proto3" json:"descending,omitempty"`
+	// Adds the state of each actor, in order, if it fits into what is left of state_bytes.
+	States bool `protobuf:"varint,4,opt,name=states,proto3" json:"states,omitempty"`
+	// The limit for the states of each partition.
+	StateBytes    uint32 `protobuf:"varint,5,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadPage) Reset() {
+	*x = ReadPage{}
+	mi := &file_wire_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadPage) ProtoMessage() {}
+
+func (x *ReadPage) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadPage.ProtoReflect.Descriptor instead.
+func (*ReadPage) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReadPage) GetSelection() isReadPage_Selection {
+	if x != nil {
+		return x.Selection
+	}
+	return nil
+}
+
+func (x *ReadPage) GetList() *ListActors {
+	if x != nil {
+		if x, ok := x.Selection.(*ReadPage_List); ok {
+			return x.List
+		}
+	}
+	return nil
+}
+
+func (x *ReadPage) GetFind() *FindActors {
+	if x != nil {
+		if x, ok := x.Selection.(*ReadPage_Find); ok {
+			return x.Find
+		}
+	}
+	return nil
+}
+
+func (x *ReadPage) GetDescending() bool {
+	if x != nil {
+		return x.Descending
+	}
+	return false
+}
+
+func (x *ReadPage) GetStates() bool {
+	if x != nil {
+		return x.States
+	}
+	return false
+}
+
+func (x *ReadPage) GetStateBytes() uint32 {
+	if x != nil {
+		return x.StateBytes
+	}
+	return 0
+}
+
+type isReadPage_Selection interface {
+	isReadPage_Selection()
+}
+
+type ReadPage_List struct {
+	List *ListActors `protobuf:"bytes,1,opt,name=list,proto3,oneof"`
+}
+
+type ReadPage_Find struct {
+	Find *FindActors `protobuf:"bytes,2,opt,name=find,proto3,oneof"`
+}
+
+func (*ReadPage_List) isReadPage_Selection() {}
+
+func (*ReadPage_Find) isReadPage_Selection() {}
+
 // ActorList answers ListActors.
 type ActorList struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -877,7 +1006,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1018,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1031,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -941,14 +1070,19 @@ type ListedActor struct {
 	StateBytes      uint64                 `protobuf:"varint,3,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
 	BehaviorVersion uint64                 `protobuf:"varint,4,opt,name=behavior_version,json=behaviorVersion,proto3" json:"behavior_version,omitempty"`
 	// With a filter: the values of the index's fields, as text.
-	Values        []string `protobuf:"bytes,60,rep,name=values,proto3" json:"values,omitempty"`
+	Values []string `protobuf:"bytes,60,rep,name=values,proto3" json:"values,omitempty"`
+	// If states were requested: the state as it is stored, in protobuf's binary form.
+	State []byte `protobuf:"bytes,61,opt,name=state,proto3" json:"state,omitempty"`
+	// If states were requested: an older version of the behavior wrote the state, so the newer
+	// Upgrade functions have not converted it.
+	Outdated      bool `protobuf:"varint,62,opt,name=outdated,proto3" json:"outdated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1094,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1107,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -1011,6 +1145,20 @@ func (x *ListedActor) GetValues() []string {
 	return nil
 }
 
+func (x *ListedActor) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *ListedActor) GetOutdated() bool {
+	if x != nil {
+		return x.Outdated
+	}
+	return false
+}
+
 // FoundActors answers FindActors.
 type FoundActors struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1028,7 +1176,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1188,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1201,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -1102,7 +1250,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1262,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1275,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1155,7 +1303,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1315,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1328,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1214,7 +1362,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1226,7 +1374,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1239,7 +1387,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1296,7 +1444,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1456,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1469,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1356,7 +1504,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1516,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1529,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1438,7 +1586,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1598,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1611,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1513,7 +1661,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1673,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1686,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1615,7 +1763,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1627,7 +1775,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +1788,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -1675,7 +1823,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1835,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1848,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -1749,7 +1897,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +1909,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +1922,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -1808,7 +1956,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1968,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1981,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -1874,7 +2022,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +2034,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +2047,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -1993,7 +2141,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2153,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2166,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2185,7 +2333,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2345,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2358,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2232,7 +2380,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2392,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2405,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2291,7 +2439,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2451,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2464,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2382,7 +2530,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2542,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2555,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2484,7 +2632,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2644,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2657,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -2636,7 +2784,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2796,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2809,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2698,7 +2846,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +2858,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +2871,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -2791,7 +2939,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2951,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +2964,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -2916,7 +3064,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +3076,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3089,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3169,7 +3317,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3329,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3194,7 +3342,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3257,7 +3405,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3417,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3430,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3347,7 +3495,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3507,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3520,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3423,7 +3571,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3435,7 +3583,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3448,7 +3596,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3487,7 +3635,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3647,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3660,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3558,7 +3706,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3718,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3731,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -3658,7 +3806,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3818,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3831,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3738,7 +3886,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3750,7 +3898,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3763,7 +3911,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -3875,7 +4023,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4035,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4048,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -3966,7 +4114,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3978,7 +4126,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3991,7 +4139,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4065,7 +4213,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4077,7 +4225,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4090,7 +4238,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4160,7 +4308,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4172,7 +4320,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4185,7 +4333,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4257,7 +4405,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4417,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4430,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4361,7 +4509,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4373,7 +4521,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4386,7 +4534,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4455,7 +4603,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4467,7 +4615,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4480,7 +4628,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4500,7 +4648,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4512,7 +4660,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4525,7 +4673,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4546,7 +4694,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +4706,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +4719,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4598,7 +4746,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4610,7 +4758,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4623,7 +4771,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -4652,7 +4800,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +4812,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +4825,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4735,7 +4883,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4747,7 +4895,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4760,7 +4908,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4796,7 +4944,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4808,7 +4956,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4821,7 +4969,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -4841,7 +4989,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4853,7 +5001,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4866,7 +5014,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -4890,7 +5038,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4902,7 +5050,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4915,7 +5063,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -4943,7 +5091,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5103,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5116,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5026,11 +5174,12 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\xed\x02\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\x99\x03\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
-	"\aindexes\x18= \x01(\v2\x17.ringmaster.ListIndexesH\x00R\aindexes\x12+\n" +
+	"\aindexes\x18= \x01(\v2\x17.ringmaster.ListIndexesH\x00R\aindexes\x12*\n" +
+	"\x04page\x18> \x01(\v2\x14.ringmaster.ReadPageH\x00R\x04page\x12+\n" +
 	"\x04read\x18\x02 \x01(\v2\x15.ringmaster.ReadActorH\x00R\x04read\x12/\n" +
 	"\x05watch\x18\x03 \x01(\v2\x17.ringmaster.WatchEventsH\x00R\x05watch\x122\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcome\x122\n" +
@@ -5043,20 +5192,32 @@ const file_wire_proto_rawDesc = "" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
-	"\x05count\x18\x05 \x01(\bR\x05count\"\x85\x01\n" +
+	"\x05count\x18\x05 \x01(\bR\x05count\"\xcc\x01\n" +
+	"\bReadPage\x12,\n" +
+	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
+	"\x04find\x18\x02 \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x12\x1e\n" +
+	"\n" +
+	"descending\x18\x03 \x01(\bR\n" +
+	"descending\x12\x16\n" +
+	"\x06states\x18\x04 \x01(\bR\x06states\x12\x1f\n" +
+	"\vstate_bytes\x18\x05 \x01(\rR\n" +
+	"stateBytesB\v\n" +
+	"\tselection\"\x85\x01\n" +
 	"\tActorList\x12/\n" +
 	"\x06actors\x18\x01 \x03(\v2\x17.ringmaster.ListedActorR\x06actors\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x12\n" +
 	"\x04more\x18\x03 \x01(\bR\x04more\x12\x1d\n" +
 	"\n" +
-	"next_after\x18\x04 \x01(\tR\tnextAfter\"\x9d\x01\n" +
+	"next_after\x18\x04 \x01(\tR\tnextAfter\"\xcf\x01\n" +
 	"\vListedActor\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1f\n" +
 	"\vstate_bytes\x18\x03 \x01(\x04R\n" +
 	"stateBytes\x12)\n" +
 	"\x10behavior_version\x18\x04 \x01(\x04R\x0fbehaviorVersion\x12\x16\n" +
-	"\x06values\x18< \x03(\tR\x06values\"\xc7\x01\n" +
+	"\x06values\x18< \x03(\tR\x06values\x12\x14\n" +
+	"\x05state\x18= \x01(\fR\x05state\x12\x1a\n" +
+	"\boutdated\x18> \x01(\bR\boutdated\"\xc7\x01\n" +
 	"\vFoundActors\x12-\n" +
 	"\x05index\x18\x01 \x01(\v2\x17.ringmaster.IndexStatusR\x05index\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.ringmaster.FoundActorR\x06actors\x12\x14\n" +
@@ -5434,7 +5595,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -5444,142 +5605,146 @@ var file_wire_proto_goTypes = []any{
 	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
 	(*Question)(nil),           // 6: ringmaster.Question
 	(*ListActors)(nil),         // 7: ringmaster.ListActors
-	(*ActorList)(nil),          // 8: ringmaster.ActorList
-	(*ListedActor)(nil),        // 9: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 10: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 11: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 12: ringmaster.ReadActor
-	(*ActorState)(nil),         // 13: ringmaster.ActorState
-	(*PendingSends)(nil),       // 14: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 15: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 16: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 17: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 18: ringmaster.EventPosition
-	(*EventList)(nil),          // 19: ringmaster.EventList
-	(*Event)(nil),              // 20: ringmaster.Event
-	(*AskOutcome)(nil),         // 21: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 22: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 23: ringmaster.Reply
-	(*CallBatch)(nil),          // 24: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 25: ringmaster.ReplyBatch
-	(*Route)(nil),              // 26: ringmaster.Route
-	(*RaftBatch)(nil),          // 27: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 28: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 29: ringmaster.Row
-	(*SnapshotAck)(nil),        // 30: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 31: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 32: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 33: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 34: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 35: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 36: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 37: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 38: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 39: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 40: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 41: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 42: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 43: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 44: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 45: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 46: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 47: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 48: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 49: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 50: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 51: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 52: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 53: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 54: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 55: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 56: ringmaster.Mastership
-	(*RequestID)(nil),          // 57: ringmaster.RequestID
-	(*Cause)(nil),              // 58: ringmaster.Cause
-	(*TraceContext)(nil),       // 59: ringmaster.TraceContext
-	(*FindActors)(nil),         // 60: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 61: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 62: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 63: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 64: ringmaster.TimerChange
-	(*EventRow)(nil),           // 65: ringmaster.EventRow
-	(*Rejection)(nil),          // 66: ringmaster.Rejection
-	(*Member)(nil),             // 67: ringmaster.Member
-	(*AppliedRow)(nil),         // 68: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 69: ringmaster.LogSplit
-	(*Backlog)(nil),            // 70: ringmaster.Backlog
-	(*Assignment)(nil),         // 71: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 72: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 73: ringmaster.StandingState
-	(*Table)(nil),              // 74: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 75: ringmaster.BootstrapPlan
+	(*ReadPage)(nil),           // 8: ringmaster.ReadPage
+	(*ActorList)(nil),          // 9: ringmaster.ActorList
+	(*ListedActor)(nil),        // 10: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 11: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 12: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 13: ringmaster.ReadActor
+	(*ActorState)(nil),         // 14: ringmaster.ActorState
+	(*PendingSends)(nil),       // 15: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 16: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 17: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 18: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 19: ringmaster.EventPosition
+	(*EventList)(nil),          // 20: ringmaster.EventList
+	(*Event)(nil),              // 21: ringmaster.Event
+	(*AskOutcome)(nil),         // 22: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 23: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 24: ringmaster.Reply
+	(*CallBatch)(nil),          // 25: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 26: ringmaster.ReplyBatch
+	(*Route)(nil),              // 27: ringmaster.Route
+	(*RaftBatch)(nil),          // 28: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 29: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 30: ringmaster.Row
+	(*SnapshotAck)(nil),        // 31: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 32: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 33: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 34: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 35: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 36: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 37: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 38: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 39: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 40: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 41: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 42: ringmaster.ClusterHealth
+	(*PartitionHealth)(nil),    // 43: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 44: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 45: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 46: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 47: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 48: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 49: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 50: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 51: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 52: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 53: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 54: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 55: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 56: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 57: ringmaster.Mastership
+	(*RequestID)(nil),          // 58: ringmaster.RequestID
+	(*Cause)(nil),              // 59: ringmaster.Cause
+	(*TraceContext)(nil),       // 60: ringmaster.TraceContext
+	(*FindActors)(nil),         // 61: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 62: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 63: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 64: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 65: ringmaster.TimerChange
+	(*EventRow)(nil),           // 66: ringmaster.EventRow
+	(*Rejection)(nil),          // 67: ringmaster.Rejection
+	(*Member)(nil),             // 68: ringmaster.Member
+	(*AppliedRow)(nil),         // 69: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 70: ringmaster.LogSplit
+	(*Backlog)(nil),            // 71: ringmaster.Backlog
+	(*Assignment)(nil),         // 72: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 73: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 74: ringmaster.StandingState
+	(*Table)(nil),              // 75: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 76: ringmaster.BootstrapPlan
 }
 var file_wire_proto_depIdxs = []int32{
-	57, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	58, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	58, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	59, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	59, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	60, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
 	7,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	60, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	61, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	12, // 10: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	17, // 11: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	21, // 12: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	62, // 13: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	9,  // 14: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	63, // 15: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	11, // 16: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	10, // 17: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	9,  // 18: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	64, // 19: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	16, // 20: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	14, // 21: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	15, // 22: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	18, // 23: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	20, // 24: ringmaster.EventList.events:type_name -> ringmaster.Event
-	18, // 25: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	18, // 26: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	65, // 27: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	57, // 28: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 29: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	66, // 30: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 31: ringmaster.Reply.code:type_name -> ringmaster.Code
-	66, // 32: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 33: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	23, // 34: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	26, // 35: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	67, // 36: ringmaster.Route.members:type_name -> ringmaster.Member
-	29, // 37: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	68, // 38: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	69, // 39: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	67, // 40: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	32, // 41: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	46, // 42: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	34, // 43: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	33, // 44: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	70, // 45: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	44, // 46: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	45, // 47: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	71, // 48: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	41, // 49: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	42, // 50: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	43, // 51: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	70, // 52: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	72, // 53: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	72, // 54: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	34, // 55: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	73, // 56: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	74, // 57: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	75, // 58: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	75, // 59: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	56, // 60: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	61, // [61:61] is the sub-list for method output_type
-	61, // [61:61] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	61, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	62, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	8,  // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	13, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	18, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	22, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	63, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	7,  // 15: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	61, // 16: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	10, // 17: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	64, // 18: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	12, // 19: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	11, // 20: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	10, // 21: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	65, // 22: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	17, // 23: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	15, // 24: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	16, // 25: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	19, // 26: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	21, // 27: ringmaster.EventList.events:type_name -> ringmaster.Event
+	19, // 28: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	19, // 29: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	66, // 30: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	58, // 31: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 32: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	67, // 33: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 34: ringmaster.Reply.code:type_name -> ringmaster.Code
+	67, // 35: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 36: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	24, // 37: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	27, // 38: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	68, // 39: ringmaster.Route.members:type_name -> ringmaster.Member
+	30, // 40: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	69, // 41: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	70, // 42: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	68, // 43: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	33, // 44: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	47, // 45: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	35, // 46: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	34, // 47: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	71, // 48: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	45, // 49: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	46, // 50: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	72, // 51: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	42, // 52: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	43, // 53: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	44, // 54: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	71, // 55: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	73, // 56: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	73, // 57: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	35, // 58: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	74, // 59: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	75, // 60: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	76, // 61: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	76, // 62: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	57, // 63: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5594,10 +5759,15 @@ func file_wire_proto_init() {
 		(*Question_List)(nil),
 		(*Question_Find)(nil),
 		(*Question_Indexes)(nil),
+		(*Question_Page)(nil),
 		(*Question_Read)(nil),
 		(*Question_Watch)(nil),
 		(*Question_Outcome)(nil),
 		(*Question_Failing)(nil),
+	}
+	file_wire_proto_msgTypes[6].OneofWrappers = []any{
+		(*ReadPage_List)(nil),
+		(*ReadPage_Find)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -5605,7 +5775,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

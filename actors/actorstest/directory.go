@@ -12,38 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// pageMax is the maximum number of actors on one page of a list.
-const pageMax = 1000
-
-// ListActors returns one page of the actors of a kind.
-func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListPage, error) {
-	if err := w.knows(q.Kind); err != nil {
-		return nil, err
-	}
-	if q.Where != "" {
-		return w.find(q)
-	}
-	if q.Limit <= 0 || q.Limit > pageMax {
-		q.Limit = pageMax
-	}
-	page := &actors.ListPage{}
-	for _, s := range w.sorted() {
-		if s.id.Kind != q.Kind || s.version == 0 || !strings.HasPrefix(s.id.Key, q.Prefix) || s.id.Key <= q.After {
-			continue
-		}
-		if len(page.Actors) == q.Limit {
-			page.Next = page.Actors[q.Limit-1].GetKey()
-			break
-		}
-		page.Actors = append(page.Actors, s.listed())
-	}
-	return page, nil
-}
-
-func (a *actorRecord) listed() *messages.ListedActor {
-	return &messages.ListedActor{Key: a.id.Key, Version: a.version, StateBytes: uint64(len(a.stored.State)), BehaviorVersion: a.stored.Version}
-}
-
 // CountActors counts the actors of a kind whose keys start with prefix.
 func (w *World) CountActors(_ context.Context, kind, prefix string) (uint64, error) {
 	if err := w.knows(kind); err != nil {

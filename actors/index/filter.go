@@ -16,10 +16,15 @@ const FilterBytesMax = 16 << 10
 const (
 	startsWith = "starts with"
 	unequal    = "!="
+	// oneOf is also the operator of =, which is a list of one value.
+	oneOf = "in"
 )
 
-// condition compares a field with a value.
-type condition struct{ field, operator, value string }
+// condition compares a field with a value, or with any number of them for oneOf.
+type condition struct {
+	field, operator string
+	values          []string
+}
 
 // CheckFilter checks the syntax of a filter.
 func CheckFilter(filter string) error {
@@ -27,18 +32,15 @@ func CheckFilter(filter string) error {
 	return err
 }
 
-// parseFilter parses a filter that selects a range of an index.
-func parseFilter(filter string) ([]condition, error) { return parseConditions(filter, false) }
-
-// parseConditions parses conditions that are joined by "and".
-func parseConditions(filter string, allowUnequal bool) ([]condition, error) {
+// parseFilter parses conditions that are joined by "and".
+func parseFilter(filter string) ([]condition, error) {
 	switch {
 	case len(filter) > FilterBytesMax:
 		return nil, fmt.Errorf("the filter has %d bytes, and the limit is %d", len(filter), FilterBytesMax)
 	case !utf8.ValidString(filter):
 		return nil, errors.New("the filter is not valid UTF-8")
 	}
-	s := &scanner{strings.TrimSpace(strings.TrimPrefix(filter, "\uFEFF")), allowUnequal}
+	s := &scanner{strings.TrimSpace(strings.TrimPrefix(filter, "\uFEFF"))}
 	var conditions []condition
 	for {
 		c, err := s.condition()
@@ -56,10 +58,7 @@ func parseConditions(filter string, allowUnequal bool) ([]condition, error) {
 }
 
 // scanner reads a filter. Its rest never starts with a space.
-type scanner struct {
-	rest         string
-	allowUnequal bool
-}
+type scanner struct{ rest string }
 
 func (s *scanner) take(n int) string {
 	token := s.rest[:n]
@@ -76,7 +75,7 @@ func (s *scanner) wordLength(delimiters string) int {
 }
 
 func (s *scanner) keyword(word string) bool {
-	n := s.wordLength(`"'`)
+	n := s.wordLength(`"'(`)
 	return strings.EqualFold(s.rest[:n], word) && s.take(n) != ""
 }
 
@@ -91,20 +90,51 @@ func (s *scanner) condition() (c condition, err error) {
 	if c.field = s.take(s.wordLength(`=<>!~^:("'`)); c.field == "" {
 		return c, s.expected(`a condition such as email = "a@b.c"`)
 	}
-	switch c.operator = s.operator(); {
-	case c.operator != "":
-	case s.allowUnequal:
-		return c, s.expected(`=, !=, <, <=, >, >= or "starts with"`)
-	default:
-		return c, s.expected(`=, <, <=, >, >= or "starts with"`)
+	if s.keyword(oneOf) {
+		c.operator = oneOf
+		c.values, err = s.list()
+		return c, err
 	}
-	c.value, err = s.value()
+	switch c.operator = s.operator(); c.operator {
+	case "":
+		return c, s.expected(`=, !=, <, <=, >, >=, "in" or "starts with"`)
+	case "=":
+		c.operator = oneOf
+	}
+	value, err := s.value("")
+	c.values = []string{value}
 	return c, err
 }
 
+// symbol takes a punctuation mark, if it is next.
+func (s *scanner) symbol(mark string) bool {
+	return strings.HasPrefix(s.rest, mark) && s.take(len(mark)) != ""
+}
+
+// list reads values in parentheses. There may be none.
+func (s *scanner) list() (values []string, err error) {
+	if !s.symbol("(") {
+		return nil, s.expected("values in parentheses, such as (a, b)")
+	}
+	for !s.symbol(")") {
+		if len(values) > 0 && !s.symbol(",") {
+			return nil, s.expected(`"," or ")" (quote values that contain spaces)`)
+		}
+		if len(values) == RangesMax {
+			return nil, fmt.Errorf(`the filter has more than %d values after "in"; split it into several lookups`, RangesMax)
+		}
+		value, err := s.value(",()")
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, value)
+	}
+	return values, nil
+}
+
 func (s *scanner) operator() string {
-	if s.allowUnequal && strings.HasPrefix(s.rest, unequal) && !strings.HasPrefix(s.rest, "!==") {
-		return s.take(len(unequal))
+	if !strings.HasPrefix(s.rest, "!==") && s.symbol(unequal) {
+		return unequal
 	}
 	switch n := len(s.rest) - len(strings.TrimLeft(s.rest, "=<>~")); s.rest[:n] {
 	case "=", "==":
@@ -118,9 +148,10 @@ func (s *scanner) operator() string {
 	return ""
 }
 
-func (s *scanner) value() (string, error) {
+// value reads a value. Without quotes, it ends at a space or a delimiter.
+func (s *scanner) value(delimiters string) (string, error) {
 	switch first, size := utf8.DecodeRuneInString(s.rest); {
-	case size == 0, first == '?':
+	case size == 0, first == '?', strings.ContainsRune(delimiters, first):
 		return "", s.expected("a value")
 	case first == '"':
 		quoted, err := strconv.QuotedPrefix(s.rest)
@@ -138,5 +169,5 @@ func (s *scanner) value() (string, error) {
 	case strings.ContainsRune("“”„‘’`", first):
 		return "", s.expected(`straight quotes, " or '`)
 	}
-	return s.take(s.wordLength("")), nil
+	return s.take(s.wordLength(delimiters)), nil
 }

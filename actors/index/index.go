@@ -1,5 +1,5 @@
 // Package index is part of the engine: it computes the entries of indexes from encoded states,
-// and the range of entries that a filter selects. Behaviors declare indexes with actors.Index.
+// and the ranges of entries that a filter selects. Behaviors declare indexes with actors.Index.
 //
 // An entry is a byte string: the ID of its index, the values of the fields in an encoding that
 // preserves their order, a zero byte, and the actor's key. Entries are stored, so this format

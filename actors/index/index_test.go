@@ -16,6 +16,8 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 	_ "google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func must[T any](v T, err error) T {
@@ -101,6 +103,9 @@ func TestFilters(t *testing.T) {
 		{"string", `{"string":"a b"}`, "\uFEFF string == 'a b'\r\n", true},
 		{"string", `{"string":"a@b.c"}`, `string=a@b.c`, true},
 		{"string", `{"string":"abc"}`, `string STARTS  WITH "ab" AND string < b`, true},
+		{"string", `{"string":"a, b)"}`, `string IN( 'a, b)' )`, true},
+		{"string", `{"string":"a,b"}`, `string = a,b`, true},
+		{"string", `{}`, `string in ()`, false},
 		{"string", `{"string":"ac"}`, `string starts with ab`, false},
 		{"string", `{}`, `string starts with ""`, true},
 		{"string", `{"string":"` + long + `yz"}`, "string = " + long, false},
@@ -121,26 +126,66 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+// numbers returns a list of n values.
+func numbers(n int) string {
+	values := make([]string, n)
+	for i := range values {
+		values[i] = fmt.Sprint(i)
+	}
+	return "(" + strings.Join(values, ",") + ")"
+}
+
+func TestPlanTakesOneRange(t *testing.T) {
+	indexes := []*Index{must(New(stateType, "int32"))}
+	for _, filter := range []string{"int32 != 1", "int32 in " + numbers(RangesMax)} {
+		if _, err := Plan(stateType, indexes, filter, nil); err == nil || !strings.Contains(err.Error(), "several ranges") {
+			t.Errorf("%.20s: got %v", filter, err)
+		}
+	}
+}
+
+func TestCursorOfAnotherList(t *testing.T) {
+	x := must(New(stateType, "string", "int32"))
+	s := must(Select(stateType, []*Index{x}, &messages.FindActors{Where: "string in (a, b)"}, false))
+	after := s.Branches[0].Position(Entry(x.ID, x.Fields, "k", stateOf(`{"string":"a"}`)))
+	for filter, valid := range map[string]bool{"string in (b, a, b)": true, "string in (a, c)": false, "string = a": false} {
+		if _, err := Select(stateType, []*Index{x}, &messages.FindActors{Where: filter, After: after}, false); (err == nil) != valid {
+			t.Errorf("%s: got %v", filter, err)
+		}
+	}
+}
+
 func TestErrorsNameTheCause(t *testing.T) {
 	indexes := []*Index{must(New(stateType, "string", "int32")), must(New(stateType, "enum"))}
 	for filter, want := range map[string]string{
-		"":                         "expected a condition",
-		"string != a":              "expected =, <",
-		"string <> a":              "expected =, <",
-		"string =":                 "expected a value",
-		`string = "a`:              "closing",
-		"string = “a”":             "straight quotes",
-		"string = a or string = b": `expected "and"`,
-		"string = \xff":            "UTF-8",
-		"name = a":                 `no field "name"`,
-		"int32 = 1":                "indexes on (string,int32), (enum)",
-		"string > a and int32 = 1": "all but the last",
-		"string = a and int32 = x": "use an integer",
-		"enum = red":               "use RED, BLUE",
-		"enum starts with R":       "not a string",
-		"string = b":               "another filter",
+		"":                          "expected a condition",
+		"string !== a":              "expected =, !=, <",
+		"string <> a":               "expected =, !=, <",
+		"string in a":               "in parentheses",
+		"string in (a b)":           `expected "," or ")"`,
+		"string in (a":              "ends too early",
+		"string in (a,)":            "expected a value",
+		"string in ((a))":           "expected a value",
+		"string in (a, b)":          "another filter",
+		"enum in (RED, green)":      "use RED, BLUE",
+		"string != a and int32 = 1": "all but the last",
+		"string =":                  "expected a value",
+		`string = "a`:               "closing",
+		"string = “a”":              "straight quotes",
+		"string = a or string = b":  `expected "and"`,
+		"string = \xff":             "UTF-8",
+		"name = a":                  `no field "name"`,
+		"int32 = 1":                 "indexes on (string,int32), (enum)",
+		"string > a and int32 = 1":  "all but the last",
+		"string = a and int32 = x":  "use an integer",
+		"enum = red":                "use RED, BLUE",
+		"enum starts with R":        "not a string",
+		"string = b":                "another filter",
 
-		"string = " + strings.Repeat("x", TextBytesMax+1): "the limit is 512",
+		"string = " + strings.Repeat("x", TextBytesMax+1):           "the limit is 512",
+		"string in " + numbers(RangesMax+1):                         "more than 100 values",
+		"string in " + numbers(11) + " and int32 in " + numbers(10): "more than 100 ranges",
+		"string in " + numbers(51) + " and int32 != 0":              "more than 100 ranges",
 	} {
 		if _, err := Plan(stateType, indexes, filter, []byte("foreign cursor")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", filter, err, want)
@@ -177,6 +222,7 @@ func TestStoredFormat(t *testing.T) {
 // FuzzPlan checks that no filter or state causes a panic, and that entries keep their keys.
 func FuzzPlan(f *testing.F) {
 	f.Add(`string = "a" and inner.seen_at >= 2030-01-01`, stateOf(`{"string":"a","inner":{"seenAt":"2031-01-01T00:00:00Z"}}`))
+	f.Add(`string in (a, "b") and inner.seen_at != 2030-01-01`, stateOf(`{"string":"b"}`))
 	x := must(New(stateType, "string", "inner.seen_at", "float", "enum"))
 	f.Fuzz(func(t *testing.T, filter string, state []byte) {
 		entry := Entry(x.ID, x.Fields, "key", state)

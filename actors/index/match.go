@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -14,20 +15,20 @@ import (
 // conditionsMax limits a Filter, which reads the message once for each condition.
 const conditionsMax = 32
 
-// Filter tests single messages instead of an index, so it can compare any fields, also with !=.
-// It is constant.
+// Filter tests single messages instead of an index, so it can compare any fields. It is constant.
 type Filter struct{ comparisons []comparison }
 
-// comparison is a condition whose value has the form of entries.
+// comparison is a condition whose values have the form of entries; for "starts with", of their start.
 type comparison struct {
 	field    *messages.IndexField
 	operator string
-	value    []byte
+	// values are sorted and distinct.
+	values [][]byte
 }
 
 // NewFilter parses a filter on the fields of a message.
 func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, error) {
-	conditions, err := parseConditions(filter, true)
+	conditions, err := parseFilter(filter)
 	if err != nil {
 		return nil, err
 	}
@@ -43,11 +44,11 @@ func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, 
 		if err != nil {
 			return nil, fmt.Errorf("%w; the fields of %s are %s", err, message.FullName(), fieldNames(message))
 		}
-		value, err := c.encode(x.Name, x.descriptors[0])
+		encoded, err := c.encode(x, 0)
 		if err != nil {
 			return nil, err
 		}
-		f.comparisons = append(f.comparisons, comparison{x.Fields[0], c.operator, value})
+		f.comparisons = append(f.comparisons, encoded)
 	}
 	return f, nil
 }
@@ -72,9 +73,13 @@ func (f *Filter) Matches(message []byte) bool {
 }
 
 func (c comparison) holds(value []byte) bool {
-	switch order := bytes.Compare(value, c.value); c.operator {
+	if c.operator == oneOf {
+		_, found := slices.BinarySearchFunc(c.values, value, bytes.Compare)
+		return found
+	}
+	switch order := bytes.Compare(value, c.values[0]); c.operator {
 	case startsWith:
-		return bytes.HasPrefix(value, c.value)
+		return bytes.HasPrefix(value, c.values[0])
 	case "<":
 		return order < 0
 	case "<=":
@@ -83,9 +88,7 @@ func (c comparison) holds(value []byte) bool {
 		return order > 0
 	case ">=":
 		return order >= 0
-	case unequal:
-		return order != 0
 	default:
-		return order == 0
+		return order != 0
 	}
 }

@@ -20,6 +20,7 @@ func TestFilterMatchesOneMessage(t *testing.T) {
 		"code = CODE_OK": true, "code != CODE_OK": false, "code!=CODE_FAILED": true,
 		"index > 6 and index < 8": true, "index >= 7 and index <= 6": false, "index < 7": false, "index > 7": false,
 		"message starts with paid": true, "message = paid": false, "message starts with ''": true,
+		"code in (CODE_FAILED, CODE_OK)": true, "index in (6, 8)": false, "index in ()": false,
 		"replayed = false and masterNode = ''": true,
 		// A field of an absent message has no value.
 		"rejection.code != x": false, "rejection.code = ''": false,

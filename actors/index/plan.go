@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // ErrNoIndex is the error of a filter that no index can answer.
@@ -24,36 +26,51 @@ func (r *Range) Contains(entry []byte) bool {
 	return bytes.Compare(entry, r.From) >= 0 && bytes.Compare(entry, r.To) < 0
 }
 
-// Plan returns the entries that match a filter, in the first index that fits it. The range
-// starts after a position, if there is one: an entry, or the Prefix of an index. The index of
-// the position takes precedence.
+// Plan is [Select] for an ascending lookup whose entries are adjacent. It fails for a filter that
+// selects several ranges.
 func Plan(state protoreflect.MessageDescriptor, indexes []*Index, filter string, after []byte) (*Range, error) {
+	s, err := Select(state, indexes, &messages.FindActors{Where: filter, After: after}, false)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(s.Branches) == 1 && len(s.Branches[0].Ranges) == 0:
+		return &Range{Index: s.Index, From: Prefix(s.Index.ID), To: Prefix(s.Index.ID)}, nil
+	case len(s.Branches) > 1 || len(s.Branches[0].Ranges) > 1:
+		return nil, errors.New("the filter selects several ranges of the index; use Select")
+	}
+	return &s.Branches[0].Ranges[0], nil
+}
+
+// choose returns the index for a filter, and the comparisons of its first fields.
+func choose(state protoreflect.MessageDescriptor, indexes []*Index, filter string, after []byte) (*Index, [][]comparison, error) {
 	conditions, err := parseFilter(filter)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	byField := map[string][]condition{}
 	for _, c := range conditions {
 		name, _, _, err := resolve(state, c.field)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w; %s", ErrNoIndex, err, describe(indexes))
+			return nil, nil, fmt.Errorf("%w: %w; %s", ErrNoIndex, err, describe(indexes))
 		}
 		byField[name] = append(byField[name], c)
 	}
 	fitting := slices.DeleteFunc(slices.Clone(indexes), func(x *Index) bool { return !x.fits(byField) })
 	if len(fitting) == 0 {
-		return nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
+		return nil, nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
 	}
-	i := max(0, slices.IndexFunc(fitting, func(x *Index) bool { return bytes.HasPrefix(after, Prefix(x.ID)) }))
-	r, err := fitting[i].matching(byField)
-	if err != nil || len(after) <= IDBytes {
-		return r, err
+	x := fitting[max(0, slices.IndexFunc(fitting, func(x *Index) bool { return bytes.HasPrefix(after, Prefix(x.ID)) }))]
+	fields := make([][]comparison, len(byField))
+	for i := range fields {
+		for _, c := range byField[x.names[i]] {
+			encoded, err := c.encode(x, i)
+			if err != nil {
+				return nil, nil, err
+			}
+			fields[i] = append(fields[i], encoded)
+		}
 	}
-	if !r.Contains(after) {
-		return nil, errors.New("the cursor belongs to another filter or index; start again with the first page")
-	}
-	r.From = slices.Concat(after, []byte{0})
-	return r, nil
+	return x, fields, nil
 }
 
 func describe(indexes []*Index) string {
@@ -64,58 +81,68 @@ func describe(indexes []*Index) string {
 	for i, x := range indexes {
 		names[i] = "(" + x.Name + ")"
 	}
-	return "the kind has indexes on " + strings.Join(names, ", ") + "; compare the first fields of one, and all but the last of them with ="
+	return "the kind has indexes on " + strings.Join(names, ", ") + `; compare the first fields of one, and all but the last of them with = or "in"`
 }
 
-// fits reports whether the matching entries are adjacent in the index.
+// fits reports whether the index can find the matching entries without reading others.
 func (x *Index) fits(byField map[string][]condition) bool {
 	if len(byField) > len(x.names) {
 		return false
 	}
 	last := len(byField) - 1
 	for _, name := range x.names[:last] {
-		if !slices.ContainsFunc(byField[name], func(c condition) bool { return c.operator == "=" }) {
+		if !slices.ContainsFunc(byField[name], func(c condition) bool { return c.operator == oneOf }) {
 			return false
 		}
 	}
 	return len(byField[x.names[last]]) > 0
 }
 
-func (x *Index) matching(byField map[string][]condition) (*Range, error) {
-	// fixed is the start that all matching entries share.
-	fixed := Prefix(x.ID)
-	r := &Range{Index: x, From: fixed, To: slices.Concat(fixed, []byte{present + 1})}
-	for i, name := range x.names[:len(byField)] {
-		r.narrow("=", slices.Concat(fixed, []byte{present}))
-		var equal []byte
-		for _, c := range byField[name] {
-			value, err := c.encode(name, x.descriptors[i])
-			if err != nil {
-				return nil, err
-			}
-			if c.operator == "=" {
-				equal = value
-			}
-			r.narrow(c.operator, slices.Concat(fixed, value))
-		}
-		fixed = slices.Concat(fixed, equal)
+// encode converts a condition on the i-th field of an index.
+func (c condition) encode(x *Index, i int) (comparison, error) {
+	name, fd, encoded := x.names[i], x.descriptors[i], comparison{field: x.Fields[i], operator: c.operator}
+	if c.operator == startsWith && !isText(fd) {
+		return encoded, fmt.Errorf("%s is not a string, so %q does not apply; use >= and <", name, startsWith)
 	}
-	return r, nil
+	for _, text := range c.values {
+		value, err := parseValue(fd, text)
+		if err != nil {
+			return encoded, fmt.Errorf("%.40q is not a valid value for %s: %w", text, name, err)
+		}
+		if c.operator == startsWith {
+			value = value[:len(value)-len(textEnd)]
+		}
+		encoded.values = append(encoded.values, value)
+	}
+	slices.SortFunc(encoded.values, bytes.Compare)
+	encoded.values = slices.CompactFunc(encoded.values, bytes.Equal)
+	return encoded, nil
 }
 
-// encode returns the value of a condition in the form of entries; for "starts with", its start.
-func (c condition) encode(name string, fd protoreflect.FieldDescriptor) ([]byte, error) {
-	if c.operator == startsWith && !isText(fd) {
-		return nil, fmt.Errorf("%s is not a string, so %q does not apply; use >= and <", name, startsWith)
+// ranges returns the entries that start with fixed and whose next value meets the comparisons, in
+// ascending order. Some ranges may be empty.
+func (x *Index) ranges(fixed []byte, comparisons []comparison) []Range {
+	r := Range{Index: x, From: fixed, To: slices.Concat(fixed, []byte{present + 1})}
+	if len(comparisons) > 0 {
+		r.From = slices.Concat(fixed, []byte{present})
 	}
-	value, err := parseValue(fd, c.value)
-	if err != nil {
-		return nil, fmt.Errorf("%.40q is not a valid value for %s: %w", c.value, name, err)
+	var excluded [][]byte
+	for _, c := range comparisons {
+		if prefix := slices.Concat(fixed, c.values[0]); c.operator == unequal {
+			excluded = append(excluded, prefix)
+		} else {
+			r.narrow(c.operator, prefix)
+		}
 	}
-	if c.operator == startsWith {
-		value = value[:len(value)-len(textEnd)]
+	slices.SortFunc(excluded, bytes.Compare)
+	var ranges []Range
+	for _, prefix := range excluded {
+		below := r
+		below.narrow("<", prefix)
+		r.narrow(">", prefix)
+		ranges = append(ranges, below)
 	}
-	return value, nil
+	return append(ranges, r)
 }
 
 // narrow keeps the entries whose start compares to a prefix as the operator says.
@@ -136,6 +163,10 @@ func (r *Range) narrow(operator string, prefix []byte) {
 	case ">=":
 		to = r.To
 	}
+	r.intersect(from, to)
+}
+
+func (r *Range) intersect(from, to []byte) {
 	if bytes.Compare(from, r.From) > 0 {
 		r.From = from
 	}

@@ -14,7 +14,7 @@ func Routes(s *Server) []string {
 	names := []string{
 		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
-		routing.List, routing.Find, routing.Read, routing.Delete, routing.WatchKind, routing.Watch, routing.History, routing.Call,
+		routing.List, routing.Find, routing.ListStates, routing.Read, routing.Delete, routing.WatchKind, routing.Watch, routing.History, routing.Call,
 		routing.Live, routing.Outcome, routing.Service, routing.DecisionPreview, routing.Fault, routing.FaultPreview,
 		routing.ListRuns, routing.StartRun, routing.GetRun, routing.GetTimeline, routing.FollowRun, routing.SignalRun, routing.CancelRun,
 		routing.RetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,

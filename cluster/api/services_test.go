@@ -261,7 +261,7 @@ func TestServiceDiscovery(t *testing.T) {
 		t.Errorf("an unknown method over gRPC: %v", h)
 	}
 	document := n.do("GET", "/openapi.json", "").body
-	for text, want := range map[string]bool{addItemPath: true, `"Product-Id"`: true, "/v1/actors/counter/{key}/Add": true, "RecordSale": false, "bearer": false} {
+	for text, want := range map[string]bool{addItemPath: true, `"Product-Id"`: true, "/v1/actors/counter/{key}/Add": true, `"/v1/actors/cart":{"get"`: true, "RecordSale": false, "bearer": false} {
 		if strings.Contains(document, text) != want {
 			t.Errorf("the document has %s: %t", text, !want)
 		}

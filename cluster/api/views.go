@@ -74,6 +74,9 @@ type ListView = views.ListView
 // LookupView describes the answer to a filter.
 type LookupView = views.LookupView
 
+// ListedState is the stored state of an actor in a list.
+type ListedState = views.ListedState
+
 // ListedView is one actor in a list.
 type ListedView = views.ListedView
 

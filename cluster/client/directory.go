@@ -21,16 +21,7 @@ func (c *Client) ListActors(ctx context.Context, q actors.ListQuery) (*actors.Li
 	if err != nil {
 		return nil, err
 	}
-	limit := q.Limit
-	if limit <= 0 || limit > directory.ListLimitMax {
-		limit = directory.ListLimitMax
-	}
-	var list *directory.Listing
-	if q.Where != "" {
-		list, err = reader.Find(ctx, q, false, left)
-	} else {
-		list, err = reader.List(ctx, &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit)}, directory.FreshnessOf(q), left)
-	}
+	list, err := reader.Page(ctx, q, directory.FreshnessOf(q), left)
 	if err != nil {
 		return nil, withCause(ctx, err)
 	}

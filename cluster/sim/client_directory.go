@@ -3,11 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
@@ -16,52 +12,6 @@ import (
 )
 
 var _ actors.Directory = (*Client)(nil)
-
-// pageMax is the maximum number of actors on one page of a list.
-const pageMax = 1000
-
-// ListActors returns one page of the actors of a kind; see [actors.List].
-func (c *Client) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListPage, error) {
-	if q.Limit <= 0 || q.Limit > pageMax {
-		q.Limit = pageMax
-	}
-	page := &actors.ListPage{}
-	err := c.listAll(&messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After}, func(list *messages.ActorList) {
-		page.Actors = append(page.Actors, list.GetActors()...)
-	})
-	if err != nil {
-		return nil, err
-	}
-	slices.SortFunc(page.Actors, func(a, b *messages.ListedActor) int { return strings.Compare(a.GetKey(), b.GetKey()) })
-	if len(page.Actors) > q.Limit {
-		page.Actors, page.Next = page.Actors[:q.Limit], page.Actors[q.Limit-1].GetKey()
-	}
-	return page, nil
-}
-
-// CountActors counts the actors of a kind whose keys start with prefix.
-func (c *Client) CountActors(_ context.Context, kind, prefix string) (n uint64, err error) {
-	err = c.listAll(&messages.ListActors{Kind: kind, Prefix: prefix, Count: true}, func(list *messages.ActorList) { n += list.GetCount() })
-	return n, err
-}
-
-// listAll visits all answers of all partitions to a question for a list.
-func (c *Client) listAll(first *messages.ListActors, visit func(*messages.ActorList)) error {
-	if err := c.env.cfg.knows(first.GetKind()); err != nil {
-		return err
-	}
-	for p := range uint64(c.env.cfg.Partitions) {
-		for q, more := proto.CloneOf(first), true; more; {
-			list := &messages.ActorList{}
-			if err := c.Ask(p+1, &messages.Question{Question: &messages.Question_List{List: q}}, list); err != nil {
-				return err
-			}
-			visit(list)
-			q.After, more = list.GetNextAfter(), list.GetMore()
-		}
-	}
-	return nil
-}
 
 // ReadActor returns an actor's committed state; see [actors.Inspect].
 func (c *Client) ReadActor(_ context.Context, id actors.ActorID) (*messages.ActorState, error) {

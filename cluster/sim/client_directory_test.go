@@ -14,10 +14,12 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
+	"github.com/ringmaster/ringmaster/examples/users"
+	"github.com/ringmaster/ringmaster/examples/users/userspb"
 )
 
 func TestClientAnswersLikeActorstest(t *testing.T) {
-	use := func(d actors.Directory) (answers []string) {
+	use := func(d actors.Directory, sleep func(time.Duration)) (answers []string) {
 		ctx := t.Context()
 		note := func(v any, err error) { answers = append(answers, fmt.Sprint(v, " ", actors.CodeOf(err))) }
 		for _, key := range []string{"b", "ab", "aa", "c"} {
@@ -31,6 +33,19 @@ func TestClientAnswersLikeActorstest(t *testing.T) {
 		note(actors.Count(ctx, d, "hall", ""))
 		note(d.ListActors(ctx, actors.ListQuery{Kind: "room", Limit: 2}))
 		note(d.ListActors(ctx, actors.ListQuery{Kind: "room", After: "ab"}))
+		note(d.ListActors(ctx, actors.ListQuery{Kind: "room", After: "b", Limit: 1, Descending: true, States: true}))
+		for i, country := range []string{"NZ", "AU", "FR", "NZ", "AU"} {
+			note(users.Update.Call(ctx, d, fmt.Sprint("u", i), &userspb.UpdateRequest{Country: country, Age: int32(i * 3 % 5)}))
+		}
+		sleep(5 * time.Second) // of simulated time, in which masters build the index
+		note(actors.CountWhere(ctx, d, "user", "country != FR"))
+		for q := (actors.ListQuery{Kind: "user", Where: "country in (NZ, AU)", Limit: 3, Descending: true, States: true}); ; {
+			page, err := d.ListActors(ctx, q)
+			if note(page, err); err != nil || page.Next == "" {
+				break
+			}
+			q.After = page.Next
+		}
 		for _, key := range []string{"b", "c"} {
 			state, _, err := actors.Inspect[*roompb.Room](ctx, d, "room", key)
 			note(state, err)
@@ -47,8 +62,11 @@ func TestClientAnswersLikeActorstest(t *testing.T) {
 		return answers
 	}
 	var got []string
-	mustPass(t, tiny(room.Behavior()), func(w *sim.World) { got = use(w.Client()) })
-	if want := use(actorstest.New(t, room.Behavior())); !slices.Equal(got, want) {
+	mustPass(t, tiny(room.Behavior(), users.User()), func(w *sim.World) {
+		c := w.Client()
+		got = use(c, c.Sleep)
+	})
+	if want := use(actorstest.New(t, room.Behavior(), users.User()), func(time.Duration) {}); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/limiter"
 	"github.com/ringmaster/ringmaster/examples/lock"
+	"github.com/ringmaster/ringmaster/examples/orders"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/shop"
@@ -24,6 +25,6 @@ func main() {
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
 		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
 		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),
-		steps.Behavior())
+		steps.Behavior(), orders.Behavior())
 	cmd.Main(kinds...)
 }

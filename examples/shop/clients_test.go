@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/examples/orders"
+	"github.com/ringmaster/ringmaster/examples/orders/orderspb"
 	pb "github.com/ringmaster/ringmaster/examples/shop/shoppb"
 )
 
@@ -72,6 +74,7 @@ func TestClients(t *testing.T) {
 			}
 		})
 	}
+	t.Run("lists", func(t *testing.T) { testScreens(t, n) })
 	t.Run("OpenAPI", func(t *testing.T) {
 		got := run(t, "node", "typescript/test/openapi.mjs", n.addresses[0])
 		if !strings.Contains(got, "/shop.ProductService/GetSales 200") || !strings.Contains(got, "/v1/actors/counter/{key}/Add 200") ||
@@ -80,6 +83,26 @@ func TestClients(t *testing.T) {
 		}
 	})
 	t.Run("kill -9", func(t *testing.T) { testShopSurvivesKill(t, n) })
+}
+
+// testScreens runs the clients of the orders example over two pages.
+func testScreens(t *testing.T, n *nodes) {
+	c, want := dial(t, n), ""
+	for i := range int64(25) {
+		if _, err := orders.Place.Call(limited(t), c, fmt.Sprint("o", 10+i), &orderspb.PlaceRequest{Customer: "c1", Cents: 1 + i}); err != nil {
+			t.Fatal(err)
+		}
+		want = fmt.Sprintf("o%d STATUS_OPEN %d\n", 10+i, 1+i) + want
+	}
+	await(t, "the index is ready", func() bool {
+		_, err := orders.Newest(limited(t), c, "", orderspb.Status_STATUS_OPEN)
+		return err == nil
+	})
+	for program, script := range map[string]string{python: "../orders/newest.py", "node": "../orders/newest.mjs"} {
+		if got := run(t, program, script, n.addresses[0]); got != want {
+			t.Errorf("%s got:\n%swant:\n%s", script, got, want)
+		}
+	}
 }
 
 func tool(t *testing.T, name string) string {

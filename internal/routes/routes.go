@@ -102,6 +102,7 @@ var table = []Route{
 
 	{"GET /v1/actors/{kind}", View, "", "Lists or counts the actors of a kind."},
 	{"GET /v1/actors/{kind}?where", ReadState, "", "Lists or counts the actors whose state matches a filter."},
+	{"GET /v1/actors/{kind}?states", ReadState, "", "Lists the actors of a kind with their states."},
 	{"GET /v1/actors/{kind}/{key}", ReadState, "", "Shows an actor's committed state, timers, buckets and pending sends."},
 	{"GET /v1/actors/{kind}/watch", ReadState, "", "Streams the events of all actors of a kind."},
 	{"GET /v1/actors/{kind}/{key}/watch", ReadState, "", "Streams the events of an actor."},
@@ -117,6 +118,7 @@ var table = []Route{
 	{"POST /ringmaster.ActorService/Outcome", Call, "", "Returns the outcome of a command, and fences it if it has not run."},
 	{"POST /ringmaster.ActorService/List", View, "", "Lists or counts the actors of a kind."},
 	{"POST /ringmaster.ActorService/Find", ReadState, "", "Lists or counts the actors whose state matches a filter."},
+	{"POST /ringmaster.ActorService/Search", ReadState, "", "Lists or counts actors by key or filter, in either order, and with their states."},
 	{"POST /ringmaster.ActorService/Read", ReadState, "", "Returns the committed state of an actor."},
 	{"POST /ringmaster.ActorService/Watch", ReadState, "", "Streams the events of an actor or a kind."},
 
@@ -150,7 +152,7 @@ var table = []Route{
 	{"GET /v1/link", Describe, "", "Upgrades the connection to the link of a Go client."},
 	{LinkCall, Call, "", "Calls or deletes an actor, or follows a query, over a link. Storing or comparing its data needs admin."},
 	{LinkList, View, "", "Lists actors or indexes over a link."},
-	{LinkRead, ReadState, "", "Reads or filters states over a link."},
+	{LinkRead, ReadState, "", "Reads, lists or filters states over a link."},
 	{LinkWatch, ReadState, "", "Reads events over a link."},
 	{LinkOutcome, Call, "", "Resolves the outcome of a command over a link."},
 

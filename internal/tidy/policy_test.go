@@ -278,6 +278,8 @@ var importRules = []importRule{
 	{"examples/limiter/limiterpb", nil},
 	{"examples/lock", []string{"actors", "examples/lock/lockpb"}},
 	{"examples/lock/lockpb", nil},
+	{"examples/orders", []string{"actors", "examples/orders/orderspb"}},
+	{"examples/orders/orderspb", nil},
 	{"examples/room", []string{"actors", "examples/room/roompb"}},
 	{"examples/room/roompb", nil},
 	{"examples/shop", []string{"actors", "examples/shop/shoppb"}},

@@ -24,6 +24,8 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 		methods := b.Methods()
 		if runlist.IsWorkflow(b) {
 			methods = addWorkflow(paths, b, types)
+		} else {
+			paths["/v1/actors/"+b.Kind()] = object{"get": listOperation(b, types)}
 		}
 		for _, m := range methods {
 			if !m.Internal {

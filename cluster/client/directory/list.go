@@ -1,10 +1,8 @@
 package directory
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"slices"
+	"math"
 	"sync"
 	"time"
 
@@ -19,10 +17,10 @@ const (
 	parallelMax = 64
 )
 
-// Listing is the result of List or Find.
+// Listing is the result of Page, List or Find.
 type Listing struct {
 	actors.ListPage
-	// Count is set if the request was for the number of actors only.
+	// Count is set if the request was for the number of actors only. It equals Total.
 	Count uint64
 	// LagMillis is the largest lag among the partitions.
 	LagMillis uint32
@@ -35,46 +33,57 @@ func (l *Listing) stamp(began time.Time) {
 	l.MaxAge = time.Since(began).Truncate(time.Millisecond) + (time.Duration(l.LagMillis)+1)*time.Millisecond
 }
 
-// List collects one page of the actors of a kind, or their number, from all partitions.
-func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Freshness, timeout time.Duration) (*Listing, error) {
-	began, count := time.Now(), uint64(r.Partitions())
-	if count == 0 {
-		return nil, NoCluster()
+// FreshnessOf returns the freshness that a query asks for.
+func FreshnessOf(q actors.ListQuery) Freshness {
+	if q.MaxLag <= 0 {
+		return Freshness{}
 	}
-	limit := int(ask.GetLimit())
-	if limit <= 0 || limit > ListLimitMax {
-		limit = ListLimitMax
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
-	defer cancel()
-	// Keys are hashed, so a partition seldom has much more than its share of a page. One that may
-	// is read further, up to a whole page.
-	parts := make([]partitionList, count)
-	err := eachPartition(count, func(i uint64) error {
-		parts[i].after = ask.GetAfter()
-		return r.listPartition(ctx, i+1, ask, min(limit, 2*limit/len(parts)+4), fresh, timeout, &parts[i])
-	}, cancel)
+	return Freshness{MaxLagMillis: uint32(min(max(q.MaxLag.Milliseconds(), 1), math.MaxUint32))}
+}
+
+// Page collects the page of any query, or its count, from all partitions. fresh replaces the
+// query's MaxLag.
+func (r *Reader) Page(ctx context.Context, q actors.ListQuery, fresh Freshness, timeout time.Duration) (*Listing, error) {
+	page, err := q.Question()
 	if err != nil {
 		return nil, err
 	}
-	list := merge(parts, limit)
-	var open []uint64
-	for i := range count {
-		if p := &parts[i]; p.more && (len(list.Actors) < limit || p.after < list.Actors[limit-1].GetKey()) {
-			open = append(open, i)
-		}
+	began, partitions := time.Now(), r.Partitions()
+	if partitions == 0 {
+		return nil, NoCluster()
 	}
-	if len(open) > 0 {
-		err = eachPartition(uint64(len(open)), func(i uint64) error {
-			return r.listPartition(ctx, open[i]+1, ask, limit, fresh, timeout, &parts[open[i]])
-		}, cancel)
-		if err != nil {
-			return nil, err
-		}
-		list = merge(parts, limit)
+	g := &gathering{question: pageQuestion{r, page, fresh, timeout}, parts: make([]part, partitions)}
+	if find := page.GetFind(); find != nil {
+		g.after, g.limit = find.GetAfter(), int(find.GetLimit())
+	} else {
+		g.after, g.limit = []byte(page.GetList().GetAfter()), int(page.GetList().GetLimit())
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
+	defer cancel()
+	list, err := g.run(ctx, cancel)
+	if err != nil {
+		return nil, err
 	}
 	list.stamp(began)
 	return list, nil
+}
+
+// List collects one page of the actors of a kind, or their number, from all partitions.
+func (r *Reader) List(ctx context.Context, ask *messages.ListActors, fresh Freshness, timeout time.Duration) (*Listing, error) {
+	return r.Page(ctx, actors.ListQuery{
+		Kind: ask.GetKind(), Prefix: ask.GetPrefix(), After: ask.GetAfter(), Limit: int(ask.GetLimit()), CountOnly: ask.GetCount(),
+	}, fresh, timeout)
+}
+
+// Find collects one page of the actors that match a filter, or their number, from all
+// partitions. It fails unless all of them answer from the same, complete index.
+func (r *Reader) Find(ctx context.Context, q actors.ListQuery, count bool, timeout time.Duration) (*Listing, error) {
+	if q.Where == "" {
+		_, err := q.Lookup() // it rejects an empty filter, with which Page would list all actors
+		return nil, err
+	}
+	q.CountOnly = q.CountOnly || count
+	return r.Page(ctx, q, FreshnessOf(q), timeout)
 }
 
 // eachPartition calls ask for many partitions in parallel and returns the first error. On an
@@ -100,66 +109,4 @@ func eachPartition(count uint64, ask func(i uint64) error, cancel func()) error 
 	}
 	running.Wait()
 	return first
-}
-
-// partitionList is one partition's part of a list.
-type partitionList struct {
-	actors []*messages.ListedActor
-	count  uint64
-	more   bool
-	lag    uint32
-	// after is the key to continue from.
-	after string
-}
-
-// listPartition continues a part until it has limit actors or the partition has no more.
-func (r *Reader) listPartition(ctx context.Context, partition uint64, ask *messages.ListActors, limit int, fresh Freshness, timeout time.Duration, into *partitionList) error {
-	for len(into.actors) < limit {
-		next := &messages.ListActors{
-			Kind: ask.GetKind(), Prefix: ask.GetPrefix(), After: into.after, Count: ask.GetCount(), Limit: uint32(limit - len(into.actors)),
-		}
-		list := new(messages.ActorList)
-		question := &messages.Question{Question: &messages.Question_List{List: next}}
-		reply, err := r.ask(ctx, partition, question, fresh, timeout, list)
-		if err != nil {
-			return err
-		}
-		into.actors = append(into.actors, list.GetActors()...)
-		into.count += list.GetCount()
-		into.lag = max(into.lag, reply.GetLagMs())
-		if into.more = list.GetMore(); !into.more {
-			return nil
-		}
-		if list.GetNextAfter() <= next.GetAfter() {
-			return &actors.Error{
-				Code: messages.Code_CODE_FAILED, Partition: partition,
-				Message: fmt.Sprintf("partition %d has more actors after %.80q but gave no key to continue from; this is a bug in ringmaster", partition, next.GetAfter()),
-			}
-		}
-		into.after = list.GetNextAfter()
-	}
-	return nil
-}
-
-// merge combines the lists of all partitions into one page. It lacks no actor if each list
-// is complete or reaches the page's last key.
-func merge(parts []partitionList, limit int) *Listing {
-	all := &Listing{}
-	more := false
-	for i := range parts {
-		p := &parts[i]
-		all.Actors = append(all.Actors, p.actors...)
-		all.Count += p.count
-		all.LagMillis = max(all.LagMillis, p.lag)
-		more = more || p.more
-	}
-	slices.SortFunc(all.Actors, func(a, b *messages.ListedActor) int { return cmp.Compare(a.GetKey(), b.GetKey()) })
-	if len(all.Actors) > limit {
-		all.Actors = all.Actors[:limit]
-		more = true
-	}
-	if n := len(all.Actors); more && n > 0 {
-		all.Next = all.Actors[n-1].GetKey()
-	}
-	return all
 }

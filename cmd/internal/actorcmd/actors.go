@@ -1,7 +1,10 @@
 package actorcmd
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -18,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -28,7 +32,7 @@ func Actors(env *cli.Env) *cobra.Command {
 	var prefix, after string
 	var where []string
 	var limit int
-	var count, partial bool
+	var count, partial, descending, states bool
 	c := &cobra.Command{
 		Use:   "actors [KIND]",
 		Short: "List actors of a kind, or count actors per kind",
@@ -36,9 +40,11 @@ func Actors(env *cli.Env) *cobra.Command {
 the actors of every kind. This activates no actor.
 
 --where selects actors by indexed fields (see 'ringmaster indexes'). It
-compares with =, <, <=, >, >= or "starts with", and joins conditions with
-"and".`,
-		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'",
+compares with =, !=, <, <=, >, >=, "in (a, b)" or "starts with", and joins
+conditions with "and". The index then decides the order.
+
+--states shows each state as it is stored. A page has up to 2 MiB of them.`,
+		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'\n  ringmaster actors user --where 'country in (NZ, AU)' --descending --states",
 		Args:    cli.Between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if limit < 1 || limit > directory.ListLimitMax {
@@ -46,6 +52,9 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 			}
 			if len(where) > 0 && len(args) == 0 {
 				return exit.Errorf(exit.Usage, "--where needs a kind: ringmaster actors KIND --where FILTER")
+			}
+			if (descending || states) && (count || len(args) == 0) {
+				return exit.Errorf(exit.Usage, "--descending and --states need a list: give a kind, and leave out --count")
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
 				query := url.Values{"prefix": {prefix}}
@@ -60,6 +69,13 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 					return countKinds(ctx, env, c, query, v.Headers(maxLag))
 				case count:
 					return countActors(ctx, env, c, args[0], query, v.Headers(maxLag))
+				}
+				// Older nodes reject these parameters, even with their default values.
+				if descending {
+					query.Set("order", "desc")
+				}
+				if states {
+					query.Set("states", "true")
 				}
 				query.Set("after", after)
 				query.Set("limit", strconv.Itoa(limit))
@@ -78,6 +94,10 @@ compares with =, <, <=, >, >= or "starts with", and joins conditions with
 	c.Flags().StringArrayVar(&where, "where", nil, "only actors whose indexed fields match this `filter`")
 	c.Flags().StringVar(&after, "after", "", "continue after this key or cursor, to get the next page")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of actors to list")
+	c.Flags().BoolVar(&descending, "descending", false, "reverse the order")
+	c.Flags().BoolVar(&states, "states", false, "show the actors' states")
+	settings.OnlyGiven(c.Flags(), "descending")
+	settings.OnlyGiven(c.Flags(), "states")
 	c.Flags().BoolVar(&partial, "partial", false, "leave out partitions that lost all replicas, instead of failing")
 	c.Flags().BoolVar(&count, "count", false, "print only the number of actors")
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
@@ -93,6 +113,9 @@ func warnPartial(env *cli.Env, lacks string) {
 
 // withListHint adds a hint to the error of a list. Errors of filters have their own advice.
 func withListHint(err error, kind string, query url.Values) error {
+	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && strings.HasPrefix(p.Message, "there is no parameter") {
+		return exit.With(p.CommandExitCode(), fmt.Errorf("%w\n  the node runs an older release; upgrade all nodes first", err))
+	}
 	if query.Has("where") {
 		return err
 	}
@@ -113,6 +136,7 @@ func listText(p *term.Page, list *api.ListView) {
 		return
 	}
 	var rows [][]string
+	outdated := 0
 	for _, l := range list.Actors {
 		row := []string{l.Key, strconv.FormatUint(l.Version, 10), term.Size(l.StateBytes), strconv.FormatUint(l.BehaviorVersion, 10)}
 		if l.IndexedValues != nil {
@@ -120,14 +144,26 @@ func listText(p *term.Page, list *api.ListView) {
 				row = append(row, valueCell(value))
 			}
 		}
+		if l.ListedState != nil {
+			if row = append(row, term.Printable(cmp.Or(string(l.State), l.Note))); l.Outdated {
+				outdated++
+			}
+		}
 		rows = append(rows, row)
 	}
 	header := []string{"KEY", "VERSION", "STATE", "BEHAVIOR"}
-	if list.Index == "" {
-		p.Table(header, rows)
-	} else {
-		p.Table(append(header, strings.Split(strings.ToUpper(list.Index), ",")...), rows)
+	if list.Index != "" {
+		header = append(header, strings.Split(strings.ToUpper(list.Index), ",")...)
+	}
+	if list.Actors[0].ListedState != nil {
+		header = append(header, "CONTENT")
+	}
+	p.Table(header, rows)
+	if list.Index != "" {
 		p.Linef("at most %d ms old", list.MaxAgeMillis)
+	}
+	if outdated > 0 {
+		p.Data(term.Quantity(outdated, "state") + " of an older behavior version, shown without upgrade")
 	}
 	if list.Next != "" {
 		p.Linef("more actors: --after %s", program.Quote(list.Next))

@@ -51,14 +51,43 @@ func (pt *Partition) IndexRows(prefix []byte) ([]*messages.IndexRow, error) {
 // ScanIndex visits the committed rows between two relative keys, in order. They are IndexRows,
 // or entries of one index.
 func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) error) error {
+	return pt.IndexSpan(from, to).Scan(from, to, false, visit)
+}
+
+// IndexSpan is the committed rows between two relative keys, until the next entry is applied. It
+// searches the unwritten entries once for any number of scans.
+type IndexSpan struct {
+	store rows.Store
+	space uint64
+	// waiting has the newest unwritten change of each of the sorted keys.
+	waiting map[string]*messages.IndexChange
+	keys    []string
+	// dropped is set if the store's rows do not count.
+	dropped bool
+}
+
+// IndexSpan returns IndexRows, or entries of one index.
+func (pt *Partition) IndexSpan(from, to []byte) *IndexSpan {
+	waiting, dropped := pt.waitingIndexChanges(from, to)
+	return &IndexSpan{pt.env.Cfg.Store, pt.Space, waiting, slices.Sorted(maps.Keys(waiting)), dropped}
+}
+
+// Scan visits the span's rows between two relative keys.
+func (s *IndexSpan) Scan(from, to []byte, descending bool, visit func(key, value []byte) error) error {
 	if bytes.Compare(from, to) >= 0 {
 		return nil
 	}
-	waiting, dropped := pt.waitingIndexChanges(from, to)
-	keys := slices.Sorted(maps.Keys(waiting))
-	visitWaiting := func(before []byte) error {
-		for ; len(keys) > 0 && keys[0] < string(before); keys = keys[1:] {
-			if change := waiting[keys[0]]; change.GetOperation() == IndexPut {
+	first, _ := slices.BinarySearch(s.keys, string(from))
+	end, _ := slices.BinarySearch(s.keys, string(to))
+	keys, scan := s.keys[first:end], s.store.Scan
+	if descending {
+		keys, scan = slices.Clone(keys), s.store.ScanBack
+		slices.Reverse(keys)
+	}
+	// visitWaiting visits the unwritten rows that precede a key; with nil, all of them.
+	visitWaiting := func(last []byte) error {
+		for ; len(keys) > 0 && (last == nil || (keys[0] < string(last)) != descending); keys = keys[1:] {
+			if change := s.waiting[keys[0]]; change.GetOperation() == IndexPut {
 				if err := visit(change.GetKey(), change.GetValue()); err != nil {
 					return err
 				}
@@ -66,13 +95,12 @@ func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) er
 		}
 		return nil
 	}
-	if dropped {
-		return visitWaiting(to)
+	if s.dropped {
+		return visitWaiting(nil)
 	}
-	space := pt.Space
-	err := pt.env.Cfg.Store.Scan(rows.Key(space, from), rows.Key(space, to), func(key, value []byte) error {
+	err := scan(rows.Key(s.space, from), rows.Key(s.space, to), func(key, value []byte) error {
 		key = rows.RelativeKey(key)
-		if err := visitWaiting(key); err != nil || waiting[string(key)] != nil {
+		if err := visitWaiting(key); err != nil || s.waiting[string(key)] != nil {
 			return err
 		}
 		return visit(key, value)
@@ -80,7 +108,7 @@ func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) er
 	if err != nil {
 		return err
 	}
-	return visitWaiting(to)
+	return visitWaiting(nil)
 }
 
 // waitingIndexChanges returns the newest unwritten change of each key in a range. dropped reports

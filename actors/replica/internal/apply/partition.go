@@ -174,6 +174,22 @@ func (pt *Partition) ScanActors(ask *messages.ListActors, visit func(key string,
 	})
 }
 
+// ScanActorsBack is ScanActors in descending order.
+func (pt *Partition) ScanActorsBack(ask *messages.ListActors, visit func(key string, value []byte) error) error {
+	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
+	from := append(slices.Clone(base), ask.GetPrefix()...)
+	to := rows.PrefixEnd(from)
+	if after := append(slices.Clone(base), ask.GetAfter()...); ask.GetAfter() != "" && string(after) < string(to) {
+		to = after
+	}
+	if string(from) >= string(to) {
+		return nil
+	}
+	return pt.env.Cfg.Store.ScanBack(from, to, func(key, value []byte) error {
+		return visit(string(key[len(base):]), value)
+	})
+}
+
 // DescribeContent names one thing that the partition holds, for an error message. It returns an
 // empty string if the partition is empty. Declared schedules that have not run yet don't count.
 func (pt *Partition) DescribeContent() (what string, err error) {

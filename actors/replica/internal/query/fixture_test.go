@@ -47,8 +47,14 @@ func (noMaster) MasterNode() string { return "" }
 // commit applies an entry.
 func (f *fixture) commit(turns ...*messages.Turn) {
 	f.t.Helper()
+	f.commitIndexed(nil, turns...)
+}
+
+// commitIndexed applies an entry that changes indexes.
+func (f *fixture) commitIndexed(changes []*messages.IndexChange, turns ...*messages.Turn) {
+	f.t.Helper()
 	f.state.Applied++
-	data, err := proto.Marshal(&messages.Entry{Term: f.env.Term, Time: f.now, Leap: f.leap, Turns: turns})
+	data, err := proto.Marshal(&messages.Entry{Term: f.env.Term, Time: f.now, Leap: f.leap, Turns: turns, Indexes: changes})
 	if err != nil {
 		f.t.Fatal(err)
 	}

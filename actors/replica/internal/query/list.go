@@ -25,10 +25,11 @@ const (
 // listing builds a list of actors, in the order of their keys, from the rows in the store
 // and the effects of waiting entries.
 type listing struct {
-	ask    *messages.ListActors
-	limit  int
-	budget *shared.Budget
-	list   *messages.ActorList
+	ask        *messages.ListActors
+	descending bool
+	limit      int
+	budget     *shared.Budget
+	list       *messages.ActorList
 	// over has the actors that unwritten entries change, by key, with nil for deleted ones. keys
 	// are those not listed yet, in order.
 	over map[string]*messages.ListedActor
@@ -37,9 +38,13 @@ type listing struct {
 
 // ListActors lists or counts the actors of a kind.
 func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Budget) (*messages.ActorList, error) {
-	l := &listing{ask: ask, limit: ListMax, budget: budget, list: &messages.ActorList{}, over: map[string]*messages.ListedActor{}}
-	if n := int(ask.GetLimit()); n > 0 {
-		l.limit = min(n, ListMax)
+	return listActors(pt, ask, false, budget)
+}
+
+func listActors(pt *apply.Partition, ask *messages.ListActors, descending bool, budget *shared.Budget) (*messages.ActorList, error) {
+	l := &listing{
+		ask: ask, descending: descending, limit: pageSize(ask.GetLimit()), budget: budget,
+		list: &messages.ActorList{}, over: map[string]*messages.ListedActor{},
 	}
 	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
@@ -49,7 +54,12 @@ func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Bu
 		}
 	})
 	l.keys = slices.Sorted(maps.Keys(l.over))
-	err := pt.ScanActors(ask, l.stored)
+	scan := pt.ScanActors
+	if descending {
+		scan = pt.ScanActorsBack
+		slices.Reverse(l.keys)
+	}
+	err := scan(ask, l.stored)
 	if err == nil {
 		err = l.addRemaining()
 	}
@@ -62,13 +72,25 @@ func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Bu
 	return l.list, nil
 }
 
-func (l *listing) wants(t *messages.Turn) bool {
-	return t.GetKind() == l.ask.GetKind() && t.GetKey() > l.ask.GetAfter() && strings.HasPrefix(t.GetKey(), l.ask.GetPrefix())
+// pageSize applies the default and the maximum to the limit of a question.
+func pageSize(limit uint32) int {
+	if limit == 0 {
+		return ListMax
+	}
+	return int(min(limit, ListMax))
 }
+
+func (l *listing) wants(t *messages.Turn) bool {
+	after := l.ask.GetAfter()
+	return t.GetKind() == l.ask.GetKind() && (after == "" || l.precedes(after, t.GetKey())) && strings.HasPrefix(t.GetKey(), l.ask.GetPrefix())
+}
+
+// precedes reports whether a key is listed before another.
+func (l *listing) precedes(a, b string) bool { return a != b && (a < b) != l.descending }
 
 // stored handles the next row of the store.
 func (l *listing) stored(key string, value []byte) error {
-	for len(l.keys) > 0 && l.keys[0] < key {
+	for len(l.keys) > 0 && l.precedes(l.keys[0], key) {
 		if err := l.addWaiting(); err != nil {
 			return err
 		}

@@ -1,9 +1,6 @@
 package query
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -27,19 +24,18 @@ type IndexCache struct{ ready *messages.IndexRow }
 
 // findActors lists or counts the actors that match a filter. If the index is not ready, the
 // answer has only its status.
-func (l lookup) findActors(pt *apply.Partition, ask *messages.FindActors) (*messages.FoundActors, error) {
-	b := l.env.Cfg.Behaviors[ask.GetKind()]
-	if b == nil {
-		return nil, &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
-			"no behavior of kind %q on the node that serves partition %d; run the same program on every node",
-			ask.GetKind(), pt.Number)}
+func (l lookup) findActors(pt *apply.Partition, page *messages.ReadPage) (*messages.FoundActors, error) {
+	ask := page.GetFind()
+	b, err := behaviorOf(l.env, pt, ask.GetKind())
+	if err != nil {
+		return nil, err
 	}
-	matching, err := b.Plan(ask)
+	matching, err := b.Select(ask, page.GetDescending())
 	if err != nil {
 		return nil, err
 	}
 	left := &lookupBudget{entries: l.env.Budget(), states: l.env.Budget(), bytes: l.env.Cfg.Limits.AnswerBytes}
-	found, err := l.findIn(pt, ask, matching, left)
+	found, err := l.findIn(pt, page, matching, left)
 	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
@@ -48,7 +44,7 @@ func (l lookup) findActors(pt *apply.Partition, ask *messages.FindActors) (*mess
 		if left.entries.Spent() || left.states.Spent() || left.bytes < 0 {
 			break
 		}
-		more, err := l.findIn(other, ask, matching, left)
+		more, err := l.findIn(other, page, matching, left)
 		if err != nil || !more.GetIndex().GetReady() {
 			return found, err
 		}
@@ -65,62 +61,46 @@ type lookupBudget struct {
 
 // findIn returns the answer of one partition.
 func (l lookup) findIn(
-	pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget,
+	pt *apply.Partition, page *messages.ReadPage, matching *index.Selection, left *lookupBudget,
 ) (found *messages.FoundActors, err error) {
+	ask := page.GetFind()
 	found = &messages.FoundActors{}
 	if found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
-	if err := l.collect(pt, ask, matching, left, found); !errors.Is(err, rows.ErrStop) {
-		found.Next = nil
+	scan := newEntryScan(pt, ask.GetKind(), matching, page.GetDescending(), left.entries)
+	if ask.GetCount() {
+		found.Count, found.Next, err = scan.count()
 		return found, err
 	}
-	return found, nil
-}
-
-// collect adds the actors of a range to an answer. It returns rows.ErrStop if there are more.
-func (l lookup) collect(
-	pt *apply.Partition, ask *messages.FindActors, matching *index.Range, left *lookupBudget,
-	found *messages.FoundActors,
-) error {
-	kind, limit := ask.GetKind(), ListMax
-	if n := int(ask.GetLimit()); n > 0 {
-		limit = min(n, ListMax)
-	}
-	head := len(rows.IndexEntryKey(kind, nil))
-	from, to := rows.IndexEntryKey(kind, matching.From), rows.IndexEntryKey(kind, matching.To)
-	var entries [][]byte
 	// States are read after the scan: a store need not allow reads during one.
-	scanned := pt.ScanIndex(from, to, func(key, _ []byte) error {
-		if left.entries.Spent() || len(entries) == limit || left.bytes < 0 {
-			return rows.ErrStop
+	hits, next, err := scan.first(pageSize(ask.GetLimit()))
+	if err != nil {
+		return nil, err
+	}
+	states := newPageStates(page, l.env.Cfg.Behaviors[ask.GetKind()])
+	for i, h := range hits {
+		if i > 0 && (left.states.Spent() || left.bytes < 0) {
+			next = hits[i-1].position
+			break
 		}
-		left.entries.Spend(len(key))
-		if ask.GetCount() {
-			found.Next = append(found.Next[:0], key[head:]...)
-			found.Count++
-		} else {
-			entries, left.bytes = append(entries, bytes.Clone(key[head:])), left.bytes-2*len(key)
-		}
-		return nil
-	})
-	for _, entry := range entries {
-		if left.states.Spent() {
-			return rows.ErrStop
-		}
-		key := index.Key(entry)
-		row, err := pt.Actor(actors.ActorID{Kind: kind, Key: key})
+		row, err := pt.Actor(actors.ActorID{Kind: ask.GetKind(), Key: h.key})
 		if err != nil {
-			return err
+			return nil, err
+		}
+		a := &messages.ListedActor{
+			Key: h.key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())),
+			BehaviorVersion: row.GetBehaviorVersion(), Values: matching.Index.Values(row.GetState()),
+		}
+		if states.fits(a) {
+			states.add(a, row)
 		}
 		left.states.Spend(len(row.GetState()))
-		found.Next = entry
-		found.Actors = append(found.Actors, &messages.FoundActor{Position: entry, Actor: &messages.ListedActor{
-			Key: key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())),
-			BehaviorVersion: row.GetBehaviorVersion(), Values: matching.Index.Values(row.GetState()),
-		}})
+		left.bytes -= 2*h.size + len(a.GetState())
+		found.Actors = append(found.Actors, &messages.FoundActor{Position: h.position, Actor: a})
 	}
-	return scanned
+	found.Next = next
+	return found, nil
 }
 
 // declaredIndex returns the status of an index that this program declares.

@@ -32,6 +32,11 @@ func Name(q *messages.Question) string {
 		return "list"
 	case *messages.Question_Find:
 		return "find"
+	case *messages.Question_Page:
+		if q.GetPage().GetFind() != nil {
+			return "find"
+		}
+		return "list"
 	case *messages.Question_Indexes:
 		return "indexes"
 	case *messages.Question_Read:
@@ -50,13 +55,12 @@ func Name(q *messages.Question) string {
 func Check(q *messages.Question) error {
 	switch q := q.GetQuestion().(type) {
 	case *messages.Question_List:
-		l := q.List
-		if err := actors.ValidateKind(l.GetKind()); err != nil {
-			return err
+		return checkList(q.List)
+	case *messages.Question_Page:
+		if find := q.Page.GetFind(); find != nil {
+			return actors.ValidateKind(find.GetKind())
 		}
-		if strings.Contains(l.GetPrefix(), "\x00") || strings.Contains(l.GetAfter(), "\x00") {
-			return invalid("a prefix or key contains a zero byte, which actor keys cannot have")
-		}
+		return checkList(q.Page.GetList())
 	case *messages.Question_Find:
 		return actors.ValidateKind(q.Find.GetKind())
 	case *messages.Question_Indexes:
@@ -73,6 +77,16 @@ func Check(q *messages.Question) error {
 	case *messages.Question_Failing:
 	default:
 		return invalid("the question is empty or unknown to this node; use list, read, watch or outcome, or upgrade the node")
+	}
+	return nil
+}
+
+func checkList(l *messages.ListActors) error {
+	if err := actors.ValidateKind(l.GetKind()); err != nil {
+		return err
+	}
+	if strings.Contains(l.GetPrefix(), "\x00") || strings.Contains(l.GetAfter(), "\x00") {
+		return invalid("a prefix or key contains a zero byte, which actor keys cannot have")
 	}
 	return nil
 }

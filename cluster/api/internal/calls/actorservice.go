@@ -58,6 +58,7 @@ func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoi
 		path + "Read":    routing.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),
 		path + "List":    routing.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
 		path + "Find":    routing.RPC(connect.NewUnaryHandler(path+"Find", s.find, options...)),
+		path + "Search":  routing.RPC(connect.NewUnaryHandler(path+"Search", s.search, options...)),
 		path + "Outcome": routing.RPC(connect.NewUnaryHandler(path+"Outcome", s.outcome, options...)),
 		path + "Watch":   routing.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"Watch", s.watch, options...))),
 	}
@@ -210,6 +211,36 @@ func (s *ActorService) find(
 	return connect.NewResponse(&messages.FindResponse{
 		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
 	}), nil
+}
+
+// search serves ringmaster.ActorService.Search.
+func (s *ActorService) search(
+	ctx context.Context, req *connect.Request[messages.SearchRequest],
+) (*connect.Response[messages.SearchResponse], error) {
+	in := req.Msg
+	k, err := s.kind(ctx, access.ReadState, actors.ActorID{Kind: in.GetKind()}, "")
+	if err != nil {
+		return nil, err
+	}
+	limit, err := pageSize(in.GetLimit())
+	if err != nil {
+		return nil, err
+	}
+	q := actors.ListQuery{
+		Kind: in.GetKind(), Prefix: in.GetPrefix(), Where: in.GetWhere(), After: in.GetAfter(), Limit: int(limit),
+		Descending: in.GetDescending(), States: in.GetStates(), CountOnly: in.GetCount(),
+	}
+	list, err := s.Reader.Page(ctx, q, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
+	if err != nil {
+		return nil, respond.RPCError(actors.ToReply(err))
+	}
+	out := &messages.SearchResponse{
+		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
+	}
+	if q.States {
+		out.StateType = string(k.Behavior.State().Descriptor().FullName())
+	}
+	return connect.NewResponse(out), nil
 }
 
 // pageSize checks the limit of a request and applies the default.

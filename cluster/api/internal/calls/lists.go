@@ -1,11 +1,14 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -27,65 +30,84 @@ type Lists struct {
 	Parser Parser
 }
 
-// listRoute returns the route of a list. A filter reveals states, so it has a rule of its own.
+// listRoute returns the route of a list. Filters and states have rules of their own, because they
+// reveal states.
 func listRoute(r *http.Request) string {
-	if r.URL.Query().Has("where") {
+	query := r.URL.Query()
+	if query.Has("where") {
 		return routing.Find
+	}
+	if states, _ := boolParameter(query, "states"); states {
+		return routing.ListStates
 	}
 	return routing.List
 }
 
+func boolParameter(values url.Values, name string) (bool, *respond.Problem) {
+	text := values.Get(name)
+	is, err := strconv.ParseBool(cmp.Or(text, "false"))
+	if err != nil {
+		return false, respond.Invalid("%s=%.20q is neither true nor false", name, text)
+	}
+	return is, nil
+}
+
+// listQuery reads the parameters of a list.
+func listQuery(kind string, values url.Values) (q actors.ListQuery, p *respond.Problem) {
+	q = actors.ListQuery{Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: parse.PageSizeDefault}
+	if text := values.Get("limit"); text != "" {
+		var err error
+		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > directory.ListLimitMax {
+			return q, respond.Invalid("limit=%.20q is not a number from 1 to %d", text, directory.ListLimitMax)
+		}
+	}
+	switch order := values.Get("order"); strings.ToLower(order) {
+	case "", "asc":
+	case "desc":
+		q.Descending = true
+	default:
+		return q, respond.Invalid("order=%.20q is neither asc nor desc; the keys, or the index of the filter, decide what is sorted", order)
+	}
+	if q.CountOnly, p = boolParameter(values, "count"); p == nil {
+		q.States, p = boolParameter(values, "states")
+	}
+	return q, p
+}
+
 // serve answers GET /v1/actors/{kind}.
 func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) {
-	read, timeout, values, p := ls.Parser.readRequest(r, "prefix", "after", "limit", "count", "where", "partial")
+	read, timeout, values, p := ls.Parser.readRequest(r, "prefix", "after", "limit", "count", "where", "partial", "order", "states")
 	if p != nil {
 		p.Write(w)
 		return
 	}
-	given := func(name string) string {
-		if list := values[name]; len(list) > 0 {
-			return list[0]
-		}
-		return ""
+	q, p := listQuery(path.names[0], values)
+	if p != nil {
+		p.Write(w)
+		return
 	}
-	limit, count := parse.PageSizeDefault, false
-	var err error
-	if text := given("limit"); text != "" {
-		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > directory.ListLimitMax {
-			respond.Invalid("limit=%.20q is not a number from 1 to %d", text, directory.ListLimitMax).Write(w)
-			return
-		}
-	}
-	if text := given("count"); text != "" {
-		if count, err = strconv.ParseBool(text); err != nil {
-			respond.Invalid("count=%.20q is neither true nor false", text).Write(w)
-			return
-		}
-	}
-	q := actors.ListQuery{
-		Kind: path.names[0], Prefix: given("prefix"), Where: given("where"), After: given("after"), Limit: limit,
-		MaxLag: time.Duration(read.MaxLagMillis) * time.Millisecond,
-	}
+	q.MaxLag = time.Duration(read.MaxLagMillis) * time.Millisecond
 	reader, lacks, p := ls.reader(r)
 	if p != nil {
 		p.Write(w)
 		return
 	}
 	var list *directory.Listing
+	var err error
 	if len(values["where"]) > 0 {
-		list, err = reader.Find(r.Context(), q, count, timeout)
+		list, err = reader.Find(r.Context(), q, q.CountOnly, timeout)
 	} else {
-		ask := &messages.ListActors{Kind: q.Kind, Prefix: q.Prefix, After: q.After, Limit: uint32(limit), Count: count}
-		list, err = reader.List(r.Context(), ask, read, timeout)
+		list, err = reader.Page(r.Context(), q, read, timeout)
 	}
 	if err != nil {
 		respond.Error(w, err, ls.Names)
 		return
 	}
-	writeList(w, q, count, list, lacks)
+	writeList(w, path.kind.Behavior, q, list, lacks)
 }
 
-func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *directory.Listing, lacks string) {
+// writeList writes a page or a count. The behavior is needed only for states.
+func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, list *directory.Listing, lacks string) {
 	if q.MaxLag > 0 {
 		w.Header().Set(headers.Lag, lagText(list.LagMillis))
 	}
@@ -93,18 +115,21 @@ func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *dire
 	if q.Where != "" {
 		lookup = views.LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
 	}
-	if count {
+	if q.CountOnly {
 		respond.JSON(w, http.StatusOK, views.CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
 		return
 	}
 	view := views.ListView{Kind: q.Kind, Actors: []views.ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
 	for _, a := range list.Actors {
-		view.Actors = append(view.Actors, views.ListedView{
-			Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion(),
-		})
+		listed := views.ListedView{Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion()}
 		if q.Where != "" {
-			view.Actors[len(view.Actors)-1].IndexedValues = &views.IndexedValues{Values: a.GetValues()}
+			listed.IndexedValues = &views.IndexedValues{Values: a.GetValues()}
 		}
+		if q.States {
+			c := views.ContentOf(string(b.State().Descriptor().FullName()), b.State().New().Interface(), a.GetState())
+			listed.ListedState = &views.ListedState{State: c.JSON, Payload: c.Payload, Note: c.Note, Outdated: a.GetOutdated()}
+		}
+		view.Actors = append(view.Actors, listed)
 	}
 	respond.JSON(w, http.StatusOK, view)
 }
@@ -112,12 +137,10 @@ func writeList(w http.ResponseWriter, q actors.ListQuery, count bool, list *dire
 // reader returns the reader for a list. With partial=true it skips lost partitions, and
 // lacks names them.
 func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string, p *respond.Problem) {
-	query, partial := r.URL.Query(), false
-	if text := query.Get("partial"); text != "" {
-		var err error
-		if partial, err = strconv.ParseBool(text); err != nil {
-			return nil, "", respond.Invalid("partial=%.20q is neither true nor false", text)
-		}
+	query := r.URL.Query()
+	partial, p := boolParameter(query, "partial")
+	if p != nil {
+		return nil, "", p
 	}
 	lost := ring.Lost(ls.Engine.Table())
 	switch {

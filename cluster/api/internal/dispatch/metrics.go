@@ -84,6 +84,8 @@ func (m *Metrics) CountStale(c *messages.Call) {
 		kind = q.List.GetKind()
 	case *messages.Question_Find:
 		kind = q.Find.GetKind()
+	case *messages.Question_Page:
+		kind = KindOfPage(q.Page)
 	case *messages.Question_Indexes:
 		kind = q.Indexes.GetKind()
 	case *messages.Question_Read:

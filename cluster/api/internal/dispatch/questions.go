@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -109,10 +110,15 @@ func (qs *Questions) SubmitPaced(c *messages.Call, abandoned func() bool, done f
 	})
 }
 
+// KindOfPage returns the kind whose actors a question lists.
+func KindOfPage(page *messages.ReadPage) string {
+	return cmp.Or(page.GetList().GetKind(), page.GetFind().GetKind())
+}
+
 // gateOf returns the gate of a question; nil if it needs none.
 func (qs *Questions) gateOf(q *messages.Question) *gate.Gate {
 	switch w := q.GetWatch(); {
-	case q.GetList() != nil:
+	case q.GetList() != nil, q.GetPage().GetList() != nil:
 		return qs.lists
 	case w == nil || w.GetFromNow() || w.GetWaitMs() > 0:
 		return nil

@@ -60,6 +60,11 @@ func permitQuestion(i *access.Identity, c *messages.Call) *messages.Reply {
 		return permit(i, access.RouteLinkList, q.List.GetKind(), "", "")
 	case *messages.Question_Find:
 		return permit(i, access.RouteLinkRead, q.Find.GetKind(), "", "")
+	case *messages.Question_Page:
+		if q.Page.GetList() != nil && !q.Page.GetStates() {
+			return permit(i, access.RouteLinkList, dispatch.KindOfPage(q.Page), "", "")
+		}
+		return permit(i, access.RouteLinkRead, dispatch.KindOfPage(q.Page), "", "")
 	case *messages.Question_Indexes:
 		return permit(i, access.RouteLinkList, q.Indexes.GetKind(), "", "")
 	case *messages.Question_Read:
@@ -137,6 +142,8 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 		kind = q.List.GetKind()
 	case *messages.Question_Find:
 		kind = q.Find.GetKind()
+	case *messages.Question_Page:
+		kind = dispatch.KindOfPage(q.Page)
 	case *messages.Question_Indexes:
 		kind = q.Indexes.GetKind()
 	case *messages.Question_Read:

@@ -55,6 +55,7 @@ func AwaitsRun(r *http.Request) bool {
 const (
 	List            = "GET /v1/actors/{kind}"
 	Find            = "GET /v1/actors/{kind}?where"
+	ListStates      = "GET /v1/actors/{kind}?states"
 	Read            = "GET /v1/actors/{kind}/{key}"
 	Delete          = "DELETE /v1/actors/{kind}/{key}"
 	WatchKind       = "GET /v1/actors/{kind}/watch"

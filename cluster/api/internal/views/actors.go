@@ -95,6 +95,18 @@ type ListedView struct {
 	BehaviorVersion uint64 `json:"behavior_version"`
 	// IndexedValues is nil without a filter. As a pointer, it keeps ListedView comparable.
 	*IndexedValues
+	// ListedState is nil without the parameter states.
+	*ListedState
+}
+
+// ListedState is the stored state of an actor in a list.
+type ListedState struct {
+	// State, Payload and Note are as in ActorView.
+	State   json.RawMessage `json:"state,omitempty"`
+	Payload string          `json:"payload,omitempty"`
+	Note    string          `json:"note,omitempty"`
+	// Outdated is set if an older version of the behavior wrote the state; see actors.Listed.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // IndexedValues are an actor's values of the fields in LookupView.Index, as text.

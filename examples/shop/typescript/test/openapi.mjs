@@ -11,6 +11,13 @@ assert.equal(validator.version, "3.1");
 
 const ajv = new Ajv({ validateFormats: false });
 for (const [path, { get, post }] of Object.entries(validator.resolveRefs().paths)) {
+  if (get?.operationId.endsWith(".actors.list")) {
+    const response = await fetch(`${base}${path}?states=true&order=desc`, { headers: { "Request-Timeout": "60s" } });
+    assert.equal(response.status, 200, path);
+    assert.ok(ajv.validate(get.responses[200].content["application/json"].schema, await response.json()), `${path}: ${ajv.errorsText()}`);
+    console.log(path, response.status);
+    continue;
+  }
   if (get) {
     const stream = await fetch(base + path.replace("{key}", "openapi"), { headers: { "Request-Timeout": "60s" } });
     const type = stream.headers.get("Content-Type").split(";")[0];

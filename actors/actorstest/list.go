@@ -1,0 +1,83 @@
+package actorstest
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// ListActors returns one page of the actors of a kind.
+func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListPage, error) {
+	if err := w.knows(q.Kind); err != nil {
+		return nil, err
+	}
+	ask, err := q.Question()
+	if err != nil {
+		return nil, err
+	}
+	b, limit := w.behaviors[q.Kind], int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
+	var matching *index.Selection
+	if q.Where != "" {
+		if matching, err = b.Select(ask.GetFind(), q.Descending); err != nil {
+			return nil, err
+		}
+	}
+	found := map[string]*actorRecord{}
+	for id, s := range w.subjects {
+		if id.Kind == q.Kind && s.version > 0 {
+			if position := s.listPosition(q, matching); position != "" {
+				found[position] = s
+			}
+		}
+	}
+	if q.CountOnly {
+		return &actors.ListPage{Total: uint64(len(found))}, nil
+	}
+	page, positions, stateBytes := &actors.ListPage{}, slices.Sorted(maps.Keys(found)), 0
+	if q.Descending {
+		slices.Reverse(positions)
+	}
+	for i, position := range positions {
+		s := found[position]
+		if stateBytes += len(s.stored.State); i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
+			if page.Next = positions[i-1]; matching != nil {
+				page.Next = index.Cursor([]byte(page.Next))
+			}
+			break
+		}
+		a := &messages.ListedActor{Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version}
+		if matching != nil {
+			a.Values = matching.Index.Values(s.stored.State)
+		}
+		if q.States {
+			a.State, a.Outdated = bytes.Clone(s.stored.State), max(s.stored.Version, 1) < b.Version()
+		}
+		page.Actors = append(page.Actors, a)
+	}
+	return page, nil
+}
+
+// listPosition returns the actor's position in a list; empty if it is not in it. matching is nil
+// for a query without a filter.
+func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection) string {
+	key := a.id.Key
+	if matching == nil {
+		if !strings.HasPrefix(key, q.Prefix) || q.After != "" && (key == q.After || (key < q.After) != q.Descending) {
+			return ""
+		}
+		return key
+	}
+	entry := index.Entry(matching.Index.ID, matching.Index.Fields, key, a.stored.State)
+	for _, b := range matching.Branches {
+		if slices.ContainsFunc(b.Ranges, func(r index.Range) bool { return r.Contains(entry) }) {
+			return string(b.Position(entry))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,134 @@
+package index
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"slices"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// RangesMax limits the values after "in", and the ranges of an index that a filter selects. Lists
+// of values multiply the ranges, and != splits each one.
+const RangesMax = 100
+
+// merged follows the ID of the index in a position that is not an entry.
+const merged = present + 1
+
+var errForeignCursor = errors.New("the cursor belongs to another filter or index; start again with the first page")
+
+// Selection is the entries of an index that match a filter. A lookup returns them in the order of
+// their positions: by the fields that the filter does not fix with = or "in", then by key.
+type Selection struct {
+	Index *Index
+	// Branches has a branch for each combination of the fixed values. A lookup merges them.
+	// There is at least one.
+	Branches []Branch
+}
+
+// Branch is entries whose positions are in the same order as they are.
+type Branch struct {
+	// Ranges are disjoint and in the order of the lookup.
+	Ranges []Range
+	// The entries start with fixed, and their positions with tag instead.
+	fixed, tag []byte
+}
+
+// Position returns the position of one of the branch's entries.
+func (b *Branch) Position(entry []byte) []byte { return slices.Concat(b.tag, entry[len(b.fixed):]) }
+
+// Select returns the entries that answer a lookup, in the first index that fits its filter. They
+// follow ask.After, if it is a position. The index of a position, or of a [Prefix], takes precedence.
+func Select(state protoreflect.MessageDescriptor, indexes []*Index, ask *messages.FindActors, descending bool) (*Selection, error) {
+	x, fields, err := choose(state, indexes, ask.GetWhere(), ask.GetAfter())
+	if err != nil {
+		return nil, err
+	}
+	branches, err := x.branches(fields)
+	if err != nil {
+		return nil, err
+	}
+	if ask.GetCount() || len(branches) < 2 {
+		// Entries are their own positions. A count needs no order, so it is spared the merge.
+		var all Branch
+		for _, b := range branches {
+			all.Ranges = append(all.Ranges, b.Ranges...)
+		}
+		branches = []Branch{all}
+	}
+	for i := range branches {
+		if err := branches[i].start(ask.GetAfter(), descending); err != nil {
+			return nil, err
+		}
+	}
+	return &Selection{x, branches}, nil
+}
+
+// branches returns the branches for the comparisons of the first fields, in ascending order.
+func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
+	tooMany := func() error {
+		return fmt.Errorf(`the filter selects more than %d ranges of the index: lists after "in" multiply them, and != splits each; use fewer values`, RangesMax)
+	}
+	prefixes := [][]byte{Prefix(x.ID)}
+	var open []comparison // those of the last field, unless it is fixed too
+	for _, comparisons := range fields {
+		i := slices.IndexFunc(comparisons, func(c comparison) bool { return c.operator == oneOf })
+		if i < 0 {
+			open = comparisons
+			break
+		}
+		values := slices.DeleteFunc(slices.Clone(comparisons[i].values), func(value []byte) bool {
+			return slices.ContainsFunc(comparisons, func(c comparison) bool { return !c.holds(value) })
+		})
+		if len(prefixes)*len(values) > RangesMax {
+			return nil, tooMany()
+		}
+		var longer [][]byte
+		for _, prefix := range prefixes {
+			for _, value := range values {
+				longer = append(longer, slices.Concat(prefix, value))
+			}
+		}
+		prefixes = longer
+	}
+	// The hash tells the cursors of different filters apart.
+	hash := fnv.New32a()
+	_, _ = hash.Write(slices.Concat(prefixes...)) // a hash accepts every write
+	tag := hash.Sum(append(Prefix(x.ID), merged))
+	var branches []Branch
+	for _, fixed := range prefixes {
+		ranges := x.ranges(fixed, open)
+		if len(prefixes)*len(ranges) > RangesMax {
+			return nil, tooMany()
+		}
+		branches = append(branches, Branch{ranges, fixed, tag})
+	}
+	return branches, nil
+}
+
+// start puts the ranges in the order of a lookup, and drops the entries up to a position.
+func (b *Branch) start(after []byte, descending bool) error {
+	if len(after) > IDBytes {
+		rest, tagged := bytes.CutPrefix(after, b.tag)
+		if !tagged || b.tag == nil && !slices.ContainsFunc(b.Ranges, func(r Range) bool { return r.Contains(after) }) {
+			return errForeignCursor
+		}
+		last := slices.Concat(b.fixed, rest)
+		for i := range b.Ranges {
+			if r := &b.Ranges[i]; descending {
+				r.intersect(r.From, last)
+			} else {
+				r.intersect(slices.Concat(last, []byte{0}), r.To)
+			}
+		}
+	}
+	b.Ranges = slices.DeleteFunc(b.Ranges, func(r Range) bool { return bytes.Compare(r.From, r.To) >= 0 })
+	if descending {
+		slices.Reverse(b.Ranges)
+	}
+	return nil
+}

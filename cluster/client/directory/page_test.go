@@ -1,0 +1,127 @@
+package directory
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// statePartitions serves actors with states of the given sizes, at most three per answer.
+type statePartitions struct {
+	// keys are by partition, in the order of the list.
+	keys            [][]string
+	sizes           map[string]int
+	questions, sent atomic.Int64
+}
+
+var zeros = make([]byte, 3<<20)
+
+func (s *statePartitions) reader() *Reader {
+	return &Reader{Partitions: func() uint32 { return uint32(len(s.keys)) }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
+		page, list := c.GetQuestion().GetPage(), &messages.ActorList{}
+		after, room := page.GetList().GetAfter(), int(page.GetStateBytes())
+		for _, key := range s.keys[c.GetPartition()-1] {
+			if after != "" && (key == after || (key < after) != page.GetDescending()) {
+				continue
+			}
+			if list.More = len(list.GetActors()) == min(3, int(page.GetList().GetLimit())); list.GetMore() {
+				break
+			}
+			a := &messages.ListedActor{Key: key, StateBytes: uint64(s.sizes[key])}
+			if s.sizes[key] <= room {
+				a.State, room = zeros[:s.sizes[key]], room-s.sizes[key]
+			}
+			list.Actors, list.NextAfter = append(list.Actors, a), key
+		}
+		payload, _ := proto.Marshal(list)
+		s.questions.Add(1)
+		s.sent.Add(int64(len(payload)))
+		return &messages.Reply{Code: actors.CodeOK, Payload: payload}
+	}}
+}
+
+func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := &statePartitions{keys: make([][]string, rapid.SampledFrom([]int{1, 3, 16}).Draw(t, "partitions")), sizes: map[string]int{}}
+		q := actors.ListQuery{States: true, Descending: rapid.Bool().Draw(t, "descending"), Limit: rapid.IntRange(1, 15).Draw(t, "limit")}
+		var rest []string
+		for i := range rapid.IntRange(0, 25).Draw(t, "actors") {
+			key := fmt.Sprint(map[bool]int{false: 100 + i, true: 999 - i}[q.Descending])
+			p := rapid.IntRange(0, len(s.keys)-1).Draw(t, "partition")
+			rest, s.keys[p], s.sizes[key] = append(rest, key), append(s.keys[p], key), i%3
+		}
+		for range min(len(rest), 3) {
+			s.sizes[rapid.SampledFrom(rest).Draw(t, "large")] = rapid.SampledFrom([]int{300 << 10, 1 << 20, actors.PageBytesMax + 1}).Draw(t, "size")
+		}
+		for first := true; first || len(rest) > 0; first = false {
+			n := 0
+			for size := 0; n < min(len(rest), q.Limit) && (n == 0 || size+s.sizes[rest[n]] <= actors.PageBytesMax); n++ {
+				size += s.sizes[rest[n]]
+			}
+			page, err := s.reader().Page(t.Context(), q, Freshness{}, time.Minute)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !slices.EqualFunc(page.Actors, rest[:n], func(a *messages.ListedActor, key string) bool {
+				return a.GetKey() == key && len(a.GetState()) == s.sizes[key]
+			}) || (page.Next == "") != (n == len(rest)) {
+				t.Fatalf("after %q: got %d actors and the cursor %q, want %v", q.After, len(page.Actors), page.Next, rest[:n])
+			}
+			q.After, rest = page.Next, rest[n:]
+		}
+	})
+}
+
+func TestLargeStatesTravelOnlyIfTheyAreOnThePage(t *testing.T) {
+	for size, want := range map[int]struct{ actors, questions int }{2 << 10: {20, 256}, 1 << 20: {2, 258}} {
+		s := &statePartitions{keys: make([][]string, 256), sizes: map[string]int{}}
+		for i := range 3 * len(s.keys) {
+			key := fmt.Sprint(1000 + i)
+			s.keys[i%256], s.sizes[key] = append(s.keys[i%256], key), size
+		}
+		page, err := s.reader().Page(t.Context(), actors.ListQuery{States: true, Limit: 20}, Freshness{}, time.Minute)
+		if err != nil || len(page.Actors) != want.actors {
+			t.Fatalf("states of %d bytes: %v", size, err)
+		}
+		if s.questions.Load() != int64(want.questions) || s.sent.Load() > 3*actors.PageBytesMax {
+			t.Errorf("states of %d bytes took %d questions and %d bytes", size, s.questions.Load(), s.sent.Load())
+		}
+	}
+}
+
+// The texts are those of the released versions.
+func TestOlderNodesFailClearly(t *testing.T) {
+	for _, unknown := range []string{
+		"the question is empty or unknown to this version; upgrade this node",
+		"the question is empty, or of a sort that this node does not know; upgrade it",
+	} {
+		older := &Reader{Partitions: func() uint32 { return 2 }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
+			switch q := c.GetQuestion(); {
+			case c.GetPartition() == 2 && q.GetPage() != nil:
+				return &messages.Reply{Code: actors.CodeInvalid, Message: unknown}
+			case q.GetFind() != nil:
+				return &messages.Reply{Code: actors.CodeInvalid, Message: `the filter is invalid at "in (1)": expected =, <, <=, >, >= or "starts with"`}
+			}
+			return &messages.Reply{Code: actors.CodeOK}
+		}}
+		for _, q := range []actors.ListQuery{{Descending: true}, {States: true}, {Where: "a = 1", Descending: true}, {Where: "a in (1)"}} {
+			_, err := older.Page(t.Context(), q, Freshness{}, time.Minute)
+			if actors.CodeOf(err) != actors.CodeUnavailable || !strings.Contains(err.Error(), "older release") {
+				t.Errorf("%+v: got %v", q, err)
+			}
+		}
+		if _, err := older.Page(t.Context(), actors.ListQuery{Prefix: "a"}, Freshness{}, time.Minute); err != nil {
+			t.Errorf("a plain list: %v", err)
+		}
+	}
+}
