@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
@@ -27,6 +28,7 @@ type simConfig struct {
 	shrink     int
 	only       string
 	report     string
+	from       backupflag.Source
 	out        cli.Output
 	listPlants bool
 	listFaults bool
@@ -86,6 +88,7 @@ reported with a timeline, a picture and a command that repeats it. Exits with
 	f.BoolVar(&cfg.Tasks, "works", false, "the same as --tasks")
 	_ = f.MarkHidden("works")
 	f.StringVar(&cfg.Backup, "backup", "", "start each run from this backup and call its actors first")
+	cfg.from.AddFlags(c)
 	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
 	f.DurationVar(&cfg.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
 	f.IntVar(&cfg.shrink, "shrink", 200, "number of runs to reduce a failure")
@@ -111,7 +114,7 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	case cfg.listFaults:
 		return simFaults(env, cfg)
 	}
-	if err := simCheck(env, cfg); err != nil {
+	if err := simCheck(ctx, env, cfg); err != nil {
 		return err
 	}
 	executable, err := env.Program.Restartable(ctx, "sim")
@@ -125,7 +128,7 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		return err
 	}
 	if sum.Failure != nil {
-		driver.Explain(sum.Failure, cfg.shrink, cfg.report)
+		driver.Explain(ctx, sum.Failure, cfg.shrink, cfg.report)
 		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
 	if err := env.Print(&cfg.out, sum, func(p *term.Page) { simText(p, sum) }, func() []string { return []string{sum.Verdict} }); err != nil {
@@ -138,7 +141,7 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 }
 
 // simCheck validates the flags and sets defaults that depend on other flags.
-func simCheck(env *cli.Env, cfg *simConfig) error {
+func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if err := cfg.out.Check(); err != nil {
 		return err
 	}
@@ -156,8 +159,15 @@ func simCheck(env *cli.Env, cfg *simConfig) error {
 	if len(env.Behaviors) == 0 {
 		return exit.Errorf(exit.Usage, "this program has no behaviors to simulate")
 	}
-	if err := cfg.CheckBackup(env.Behaviors); err != nil {
-		return err
+	if cfg.Backup != "" {
+		found, err := cfg.from.Find(ctx, env, cfg.Backup)
+		if err != nil {
+			return err
+		}
+		cfg.Backup, cfg.Identities, cfg.IdentityFiles = found.Location, found.Identities, cfg.from.IdentityFiles
+	}
+	if err := cfg.CheckBackup(ctx, env.Behaviors); err != nil {
+		return backupflag.Explain(err)
 	}
 	err := errors.Join(known("kind", cfg.Kinds, env.Kinds()), known("fault", cfg.Faults, append(sim.Classes(), "none")), known("defect", cfg.Plant, plantNames()))
 	if err != nil {

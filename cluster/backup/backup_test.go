@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -118,6 +119,13 @@ func write(t testing.TB, path string, s memorySource) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := w.Finish(writePartitions(t, w, s)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func writePartitions(t testing.TB, w *Writer, s memorySource) *messages.BackupManifest {
+	t.Helper()
 	m := s.Manifest()
 	for p := range uint64(testPartitions + 1) {
 		out, err := w.Partition(p)
@@ -133,9 +141,7 @@ func write(t testing.TB, path string, s memorySource) {
 		}
 		m.Files = append(m.Files, f)
 	}
-	if err := w.Finish(m); err != nil {
-		t.Fatal(err)
-	}
+	return m
 }
 
 func TestFormatFollowsTheLevel(t *testing.T) {
@@ -246,14 +252,14 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 		for i := range whole {
 			changed := bytes.Clone(whole)
 			changed[i] ^= 1
-			if err := os.WriteFile(name, changed, fileMode); err != nil {
+			if err := os.WriteFile(name, changed, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			if err := readThrough(path); err == nil {
 				t.Errorf("%s: a change of byte %d goes unnoticed", filepath.Base(name), i)
 			}
 		}
-		if err := os.WriteFile(name, whole, fileMode); err != nil {
+		if err := os.WriteFile(name, whole, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -304,7 +310,7 @@ func TestHostileBackups(t *testing.T) {
 		edit(path)
 		return path
 	}
-	rows := fileName(1)
+	rows := backupstore.FileName(1)
 	link := func(h *tar.Header) { h.Typeflag, h.Linkname, h.Size = tar.TypeSymlink, "/etc/passwd", 0 }
 	for what, path := range map[string]string{
 		"an absolute name": archive(func(h *tar.Header) { h.Name = "/" + h.Name }),
@@ -322,7 +328,7 @@ func TestHostileBackups(t *testing.T) {
 			}
 		}),
 		"an unknown file": directory(func(dir string) {
-			if err := os.WriteFile(filepath.Join(dir, "x"), nil, fileMode); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, "x"), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}),

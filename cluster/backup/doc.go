@@ -1,7 +1,7 @@
 // Package backup is part of the engine: it writes, reads and verifies the files of backups.
 // Package operator makes backups of a cluster and restores them.
 //
-// A backup is a directory, or a tar archive of the same files:
+// A backup is a directory, a tar archive, or a prefix in an S3-compatible store, with these files:
 //
 //	manifest.json            messages.BackupManifest: the cluster, the time and the files
 //	partition-00000.rows ... one file per partition: a list of messages.BackupChunk,
@@ -10,26 +10,22 @@
 //
 // It guarantees:
 //
-//  1. A backup with its final name is complete and on disk.
+//  1. A backup with its final name is complete and on disk. In a store, that holds once it has its
+//     manifest.
 //  2. Reading is safe even if the backup comes from an untrusted source. Archives are read in
 //     place, not unpacked. Only regular files with the names above are read, never through a
 //     link. All sizes are limited.
 //  3. Damage is detected. [Open] checks the manifest against its checksum, reading a chunk checks
-//     that chunk, and [Reader.Check] checks a whole file.
+//     that chunk, and reading the last one checks the whole file.
 //
-// The checksums are not signatures, and the files are not encrypted. The [Writer] assumes that
-// its caller provides the rows of one point in time; [Verify] tests that by comparing the sends
-// between partitions.
-//
-// The Writer works in a temporary directory. It writes and syncs the files of the partitions,
-// then the manifest and the checksums. It packs them if the backup is an archive, and renames the
-// result last.
+// [CreateAt] can encrypt the files with age. Neither that nor the checksums prove who wrote them.
+// The [Writer] assumes that its caller provides the rows of one point in time; [Verify] tests that
+// by comparing the sends between partitions.
 package backup
 
 import (
-	"fmt"
-
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,24 +50,10 @@ func formatOf(m *messages.BackupManifest) uint32 {
 	return 1
 }
 
-const (
-	manifestName = "manifest.json"
-	sumsName     = "SHA256SUMS"
-)
+const manifestName = backupstore.ManifestName
 
-// Size limits for reading.
-const (
-	// manifestBytesMax is many times the size of a table with 4096 partitions and 1000 nodes.
-	manifestBytesMax = 64 << 20
-	// sumsBytesMax is about three times the size for the most files.
-	sumsBytesMax = 1 << 20
-	// partitionsMax is that of a cluster, without the system partition.
-	partitionsMax = 4096
-	// chunkBytesMax is the largest chunk that a node accepts in a restore.
-	chunkBytesMax = 64 << 20
-)
-
-func fileName(partition uint64) string { return fmt.Sprintf("partition-%05d.rows", partition) }
+// chunkBytesMax is the largest chunk that a node accepts in a restore.
+const chunkBytesMax = 64 << 20
 
 // Source is a backup to read: a Reader, or one in memory.
 type Source interface {

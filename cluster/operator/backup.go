@@ -7,13 +7,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
 	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,8 +32,9 @@ const (
 
 // BackupConfig describes a backup to make.
 type BackupConfig struct {
-	// Path is the directory to create, or the archive if it ends with .tar. It must not
-	// exist.
+	// Path is the directory to create, the archive if it ends with .tar, or s3://BUCKET/PREFIX/NAME.
+	// It must not exist. A store's address and credentials come from the variables and files that
+	// AWS's tools use.
 	Path string
 	// Rate limits the bytes read per second from all nodes together. Default 32 MiB;
 	// negative: no limit.
@@ -44,12 +45,25 @@ type BackupConfig struct {
 	// Attempts is the maximum number of attempts: one fails if a mastership changes or a
 	// node dies. Default 10.
 	Attempts int
+	// Recipients are the public keys of age to encrypt the backup for. Default: no encryption.
+	Recipients []string
+	// Verify reads the stored files back and checks them as backup.Verify does, at the same Rate.
+	// The backup becomes complete only if it passes. This needs no secret key.
+	Verify bool
+	// Progress, if set, receives the size of each chunk that was written or verified. Several
+	// goroutines call it.
+	Progress func(bytes int, verifying bool)
+	// BeforeCommit, if set, runs last before the backup becomes complete. Its error aborts the backup.
+	BeforeCommit func(context.Context) error
 }
 
 func (c BackupConfig) withDefaults() BackupConfig {
 	c.Rate = cmp.Or(c.Rate, DefaultBackupRate)
 	c.HoldMax = cmp.Or(c.HoldMax, DefaultBackupHold)
 	c.Attempts = cmp.Or(c.Attempts, DefaultBackupAttempts)
+	if c.Progress == nil {
+		c.Progress = func(int, bool) {}
+	}
 	return c
 }
 
@@ -61,7 +75,7 @@ func (c BackupConfig) withDefaults() BackupConfig {
 // BackupManifest.Lost lists what it lacks.
 func (o *Operator) Backup(ctx context.Context, cfg BackupConfig) (*messages.BackupManifest, error) {
 	cfg = cfg.withDefaults()
-	w, err := backup.Create(cfg.Path)
+	w, err := backup.CreateAt(ctx, cfg.Path, cfg.Recipients...)
 	if err != nil {
 		return nil, err
 	}
@@ -76,11 +90,11 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 	for attempt := 1; ; attempt++ {
 		m, err := o.backupOnce(ctx, cfg, w, attempt)
 		if err == nil {
-			return m, w.Finish(m)
+			return m, o.finish(ctx, cfg, w, m)
 		}
-		if _, local := errors.AsType[*fs.PathError](err); local {
+		if unwritable, is := errors.AsType[*backupstore.WriteError](err); is {
 			// Another attempt would pause the masters again and fail again.
-			return nil, fmt.Errorf("cannot write the backup: %w", err)
+			return nil, fmt.Errorf("the backup failed: %w", unwritable)
 		}
 		if e, ok := errors.AsType[*NodeError](err); ok && (e.Problem.Code == api.CodeForbidden || e.Problem.Code == api.CodeUnauthenticated) {
 			return nil, err

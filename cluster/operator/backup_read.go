@@ -2,6 +2,7 @@ package operator
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	for address, partitions := range s.masters {
 		wait.Go(func() {
 			for _, p := range partitions {
-				r := &partitionReader{o: o, snapshot: s, w: w, limit: limit, partition: p, address: address}
+				r := &partitionReader{o: o, snapshot: s, w: w, limit: limit, progress: cfg.Progress, partition: p, address: address}
 				if err := r.read(ctx); err != nil {
 					stop(err)
 					return
@@ -94,7 +95,7 @@ func writeLost(w *backup.Writer, m *messages.BackupManifest, receivers map[uint6
 			Applied: rows.Emptied(time.Unix(0, m.GetTime()), slices.Sorted(slices.Values(receivers[p]))),
 		})
 		file, closeErr := out.Close()
-		if err := errors.Join(err, closeErr); err != nil {
+		if err := cmp.Or(err, closeErr); err != nil {
 			return err
 		}
 		m.Files[p] = file
@@ -108,6 +109,7 @@ type partitionReader struct {
 	snapshot  *snapshot
 	w         *backup.Writer
 	limit     *rateLimiter
+	progress  func(bytes int, verifying bool)
 	partition uint64
 	address   string
 
@@ -131,7 +133,7 @@ func (r *partitionReader) read(ctx context.Context) error {
 	}
 	err = r.copy(ctx, bufio.NewReaderSize(body, 256<<10), out)
 	file, closeErr := out.Close()
-	if err := errors.Join(err, closeErr); err != nil {
+	if err := cmp.Or(err, closeErr); err != nil {
 		return fmt.Errorf("read partition %d from %s: %w", r.partition, r.address, err)
 	}
 	r.file = file
@@ -148,6 +150,7 @@ func (r *partitionReader) copy(ctx context.Context, in *bufio.Reader, out *backu
 		if err := out.Add(c); err != nil {
 			return err
 		}
+		r.progress(len(raw), false)
 		if err := r.limit.wait(ctx, len(raw)); err != nil {
 			return err
 		}

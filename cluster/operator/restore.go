@@ -17,8 +17,10 @@ import (
 
 // RestoreConfig describes a restore.
 type RestoreConfig struct {
-	// Path is the backup: a directory or an archive.
+	// Path is the backup: a directory, an archive, or s3://BUCKET/PREFIX/NAME.
 	Path string
+	// Identities decrypt the backup. Each is the text of an identity file of age.
+	Identities []string
 	// Parallel is the number of partitions to restore at a time. Default 8. Each has one
 	// chunk in flight, which a majority syncs.
 	Parallel int
@@ -62,7 +64,7 @@ func (o *Operator) Restore(ctx context.Context, cfg RestoreConfig) (*Restored, e
 	cfg.Parallel = cmp.Or(cfg.Parallel, DefaultRestoreParallel)
 	cfg.Patience = cmp.Or(cfg.Patience, DefaultRestorePatience)
 	begin := time.Now()
-	in, err := backup.Open(cfg.Path)
+	in, err := backup.OpenFrom(ctx, cfg.Path, cfg.Identities...)
 	if err != nil {
 		return nil, err
 	}
@@ -81,11 +83,6 @@ func (o *Operator) Restore(ctx context.Context, cfg RestoreConfig) (*Restored, e
 // check returns an error if the backup cannot be restored. It changes nothing.
 func (r *restore) check(ctx context.Context) error {
 	m := r.in.Manifest()
-	for p := range m.GetFiles() {
-		if err := r.in.Check(uint64(p)); err != nil {
-			return err
-		}
-	}
 	report, err := backup.Verify(r.in)
 	if err != nil {
 		return err

@@ -100,9 +100,33 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/sync",
-		[]string{"cluster/api/internal/admission", "cluster/api/internal/batch"},
+		[]string{"cluster/api/internal/admission", "cluster/api/internal/batch", "internal/backupstore"},
 		nil,
-		"the weighted semaphore at which large bodies and streams of calls wait in turn",
+		"the weighted semaphore at which large bodies and streams of calls wait in turn, and groups of requests to a store",
+	},
+	{
+		"github.com/minio/minio-go/v7",
+		[]string{"internal/s3"},
+		nil,
+		"signs requests to S3-compatible stores and finds credentials, in far fewer packages than the SDK of AWS",
+	},
+	{
+		"gopkg.in/ini.v1",
+		[]string{"internal/s3"},
+		nil,
+		"reads the endpoint and the region of an AWS profile; minio-go links it anyway",
+	},
+	{
+		"github.com/johannesboyne/gofakes3",
+		[]string{"internal/s3/s3test"},
+		nil,
+		"an S3-compatible store in the process of a test",
+	},
+	{
+		"filippo.io/age",
+		[]string{"internal/backupstore"},
+		[]string{"internal/backupstore", "cluster/backup"},
+		"encrypts backups as streams, in a format that a standard tool decrypts",
 	},
 	{
 		"golang.org/x/time",

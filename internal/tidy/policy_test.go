@@ -83,9 +83,13 @@ var importRules = []importRule{
 	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica", "internal/loglimit", "internal/splice"}},
 	{"cluster/storage/internal/valuelog", []string{"actors/replica/rows"}},
 	{"cluster/storage", []string{"messages", "actors/replica/rows", "cluster/storage/internal/valuelog", "internal/sleep"}},
-	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring"}},
+	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "internal/backupstore"}},
+	// The files of backups and their encryption, without rows.
+	{"internal/backupstore", []string{"messages", "internal/s3", "internal/sleep"}},
+	{"internal/s3", []string{"internal/sleep"}},
+	{"internal/s3/s3test", nil},
 	// It reaches nodes through their API, as any client does.
-	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "cluster/hostport", "internal/english", "internal/sleep"}},
+	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.
@@ -216,12 +220,13 @@ var importRules = []importRule{
 	// Families of commands. They don't import each other.
 	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
-	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
+	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/securitycmd", []string{"actors", "actors/ring", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/workflowcmd", []string{"actors", "actors/workflow", "cluster/api", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/runs", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/runs", []string{"actors/workflow", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
 	// What the commands share.
 	{"cmd/internal/cli", []string{"actors", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/backupflag", []string{"cluster/backup", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/term", "internal/backupstore", "internal/files", "internal/s3"}},
 	{"cmd/internal/exit", []string{"messages", "actors", "cluster/api", "cluster/client"}},
 	{"cmd/internal/flagvalue", []string{"cluster/api", "cluster/hostport", "cmd/internal/term"}},
 	{"cmd/internal/nodeapi", []string{"actors", "cluster/access", "cluster/api", "cluster/certs", "cluster/client", "cluster/operator", "cmd/internal/certdir", "cmd/internal/exit", "internal/files", "internal/sleep"}},

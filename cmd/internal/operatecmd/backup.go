@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,10 +13,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -24,34 +27,47 @@ import (
 func Backup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Create, inspect and verify cluster backups",
+		Short: "Create, list and verify cluster backups",
 		Long: `A backup is a consistent snapshot of all partitions. The masters pause for a
 few milliseconds, then the data of that moment is read while the cluster keeps
 serving. It includes actor states, buckets, timers, undelivered messages and
-the replies that make retries safe.`,
+the replies that make retries safe.
+
+A location is a path, or s3://BUCKET/PREFIX in an S3-compatible store. The
+store's address and credentials come from AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID
+and the other variables and files of AWS's tools. A command that reads a
+location with many backups takes the newest complete one.`,
 		Example: "  ringmaster backup create monday.tar\n  ringmaster backup verify monday.tar\n  ringmaster restore monday.tar",
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(backupCreateCommand(env), backupInspectCommand(env), backupVerifyCommand(env))
+	c.AddCommand(backupListCommand(env), backupDeleteCommand(env), backupKeygenCommand(env))
 	return c
 }
 
 func backupCreateCommand(env *cli.Env) *cobra.Command {
 	var r nodeapi.Remote
 	var cfg operator.BackupConfig
+	var to backupflag.Recipients
 	var out cli.Output
 	rate := operator.DefaultBackupRate
 	c := &cobra.Command{
-		Use:   "create PATH",
+		Use:   "create LOCATION",
 		Short: "Back up the running cluster",
-		Long: `Writes a directory, or an archive if PATH ends in .tar. PATH must not exist.
+		Long: `Writes a directory, an archive if LOCATION ends in .tar, or objects in a store
+if it is s3://BUCKET/PREFIX/NAME. LOCATION must not exist.
+
 Calls wait while the masters pause, for at most --hold; an attempt that takes
 longer is aborted and repeated. If a recovery has left partitions without any
 replica, the backup has the others and is marked as partial.`,
-		Example: "  ringmaster backup create monday\n  ringmaster backup create /mnt/backups/monday.tar --rate 128",
-		Args:    cli.Between(1, 1, "one path"),
-		RunE: func(c *cobra.Command, args []string) error {
+		Example: "  ringmaster backup create monday\n  ringmaster backup create /mnt/backups/monday.tar --rate 128\n" +
+			"  ringmaster backup create s3://backups/shop/monday --recipient age1...",
+		Args: cli.Between(1, 1, "one location"),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if cfg.Recipients, err = to.Keys(); err != nil {
+				return err
+			}
 			cfg.Path, cfg.Rate = args[0], rate
 			if rate == 0 {
 				cfg.Rate = -1
@@ -64,6 +80,9 @@ replica, the backup has the others and is marked as partial.`,
 	f.Var(flagvalue.Rate(&rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	f.DurationVar(&cfg.HoldMax, "hold", operator.DefaultBackupHold, "maximum pause of the masters")
 	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
+	f.BoolVar(&cfg.Verify, "verify", false, "read the backup back and verify it before it becomes complete")
+	settings.OnlyGiven(f, "verify")
+	to.AddFlags(c)
 	out.AddFlags(c)
 	return c
 }
@@ -92,11 +111,11 @@ func operate[T any](ctx context.Context, env *cli.Env, r *nodeapi.Remote, do fun
 	if e, is := errors.AsType[*operator.NodeError](err); is {
 		err = exit.With(exit.OfReply(e.Problem.Code), err)
 	}
-	return result, err
+	return result, backupflag.Explain(err)
 }
 
 func backupCreate(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.BackupConfig, out *cli.Output) error {
-	if err := out.Check(); err != nil {
+	if err := cmp.Or(out.Check(), backupflag.Check(cfg.Path)); err != nil {
 		return err
 	}
 	begin := time.Now()
@@ -107,6 +126,7 @@ func backupCreate(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg oper
 		return err
 	}
 	v := backupViewOf(cfg.Path, m)
+	v.Encrypted = len(cfg.Recipients) > 0
 	if len(v.Lost) > 0 {
 		env.Say("warning: the backup is partial")
 	}
@@ -127,6 +147,7 @@ type backupView struct {
 	Bytes      uint64       `json:"bytes"`
 	HeldMillis float64      `json:"held_ms"`
 	Attempts   uint32       `json:"attempts"`
+	Encrypted  bool         `json:"encrypted,omitempty"`
 	Took       string       `json:"took,omitempty"`
 	Kinds      []backupKind `json:"kinds"`
 	Files      []backupFile `json:"files"`
@@ -167,9 +188,12 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 
 func (v *backupView) text(p *term.Page) {
 	p.Linef("backup %s of %s, cluster %s", v.ID, v.Time.Format(time.RFC3339), v.Cluster)
-	p.Linef("%s, %s, %s, in %s", term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), v.Path)
+	p.Linef("%s, %s, %s, in %s", term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), term.Printable(v.Path))
 	if len(v.Lost) > 0 {
 		p.Linef("%s it lacks the lost %s; keep your last complete backup", p.Paint(term.Red, "partial:"), ring.Ranges(v.Lost))
+	}
+	if v.Encrypted {
+		p.Linef("encrypted with age")
 	}
 	p.Linef("masters paused for %.1f ms, in attempt %d", v.HeldMillis, v.Attempts)
 	if v.Took != "" {
@@ -194,39 +218,63 @@ func (v *backupView) text(p *term.Page) {
 
 func backupInspectCommand(env *cli.Env) *cobra.Command {
 	var out cli.Output
+	var from backupflag.Source
 	c := &cobra.Command{
-		Use:     "inspect PATH",
+		Use:     "inspect LOCATION",
 		Short:   "Show the contents of a backup",
 		Long:    "Reads the manifest of a backup and checks that all files exist.\nUse 'backup verify' to check their contents.",
 		Example: "  ringmaster backup inspect monday.tar -o wide",
 		Args:    cli.Between(1, 1, "one backup"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			r, err := backup.Open(args[0])
+		RunE: func(c *cobra.Command, args []string) error {
+			found, err := from.Find(c.Context(), env, args[0])
 			if err != nil {
-				return exit.Errorf(exit.Check, "%w", err)
+				return failedCheck(err)
+			}
+			r, err := found.Open(c.Context())
+			if err != nil {
+				return failedCheck(err)
 			}
 			defer r.Close()
-			v := backupViewOf(args[0], r.Manifest())
+			v := backupViewOf(found.Location, r.Manifest())
+			v.Encrypted = found.Encrypted
 			return env.Print(&out, v, v.text, func() []string { return []string{v.ID} })
 		},
 	}
+	from.AddFlags(c)
 	out.AddFlags(c)
 	return c
 }
 
+// failedCheck gives an error the exit code of a bad backup, unless it is one of the store or of keys.
+func failedCheck(err error) error {
+	if _, coded := errors.AsType[*exit.Error](err); coded {
+		return err
+	}
+	return exit.With(exit.Check, err)
+}
+
 func backupVerifyCommand(env *cli.Env) *cobra.Command {
+	var from backupflag.Source
 	var out cli.Output
 	c := &cobra.Command{
-		Use:   "verify PATH",
+		Use:   "verify LOCATION",
 		Short: "Verify a backup's checksums and consistency",
 		Long: `Verifies all checksums, reads every row and checks that the partitions are
 consistent: every received message was sent, and every sent message is
 received or still in an outbox. Exits with 8 if it finds a problem, or if the
 backup is partial.`,
-		Example: "  ringmaster backup verify monday.tar",
+		Example: "  ringmaster backup verify monday.tar\n  ringmaster backup verify s3://backups/shop --identity-file backup.key",
 		Args:    cli.Between(1, 1, "one backup"),
-		RunE:    func(_ *cobra.Command, args []string) error { return backupVerify(env, args[0], &out) },
+		RunE: func(c *cobra.Command, args []string) error {
+			r, err := from.Open(c.Context(), env, args[0])
+			if err != nil {
+				return failedCheck(err)
+			}
+			defer r.Close()
+			return backupVerify(env, r, &out)
+		},
 	}
+	from.AddFlags(c)
 	out.AddFlags(c)
 	return c
 }
@@ -237,22 +285,12 @@ type verifyView struct {
 	*backup.Report
 }
 
-func backupVerify(env *cli.Env, path string, out *cli.Output) error {
-	r, err := backup.Open(path)
-	if err != nil {
-		return exit.Errorf(exit.Check, "%w", err)
-	}
-	defer r.Close()
-	for p := range r.Manifest().GetFiles() {
-		if err := r.Check(uint64(p)); err != nil {
-			return exit.Errorf(exit.Check, "%w", err)
-		}
-	}
+func backupVerify(env *cli.Env, r *backup.Reader, out *cli.Output) error {
 	report, err := backup.Verify(r)
 	if err != nil {
-		return exit.Errorf(exit.Check, "%w", err)
+		return failedCheck(backupflag.Explain(err))
 	}
-	v := &verifyView{path, r.Manifest().GetId(), report}
+	v := &verifyView{r.Location(), r.Manifest().GetId(), report}
 	if err := env.Print(out, v, v.text, func() []string { return []string{v.ID} }); err != nil {
 		return err
 	}

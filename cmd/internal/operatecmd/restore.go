@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
@@ -22,9 +23,10 @@ import (
 func Restore(env *cli.Env) *cobra.Command {
 	var r nodeapi.Remote
 	var cfg operator.RestoreConfig
+	var from backupflag.Source
 	var abort bool
 	c := &cobra.Command{
-		Use:   "restore PATH",
+		Use:   "restore LOCATION",
 		Short: "Restore a backup into a new cluster",
 		Long: `Restores a backup into an empty cluster with any number of nodes and as many
 partitions as the backup (ringmaster node --partitions N). The backup is
@@ -44,11 +46,16 @@ restored data and reopen the cluster.`,
 			if abort {
 				return abortRestore(c.Context(), env, &r)
 			}
-			cfg.Path = args[0]
+			found, err := from.Find(c.Context(), env, args[0])
+			if err != nil {
+				return err
+			}
+			cfg.Path, cfg.Identities = found.Location, found.Identities
 			return runRestore(c.Context(), env, &r, cfg)
 		},
 	}
 	cli.RemoteFlags(c, &r, time.Hour, "time limit")
+	from.AddFlags(c)
 	f := c.Flags()
 	f.BoolVar(&cfg.Check, "dry-run", false, "only verify the backup and check that it fits the cluster")
 	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")

@@ -83,7 +83,7 @@ func (d *Driver) work(ctx context.Context, next func() (uint64, bool), done func
 }
 
 // Explain reduces a failure in up to shrink runs, and writes its report below dir.
-func (d *Driver) Explain(f *Failure, shrink int, dir string) {
+func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string) {
 	f.Again = d.Job.command(f.run.Repeat)
 	if f.run.Lost {
 		return // the run ended its process, and would end this one
@@ -91,7 +91,7 @@ func (d *Driver) Explain(f *Failure, shrink int, dir string) {
 	d.Say("seed %d failed: %s", f.Seed, f.Violations[0])
 	job := d.Job
 	job.Seed = f.Seed
-	b, done, err := openBackup(job.Backup)
+	b, done, err := job.openBackup(ctx)
 	if err != nil {
 		d.Say("%v", err)
 		return

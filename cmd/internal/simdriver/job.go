@@ -1,6 +1,7 @@
 package simdriver
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,6 +39,10 @@ type Job struct {
 	Hints         []string      `json:"hints,omitempty"`
 	Requests      string        `json:"requests,omitempty"`
 	AllowOverflow bool          `json:"overflow,omitempty"`
+	// Identities decrypt the backup. Workers get them through a pipe, so the files may be pipes too.
+	Identities []string `json:"identities,omitempty"`
+	// IdentityFiles are for the command that repeats a run.
+	IdentityFiles []string `json:"-"`
 }
 
 // result is the result of a job.
@@ -96,11 +101,11 @@ func (j *Job) Config(behaviors []*actors.Behavior, b sim.Backup) sim.Config {
 }
 
 // openBackup opens the backup that runs start from; without a path, it returns nil.
-func openBackup(path string) (b sim.Backup, done func(), err error) {
-	if path == "" {
+func (j *Job) openBackup(ctx context.Context) (b sim.Backup, done func(), err error) {
+	if j.Backup == "" {
 		return nil, func() {}, nil
 	}
-	r, err := backup.Open(path)
+	r, err := backup.OpenFrom(ctx, j.Backup, j.Identities...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,11 +113,11 @@ func openBackup(path string) (b sim.Backup, done func(), err error) {
 }
 
 // CheckBackup rejects a damaged backup, and one with kinds that this run does not include.
-func (j *Job) CheckBackup(behaviors []*actors.Behavior) error {
+func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) error {
 	if j.Backup == "" {
 		return nil
 	}
-	r, err := backup.Open(j.Backup)
+	r, err := backup.OpenFrom(ctx, j.Backup, j.Identities...)
 	if err != nil {
 		return err
 	}
@@ -167,6 +172,9 @@ func (j *Job) command(repeat string) string {
 	}
 	if j.Backup != "" {
 		add("backup", j.Backup)
+	}
+	if len(j.IdentityFiles) > 0 {
+		add("identity-file", strings.Join(j.IdentityFiles, ","))
 	}
 	if j.AllowOverflow {
 		add("allow-overflow", "true")

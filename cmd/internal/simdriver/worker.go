@@ -33,7 +33,7 @@ func Work(ctx context.Context, behaviors []*actors.Behavior) error {
 		} else if err != nil {
 			return fmt.Errorf("read a job: %w", err)
 		}
-		b, done, err := openBackup(j.Backup)
+		b, done, err := j.openBackup(ctx)
 		if err != nil {
 			return err
 		}

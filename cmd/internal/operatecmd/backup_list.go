@@ -1,0 +1,128 @@
+package operatecmd
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
+)
+
+// backupListView has the backups of a location, the newest first.
+type backupListView struct {
+	Location string              `json:"location"`
+	Backups  []backupstore.Entry `json:"backups"`
+}
+
+func backupListCommand(env *cli.Env) *cobra.Command {
+	var out cli.Output
+	c := &cobra.Command{
+		Use:   "list LOCATION",
+		Short: "List the backups in a directory or a store",
+		Long: `Lists the backups directly below a location, the newest first. It needs neither
+a cluster nor a key, and reads no rows. A backup is
+
+  complete    if all its files exist and have their sizes
+  partial     if it lacks partitions that its cluster had lost
+  incomplete  while it is being written, and after an interruption
+  damaged     if its files do not match its manifest`,
+		Example: "  ringmaster backup list /mnt/backups\n  ringmaster backup list s3://backups/shop -o json",
+		Args:    cli.Between(1, 1, "one location"),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := cmp.Or(out.Check(), backupflag.Check(args[0])); err != nil {
+				return err
+			}
+			entries, err := backupstore.List(c.Context(), args[0])
+			if err != nil {
+				return backupflag.Explain(err)
+			}
+			v := &backupListView{args[0], append([]backupstore.Entry{}, entries...)}
+			return env.Print(&out, v, v.text, v.locations)
+		},
+	}
+	out.AddFlags(c)
+	return c
+}
+
+func (v *backupListView) locations() []string {
+	var list []string
+	for _, e := range v.Backups {
+		list = append(list, term.Printable(e.Location))
+	}
+	return list
+}
+
+func (v *backupListView) text(p *term.Page) {
+	if len(v.Backups) == 0 {
+		p.Linef("no backups in %s", v.Location)
+		return
+	}
+	head := []string{"NAME", "TIME", "SIZE", "STATE", "ENCRYPTED"}
+	if p.Wide {
+		head = append(head, "CLUSTER", "ID")
+	}
+	var rows [][]string
+	for _, e := range v.Backups {
+		encrypted := "no"
+		if e.Encrypted {
+			encrypted = "yes"
+		}
+		row := []string{term.Printable(e.Name), e.Time.Format(time.RFC3339), term.Size(e.Bytes), string(e.State), encrypted, term.Printable(e.Cluster), term.Printable(e.ID)}
+		rows = append(rows, row[:len(head)])
+	}
+	p.Table(head, rows)
+	for _, e := range v.Backups {
+		if e.Problem != "" {
+			p.Linef("%s %s", p.Paint(term.Red, term.Printable(e.Name)+":"), term.Printable(e.Problem))
+		}
+	}
+}
+
+func backupDeleteCommand(env *cli.Env) *cobra.Command {
+	var yes bool
+	c := &cobra.Command{
+		Use:   "delete LOCATION",
+		Short: "Delete a backup, or what an interrupted one has left",
+		Long: `Deletes one backup with its temporary files and unfinished uploads. Other files
+stay. A backup that is still being written fails. Only an incomplete backup can
+be deleted without --yes.`,
+		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
+		Args:    cli.Between(1, 1, "one backup"),
+		RunE: func(c *cobra.Command, args []string) error {
+			return backupflag.Explain(backupDelete(c.Context(), env, args[0], yes))
+		},
+	}
+	c.Flags().BoolVar(&yes, "yes", false, "confirm")
+	settings.OnlyGiven(c.Flags(), "yes")
+	return c
+}
+
+func backupDelete(ctx context.Context, env *cli.Env, location string, yes bool) error {
+	if err := backupflag.Check(location); err != nil {
+		return err
+	}
+	entries, itself, err := backupstore.Survey(ctx, location)
+	switch {
+	case err != nil:
+		return err
+	case len(entries) == 0:
+		return exit.Errorf(exit.NotFound, "there is no backup %s", location)
+	case !itself:
+		return exit.Errorf(exit.Usage, "%s has %s; name one, as 'ringmaster backup list %[1]s -o name' does", location, term.Quantity(len(entries), "backup"))
+	case entries[0].State != backupstore.Incomplete && !yes:
+		return exit.Errorf(exit.Usage, "this permanently deletes the %s backup %s of %s; confirm with --yes", entries[0].State, location, entries[0].Time.Format(time.RFC3339))
+	}
+	if err := backupstore.Delete(ctx, location); err != nil {
+		return err
+	}
+	p := env.Page()
+	p.Linef("deleted %s", location)
+	return env.Write(p)
+}
