@@ -157,6 +157,7 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
 	subscribeIdle(t, n)
+	scheduleIdleBackups(t, n)
 
 	queries := ruleQueries(t, "../deploy/prometheus/rules.yaml")
 	boards, err := filepath.Glob("../deploy/grafana/*.json")

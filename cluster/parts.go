@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
@@ -67,6 +68,7 @@ type parts struct {
 	stats        status.Stats
 	engine       *node.Node
 	delivery     *delivery.Service
+	backups      *autobackup.Service
 	certificates *certwatch.Watch
 	status       *status.Reader
 	feed         *overview.Feed

@@ -11,8 +11,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
+	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
@@ -40,11 +42,16 @@ func (p *parts) startEngine(o *opening) error {
 	p.client = p.newClient()
 	tasks.Directory = p.client
 	p.delivery = delivery.New(p.calls(), p.logger)
+	p.backups = autobackup.New(&autobackup.Config{
+		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
+		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
+	})
 	p.certificates = certwatch.New(p.trust, p.self, p.members, p.gossip.Members, p.logger)
 	p.status = status.New(status.Config{
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
+		Backups: p.backups.Status,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{
@@ -140,4 +147,5 @@ func (p *parts) tick(clocks *clock.Monitor) {
 		l.watcher.Check(route, table, now)
 	}
 	p.status.Tick(now)
+	p.backups.Tick(route, table)
 }

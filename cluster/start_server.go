@@ -18,7 +18,7 @@ import (
 
 // startServer starts to serve clients.
 func (p *parts) startServer(ctx context.Context, o *opening) error {
-	registry, err := metrics.NewRegistry(p.measured(), p.delivery)
+	registry, err := metrics.NewRegistry(p.measured(), p.delivery, p.backups)
 	if err != nil {
 		return err
 	}
@@ -92,5 +92,6 @@ func (p *parts) routes(o *opening) map[string]http.Handler {
 	})
 	maps.Copy(all, timeline.Routes(o.timeline.Own))
 	maps.Copy(all, p.delivery.Routes())
+	maps.Copy(all, p.backups.Routes())
 	return all
 }

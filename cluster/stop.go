@@ -137,6 +137,7 @@ func (p *parts) close(killed bool) error {
 	if p.engine != nil {
 		p.feed.Close()
 		p.delivery.Close()
+		p.backups.Close()
 		p.client.Close()
 	}
 	if p.server != nil {

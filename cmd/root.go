@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/schedulecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/workflowcmd"
@@ -108,7 +109,9 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), benchCommand(env))
-	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), operatecmd.Backup(env), operatecmd.Restore(env),
+	backup := operatecmd.Backup(env)
+	backup.AddCommand(schedulecmd.Command(env))
+	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),
 		operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
 	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))

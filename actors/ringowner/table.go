@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -61,7 +62,7 @@ const (
 
 // Behavior is the behavior of the ring's table. Every change increments its epoch.
 func Behavior() *actors.Behavior {
-	return actors.Define(ring.SystemKind,
+	return actors.Define(ring.SystemKind, append(ringstore.Options(),
 		actors.On(Register, register),
 		actors.On(Move, move),
 		actors.On(Settle, settle),
@@ -78,7 +79,7 @@ func Behavior() *actors.Behavior {
 		actors.Read(GetTable, getTable),
 		actors.MaxState(tableBytesMax),
 		actors.MaxReply(tableBytesMax),
-	)
+	)...)
 }
 
 func getTable(v actors.View[*messages.Table], _ *messages.GetTableRequest) (*messages.Table, error) {

@@ -14,6 +14,9 @@ type Problem = views.Problem
 // Alert is a condition that needs an operator.
 type Alert = views.Alert
 
+// BackupStatus sums up a cluster's scheduled backups.
+type BackupStatus = views.BackupStatus
+
 // AuditView is the response of GET /v1/audit: the newest administrative actions that clients
 // requested from this node, oldest first.
 type AuditView = views.AuditView

@@ -61,6 +61,8 @@ type ClusterStatus struct {
 	Problems []string `json:"problems"`
 	// Alerts are the conditions that need an operator, from all nodes.
 	Alerts []api.Alert `json:"alerts,omitempty"`
+	// Backup is nil without a backup schedule, and if the ring owner did not answer.
+	Backup *api.BackupStatus `json:"backup,omitempty"`
 	// Hot are the partitions that get far more calls than the others.
 	Hot    []HotPartition     `json:"hot"`
 	Former []api.FormerStatus `json:"former"`
@@ -136,7 +138,7 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 		c.RingOwner = c.Partitions[0].Master
 	}
 	if v := byName[c.RingOwner]; v != nil {
-		c.Rebalance, c.ReplaceAfterMillis = v.Rebalance, v.ReplaceAfterMillis
+		c.Rebalance, c.ReplaceAfterMillis, c.Backup = v.Rebalance, v.ReplaceAfterMillis, v.Backup
 	}
 	c.Alerts = c.alerts(views)
 	c.setVerdict(first)

@@ -196,6 +196,27 @@ groups:
         annotations:
           summary: 'Failing events of subscription {{ $labels.subscription }}: {{ $value }}'
           description: Run 'ringmaster subscription show NAME' for the errors. Later events of the same actors wait.
+      - alert: RingmasterBackupOverdue
+        expr: max by (job) (ringmaster_backup_age_seconds and ringmaster_backup_overdue == 1)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No good backup for {{ $value | humanizeDuration }}'
+          description: Run 'ringmaster backup schedule show' for the cause. Fix it, then run 'ringmaster backup schedule run'.
+      - alert: RingmasterBackupFailing
+        expr: max by (job) (ringmaster_backup_consecutive_failures) >= 3
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Failed backups in a row: {{ $value }}'
+          description: Run 'ringmaster backup schedule show' for the cause. The cluster keeps retrying.
+      - alert: RingmasterBackupPruneFailing
+        expr: max by (job) (ringmaster_backup_prune_failing) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: Old backups cannot be listed or deleted
+          description: Run 'ringmaster backup schedule show' for the cause. Let the nodes list and delete in the location.
       - alert: RingmasterPartitionsLost
         expr: max by (job) (ringmaster_partitions_lost) > 0
         labels: { severity: critical }

@@ -60,6 +60,10 @@ var limitSections = []limitSection{
 		folder: "cluster", typ: "Config",
 		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes"},
 	},
+	{
+		title: "Scheduled backups", intro: "[Scheduled backups](../operating/scheduled-backups.md) has the flags that change the defaults.",
+		folder: "internal/backupplan", constants: []string{"DefaultKeep", "KeepMax", "DefaultTimeLimit", "RecipientsMax", "LocationBytesMax"},
+	},
 	{title: "Client port", intro: "Fields of {{cluster.Config.APILimits}}.", folder: "cluster/api", typ: "Limits"},
 	{
 		title: "Coordinator", intro: "Fields of {{cluster.Config.CoordinatorLimits}}. Each node has one coordinator for each partition.",

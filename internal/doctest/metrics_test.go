@@ -68,7 +68,7 @@ func TestReferenceMetrics(t *testing.T) {
 // subscription. It returns a function that reads the node's metrics.
 func startObservedNode(t *testing.T) (scrape func() string) {
 	t.Helper()
-	dir := t.TempDir()
+	dir, backups := t.TempDir(), t.TempDir()
 	ringmaster(t, "certs", "init", "--certs-dir", dir)
 	source := func(owner string) *certs.Source {
 		s, err := certs.NewSource(dir, owner, nil)
@@ -102,6 +102,7 @@ func startObservedNode(t *testing.T) (scrape func() string) {
 	t.Cleanup(receiver.Close)
 	ringmaster(t, "subscription", "create", "chat", "--kind", "room", "--from", "start", "--url", receiver.URL,
 		"--addr", node.Addr(), "--certs-dir", dir)
+	ringmaster(t, "backup", "schedule", "set", backups, "--every", "24h", "--addr", node.Addr(), "--certs-dir", dir)
 
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: source(certs.ClientOwner).Config()}}
 	t.Cleanup(client.CloseIdleConnections)

@@ -200,6 +200,14 @@ var table = []Route{
 	{"POST /v1/subscriptions/skip", Admin, "skip events", "Skips events of a subscription."},
 	{"POST /v1/subscriptions/resend", Admin, "resend events", "Delivers events of a subscription again."},
 
+	{"GET /v1/backups", Admin, "", "Shows the backup schedule, its backups and its failures."},
+	{"POST /v1/backups/schedule", Admin, "set backup schedule", "Checks a location on all nodes, and replaces the backup schedule."},
+	{"DELETE /v1/backups/schedule", Admin, "delete backup schedule", "Deletes the backup schedule; its backups stay."},
+	{"POST /v1/backups/run", Admin, "run backup", "Starts a backup of the schedule now."},
+	{"GET /v1/backups/node", Admin, "", "Shows this node's view of the backup schedule; other nodes request it."},
+	{"POST /v1/backups/node/check", Admin, "", "Checks that this node can write to a location; other nodes send it."},
+	{"POST /v1/backups/node/sweep", Admin, "", "Lists this node's scheduled backups and deletes the expired ones; other nodes send it."},
+
 	{"GET /v1/keyring", View, "", "Lists the gossip keys of all members."},
 	{"POST /v1/keyring/add", Admin, "add gossip key", "Adds a gossip key to all members."},
 	{"POST /v1/keyring/use", Admin, "use gossip key", "Makes all members encrypt gossip with a key."},

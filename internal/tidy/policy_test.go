@@ -68,7 +68,7 @@ var importRules = []importRule{
 	{"actors/replica/internal/pass", []string{"messages", "internal/splice", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/group"}},
 	{"actors/replica/internal/consensus", []string{"messages", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/raftlog", "actors/replica/internal/pass", "actors/internal/..."}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/...", "internal/window", "internal/follow"}},
-	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/...", "internal/english"}},
+	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/...", "internal/english", "internal/ringstore"}},
 	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
 	{"actors/bootstrap", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/node", []string{"messages", "actors", "actors/..."}},
@@ -136,6 +136,7 @@ var importRules = []importRule{
 	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook"}},
 	{"cluster/webhook", nil},
 	// The parts of a node, which package cluster connects.
+	{"cluster/internal/autobackup", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/client/directory", "cluster/operator", "cluster/storage", "internal/backupplan", "internal/backupstore", "internal/machine", "internal/ringstore", "internal/sleep"}},
 	{"cluster/internal/mount", []string{"cluster/api"}},
 	{"cluster/internal/runner", []string{"actors/loop"}},
 	{"cluster/internal/workers", []string{"actors/replica/turns", "cluster/api", "internal/bigstack", "internal/netyield"}},
@@ -205,6 +206,8 @@ var importRules = []importRule{
 	{"internal/follow", []string{"messages"}},
 	{"internal/runlist", []string{"messages", "messages/runpb", "actors"}},
 	{"internal/claims", []string{"messages"}},
+	{"internal/ringstore", []string{"messages", "actors"}},
+	{"internal/backupplan", []string{"actors/cron"}},
 	{"internal/declared", []string{"messages"}},
 	{"internal/builtin", nil},
 	{"internal/buckettypes", nil},
@@ -219,6 +222,7 @@ var importRules = []importRule{
 	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
 	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
 	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/securitycmd", []string{"actors", "actors/ring", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},

@@ -41,6 +41,8 @@ type Config struct {
 	// NodesWith returns the members that serve a kind.
 	NodesWith      func(kind string) []string
 	DeliveryAlerts func() []api.Alert
+	// Backups sums up the scheduled backups, if this node writes them.
+	Backups func() (*api.BackupStatus, []api.Alert)
 	// Failure returns the error that stopped the node, or nil.
 	Failure func() error
 }
@@ -154,6 +156,8 @@ func (r *Reader) combine(s *node.Status) *api.Status {
 	status.Partitions = r.partitions(s, table)
 	status.OpenStates = api.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
+	backup, backupAlerts := r.cfg.Backups()
+	status.Backup, status.Alerts = backup, append(status.Alerts, backupAlerts...)
 	status.Members = r.memberList(s, table, status.Partitions)
 	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), r.leftoverKinds(s)
 	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),

@@ -107,6 +107,7 @@ func (o *overview) text(p *term.Page) {
 	} else {
 		p.Linef("  failure tolerance: %s", o.FailureTolerance)
 	}
+	o.backupText(p)
 	for _, fix := range o.Fixes {
 		if !slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Fix == fix }) {
 			p.Linef("  fix: %s", fix)
@@ -131,6 +132,25 @@ func (o *overview) text(p *term.Page) {
 	o.tasksText(p)
 	for _, t := range o.Troubled {
 		p.Linef("  %s", term.FailingActor(&t))
+	}
+}
+
+// backupText has the age of the last good backup, if the cluster has a schedule.
+func (o *overview) backupText(p *term.Page) {
+	b := o.Backup
+	if b == nil {
+		return
+	}
+	last, next := "none", "the next one is running"
+	if !b.LastGood.IsZero() {
+		last = api.FormatDuration(time.Duration(b.AgeMillis)*time.Millisecond) + " ago"
+	}
+	if !b.Running {
+		next = "the next one starts in " + api.FormatDuration(time.Until(b.NextRun))
+	}
+	p.Linef("  last good backup: %s; %s", last, next)
+	if b.LastFailure != "" && !o.hasAlert("backup_failing") {
+		p.Wrapped("    ", "    ", "the last attempt failed on "+b.LastFailure)
 	}
 }
 

@@ -45,6 +45,8 @@ type Status struct {
 	Cluster *Verdict `json:"cluster,omitempty"`
 	// Alerts are the conditions that need an operator, as far as this node knows.
 	Alerts []Alert `json:"alerts,omitempty"`
+	// Backup is set on the ring owner of a cluster with a backup schedule.
+	Backup *BackupStatus `json:"backup,omitempty"`
 
 	// Access is "roles", or "open" if every client may do everything. AccessProblem is what an
 	// operator should do about it; empty: nothing.

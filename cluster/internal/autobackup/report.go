@@ -1,0 +1,141 @@
+package autobackup
+
+import (
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/backupplan"
+)
+
+// alertFailures is the number of failures in a row that causes an alert. A failover causes one or
+// two.
+const alertFailures = 3
+
+const showFix = "see 'ringmaster backup schedule show'; fix the cause, then run 'ringmaster backup schedule run'"
+
+// scheduled returns the view of the ring owner with a schedule, and nil otherwise.
+func (s *Service) scheduled() *backupplan.View {
+	if w := s.ownWriter(); w != nil {
+		if v := w.view(); v != nil && v.Schedule != nil {
+			return v
+		}
+	}
+	return nil
+}
+
+// Status sums up the backups and lists what needs an operator. Only the ring owner of a cluster
+// with a schedule reports anything.
+func (s *Service) Status() (*api.BackupStatus, []api.Alert) {
+	v := s.scheduled()
+	if v == nil {
+		return nil, nil
+	}
+	status := &api.BackupStatus{AgeMillis: v.AgeMillis, NextRun: v.NextRun, Running: v.Running != nil, FailuresInARow: v.FailuresInARow}
+	if v.LastGood != nil {
+		status.LastGood = v.LastGood.Time
+	}
+	if v.FailuresInARow > 0 {
+		status.LastFailure = v.Failures[0].Node + ": " + v.Failures[0].Cause
+	}
+	var alerts []api.Alert
+	if v.Overdue {
+		alerts = append(alerts, api.Alert{Name: "backup_overdue", Message: overdueMessage(v), Fix: showFix})
+	}
+	if v.FailuresInARow >= alertFailures {
+		alerts = append(alerts, api.Alert{
+			Name: "backup_failing", Message: fmt.Sprintf("the last %d backups failed; on %s", v.FailuresInARow, status.LastFailure), Fix: showFix,
+		})
+	} else if v.PruneError != "" && v.FailuresInARow == 0 {
+		alerts = append(alerts, api.Alert{
+			Name: "backup_prune_failing", Message: "old backups cannot be listed or deleted: " + v.PruneError,
+			Fix: "let the nodes list and delete in the location; they retry every minute",
+		})
+	}
+	return status, alerts
+}
+
+func overdueMessage(v *backupplan.View) string {
+	message := "there is no good backup"
+	if v.LastGood != nil {
+		message = "a backup is overdue: the last good one is from " + v.LastGood.Time.Format("2006-01-02 15:04 MST")
+	}
+	switch {
+	case len(v.Backups) == 0:
+	case v.Backups[0].Unavailable != "":
+		message += "; the newest is unavailable: " + v.Backups[0].Unavailable
+	case v.Backups[0].Partial:
+		message += "; the newest lacks lost partitions"
+	}
+	return message
+}
+
+// gauge is a metric of the view.
+type gauge struct {
+	desc  *prometheus.Desc
+	value func(*backupplan.View) float64
+}
+
+func desc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("ringmaster_"+name, help+" Only the ring owner of a cluster with a backup schedule has it.", nil, nil)
+}
+
+var gauges = []gauge{
+	{
+		desc("backup_age_seconds", "Age of the last good scheduled backup; without one, the time since its location was set."),
+		func(v *backupplan.View) float64 { return float64(v.AgeMillis) / 1000 },
+	},
+	{
+		desc("backup_overdue", "1 if a scheduled run should have replaced the last good backup by now."),
+		func(v *backupplan.View) float64 { return oneIf(v.Overdue) },
+	},
+	{
+		desc("backup_consecutive_failures", "Failed attempts since the last scheduled backup."),
+		func(v *backupplan.View) float64 { return float64(v.FailuresInARow) },
+	},
+	{
+		desc("backup_prune_failing", "1 if old backups cannot be listed or deleted."),
+		func(v *backupplan.View) float64 { return oneIf(v.PruneError != "") },
+	},
+	{
+		desc("backup_size_bytes", "Size of the last good scheduled backup; 0 without one."),
+		func(v *backupplan.View) float64 { return float64(lastResult(v).Bytes) },
+	},
+	{
+		desc("backup_duration_seconds", "Time to write and verify the last good scheduled backup; 0 without one."),
+		func(v *backupplan.View) float64 { return float64(lastResult(v).TookMillis) / 1000 },
+	},
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func lastResult(v *backupplan.View) backupplan.Result {
+	if v.LastGood == nil {
+		return backupplan.Result{}
+	}
+	return v.LastGood.Result
+}
+
+// Describe implements prometheus.Collector.
+func (s *Service) Describe(ch chan<- *prometheus.Desc) {
+	for _, g := range gauges {
+		ch <- g.desc
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (s *Service) Collect(ch chan<- prometheus.Metric) {
+	v := s.scheduled()
+	if v == nil {
+		return
+	}
+	for _, g := range gauges {
+		ch <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(v))
+	}
+}

@@ -1,0 +1,116 @@
+// Package autobackup runs a cluster's backup schedule on a node, and has its routes, alerts and
+// metrics. Package backupplan makes the decisions.
+//
+// The ring owner's node is the writer. It reaches the nodes through their API, as 'ringmaster
+// backup create' does. An attempt has these steps:
+//
+//  1. Commit its number and name. From now on, no earlier attempt can count.
+//  2. Claim the name in the location. If that fails, the masters are not paused.
+//  3. Take the snapshot, stream it to the location, and verify it there.
+//  4. Confirm that the attempt is still the running one, then write the manifest.
+//  5. Commit the backup. Only now does it count.
+//
+// A new writer first ends the attempt of its predecessor and deletes its files. If the predecessor
+// was only slow, it fails at step 4 or 5, and its manifest would have no data.
+//
+// No call of a client waits for this package, and a stopping node does not wait for the location.
+package autobackup
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"sync"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Engine is the node; see api.Engine.
+type Engine interface {
+	Submit(c *messages.Call, done func(*messages.Reply))
+	Route() *messages.Route
+	Table() *messages.Table
+}
+
+// Config has the parts of a node that backups need.
+type Config struct {
+	Self   *messages.Member
+	Engine Engine
+	// Peers reaches the API of other nodes. TLS and Token are the credentials that it uses.
+	Peers api.Peers
+	TLS   func() *tls.Config
+	Token string
+	// Linked reports whether this node has a link to another.
+	Linked func(nodeID string) bool
+	// Space describes the disk with the node's data.
+	Space  func() storage.Space
+	Logger *slog.Logger
+}
+
+// Service is a node's part of scheduled backups. Its methods are safe for concurrent use.
+type Service struct {
+	cfg   *Config
+	nodes nodes
+	files *files
+
+	mu sync.Mutex
+	// writer is set while the node is the ring owner, and resign ends it.
+	writer  *writer
+	resign  context.CancelCauseFunc
+	closed  bool
+	writers sync.WaitGroup
+}
+
+// New returns a Service. It does nothing before the first Tick or request.
+func New(cfg *Config) *Service {
+	return &Service{cfg: cfg, nodes: nodes{cfg}, files: newFiles(cfg.Self.GetName(), cfg.Space)}
+}
+
+// Tick starts or stops the writer if the node has become the ring owner, or no longer is. It does
+// not block.
+func (s *Service) Tick(route *messages.Route, table *messages.Table) {
+	owner := ownerOf(route) == s.cfg.Self.GetNodeId() && ring.Allows(table, ring.Level3)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case owner && s.writer == nil && !s.closed:
+		ctx, cancel := context.WithCancelCause(context.Background())
+		w := newWriter(s.cfg, s.files)
+		s.writer, s.resign = w, cancel
+		s.writers.Go(func() { w.run(ctx) })
+	case !owner && s.writer != nil:
+		s.resign(errors.New("the node is no longer the ring owner"))
+		s.writer = nil
+	}
+}
+
+// Close ends a running backup. The next ring owner repeats it.
+func (s *Service) Close() {
+	s.mu.Lock()
+	s.closed = true
+	if s.writer != nil {
+		s.resign(errors.New("the node is stopping"))
+		s.writer = nil
+	}
+	s.mu.Unlock()
+	s.writers.Wait()
+}
+
+// ownWriter returns nil unless the node is the ring owner.
+func (s *Service) ownWriter() *writer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.writer
+}
+
+// ownerOf returns the node ID of the ring owner; "" if it is not known.
+func ownerOf(route *messages.Route) string {
+	if masters := route.GetMasters(); len(masters) > 0 {
+		return masters[ring.SystemPartition]
+	}
+	return ""
+}

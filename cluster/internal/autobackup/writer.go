@@ -1,0 +1,226 @@
+package autobackup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/backupplan"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+)
+
+const (
+	// checkInterval is how often a writer with a schedule looks for due work. It reads the clock
+	// each time, so it follows a clock that is corrected.
+	checkInterval = time.Second
+	// reloadInterval is how often it reads the state, in case it was not told about a change.
+	reloadInterval = time.Minute
+	// sweepInterval is how often it lists the location between backups.
+	sweepInterval = 10 * time.Minute
+	// sweepRetry replaces sweepInterval after an error.
+	sweepRetry = time.Minute
+)
+
+// errNotDue ends a change that the newest state does not call for.
+var errNotDue = errors.New("no backup is due")
+
+// writer runs the schedule for as long as its node is the ring owner.
+type writer struct {
+	cfg     *Config
+	catalog catalog
+	nodes   nodes
+	files   *files
+	// changed signals a newer state.
+	changed chan struct{}
+	// nextSweep is when to list the location, and swept describes the last time. Only run uses them.
+	nextSweep time.Time
+	swept     sweepInputs
+
+	mu     sync.Mutex
+	known  version // its State is nil until the first load, and is never changed
+	loaded time.Time
+	// origin is the monotonic time at which State.Elapsed was 0, had it never stood still.
+	origin  time.Time
+	running *attempt
+}
+
+func newWriter(cfg *Config, f *files) *writer {
+	return &writer{cfg: cfg, catalog: catalog{cfg.Engine}, nodes: nodes{cfg}, files: f, changed: make(chan struct{}, 1)}
+}
+
+func (w *writer) run(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-timer.C:
+		case <-w.changed:
+		}
+		err := w.step(ctx)
+		if err != nil {
+			w.cfg.Logger.Debug("cannot read or change the backup schedule; retrying", "error", err)
+		}
+		if err == nil && w.state().Schedule == nil && len(w.state().Garbage) == 0 {
+			timer.Reset(reloadInterval) // lets an idle node sleep
+		} else {
+			timer.Reset(checkInterval)
+		}
+	}
+}
+
+// step does the next thing that is due. A commit signals changed, so the next step follows at once.
+func (w *writer) step(ctx context.Context) error {
+	if err := w.refresh(ctx); err != nil {
+		return err
+	}
+	switch s := w.state(); {
+	case s.Running != nil:
+		w.nextSweep = time.Time{}
+		return w.update(ctx, func(s *backupplan.State) error {
+			s.TakeOver(time.Now().UTC())
+			return nil
+		})
+	case s.Schedule == nil && len(s.Garbage) == 0:
+		return nil
+	case !time.Now().Before(w.nextSweep) || w.swept != w.sweepInputs(s):
+		return w.sweep(ctx)
+	case s.Due(time.Now()):
+		return w.backUp(ctx)
+	}
+	return nil
+}
+
+// refresh reads the state if that is due.
+func (w *writer) refresh(ctx context.Context) error {
+	w.mu.Lock()
+	fresh := w.known.State != nil && time.Since(w.loaded) < reloadInterval
+	w.mu.Unlock()
+	if fresh {
+		return nil
+	}
+	return w.reload(ctx)
+}
+
+func (w *writer) reload(ctx context.Context) error {
+	v, err := w.catalog.load(ctx)
+	if err == nil {
+		w.learn(v)
+	}
+	return err
+}
+
+// learn notes a committed state.
+func (w *writer) learn(v version) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.loaded = time.Now()
+	if w.known.State != nil && v.revision <= w.known.revision {
+		return
+	}
+	if w.known.State == nil || time.Since(w.origin) < v.Elapsed {
+		w.origin = time.Now().Add(-v.Elapsed)
+	}
+	w.known = v
+	select {
+	case w.changed <- struct{}{}:
+	default:
+	}
+}
+
+// state returns the newest known state with the elapsed time of now; nil before the first load.
+// The caller must not change what it refers to.
+func (w *writer) state() *backupplan.State {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.known.State == nil {
+		return nil
+	}
+	s := *w.known.State
+	s.Elapsed = time.Since(w.origin)
+	return &s
+}
+
+// update commits a change, together with the elapsed time.
+func (w *writer) update(ctx context.Context, change func(*backupplan.State) error) error {
+	v, err := w.catalog.update(ctx, func(s *backupplan.State) error {
+		s.Elapsed = max(s.Elapsed, w.state().Elapsed)
+		return change(s)
+	})
+	if err != nil {
+		w.mu.Lock()
+		w.loaded = time.Time{} // the known state may be outdated
+		w.mu.Unlock()
+		return err
+	}
+	w.learn(v)
+	return nil
+}
+
+// backUp makes one attempt and commits its outcome.
+func (w *writer) backUp(ctx context.Context) error {
+	a := &attempt{cfg: w.cfg, files: w.files, phase: phaseChecking}
+	err := w.update(ctx, func(s *backupplan.State) error {
+		if !s.Due(time.Now()) {
+			return errNotDue
+		}
+		a.Attempt, a.schedule = s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), time.Now().UTC()), *s.Schedule
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	w.setRunning(a)
+	defer w.setRunning(nil)
+	result, failure := a.run(ctx, w)
+	if phase, _ := a.progress(); phase != phaseChecking { // else the location is out of reach
+		w.nextSweep = time.Time{}
+	}
+	// A backup that is complete must not be lost to a short outage of the system partition.
+	for {
+		err := w.update(ctx, func(s *backupplan.State) error {
+			if failure != nil {
+				return s.Fail(a.Attempt, failure.Error(), time.Now().UTC())
+			}
+			return s.Succeed(a.Attempt, result)
+		})
+		if err == nil || errors.Is(err, backupplan.ErrSuperseded) || sleep.For(ctx, checkInterval) != nil {
+			w.logOutcome(a, result, cmp.Or(failure, err))
+			return err
+		}
+	}
+}
+
+func (w *writer) logOutcome(a *attempt, r backupplan.Result, err error) {
+	at := backupstore.Join(a.Location, a.Name)
+	if err != nil {
+		w.cfg.Logger.Warn("scheduled backup failed", "backup", at, "error", err)
+		return
+	}
+	w.cfg.Logger.Info("scheduled backup written and verified", "backup", at, "bytes", r.Bytes, "took_ms", r.TookMillis, "partial", r.Partial)
+}
+
+func (w *writer) setRunning(a *attempt) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running = a
+}
+
+// view describes the newest known state; nil before the first load.
+func (w *writer) view() *backupplan.View {
+	s := w.state()
+	if s == nil {
+		return nil
+	}
+	v := s.View(time.Now().UTC(), backupstore.Join)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if a := w.running; a != nil && s.Runs(a.Attempt) {
+		v.Running.Phase, v.Running.Bytes = a.progress()
+	}
+	return v
+}

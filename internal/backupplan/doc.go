@@ -1,0 +1,15 @@
+// Package backupplan decides when scheduled backups run, which of them count, and which are
+// deleted. It has the stored state and the JSON of the API, and does no I/O; package autobackup
+// carries the decisions out.
+//
+// Every change of a [State] is committed with compare-and-swap before anyone acts on it. That
+// gives these guarantees, however many nodes believe that they are the writer:
+//
+//  1. At most one attempt is running, and only that one can become a backup. Each has its own name.
+//  2. Only names in State.Garbage are deleted. They are those of this cluster's attempts, and a
+//     name never returns from there. So a node with an outdated state deletes nothing that counts.
+//  3. Retention keeps the last good backup.
+//  4. Retention and backoff use measured time, so a clock that jumps deletes nothing.
+//
+// Changes may be repeated, as after a commit with an unknown outcome.
+package backupplan
