@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -137,7 +138,11 @@ func (a *Activation) Command(in Input) (Effects, error) {
 	if in.Task != nil && slices.Contains(a.canceled, CanceledTask{in.Task.Name, in.Task.Label}) {
 		return Effects{Stale: true}, nil
 	}
-	return a.run(in)
+	effects, err := a.run(in)
+	if err == nil && !effects.Deleted && in.Method.Name != builtin.Upgrade {
+		a.postponeExpiry(&effects, in.Now)
+	}
+	return effects, err
 }
 
 // Query runs a query, which changes nothing. Errors and panics are as with Command.

@@ -31,7 +31,7 @@ type Behavior struct {
 	methods []*Method
 	byName  map[string]*Method
 	// builtins are not among them; see Builtin.
-	builtins [2]*Method
+	builtins [3]*Method
 	// served is the descriptor that Serve selected, and service its parsed options.
 	served  protoreflect.ServiceDescriptor
 	service *Service
@@ -50,6 +50,9 @@ type Behavior struct {
 	// expected are the state types of the options, for Define to compare.
 	expected             []expectation
 	turnLimit, idleAfter time.Duration
+	// expireAfter is 0 without ExpireAfter. expiryMethod is the method of its timers.
+	expireAfter  time.Duration
+	expiryMethod string
 
 	stateBytesMax, replyBytesMax, valueBytesMax, effectsBytesMax, timersMax int
 	// hints are set by a library, right after Define.

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Builtin finds a method with which admins store or compare an actor's data. It is for the engine.
+// Builtin finds a method with which admins store, compare or upgrade an actor's data. It is for the engine.
 func (b *Behavior) Builtin(name string) (*Method, bool) {
 	for _, m := range b.builtins {
 		if m.Name == name {
@@ -20,9 +20,13 @@ func (b *Behavior) Builtin(name string) (*Method, bool) {
 }
 
 func (b *Behavior) defineBuiltins() {
-	for i, name := range []string{builtin.Put, builtin.Compare} {
+	for i, name := range []string{builtin.Put, builtin.Compare, builtin.Upgrade} {
+		run := (*Activation).put
+		if name == builtin.Upgrade {
+			run = (*Activation).storeUpgraded
+		}
 		b.builtins[i] = &Method{
-			Kind: b.kind, Name: name, Query: name == builtin.Compare, behavior: b, run: (*Activation).put,
+			Kind: b.kind, Name: name, Query: name == builtin.Compare, behavior: b, run: run,
 			Request: messageType[*messages.PutStep](), Reply: messageType[*messages.PutResult](),
 		}
 	}

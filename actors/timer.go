@@ -93,7 +93,7 @@ func OnDowntime(p DowntimePolicy) SendOption {
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
 	t.refuseDeclared("Cancel", name)
-	set := t.hasTimer(name) && !declared.Is(name)
+	set := t.hasTimer(name) && !declared.Is(name) && name != declared.Expiry
 	if set {
 		t.putTimer(name, nil)
 	}
@@ -191,6 +191,9 @@ func (t *turn) freeName() string {
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
 	n := len(t.activation.timers) + t.effects.moreTimers
+	if t.activation.timers[declared.Expiry] != nil {
+		n--
+	}
 	if t.fired != nil && !repeats(t.activation.timers[t.fired.GetName()]) {
 		n-- // it fired, which moreTimers does not include
 	}
@@ -234,6 +237,10 @@ func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	}
 	if in.Fired.GetGiveUp() || a.firing.skip {
 		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{name: a.firing.next})}, false, nil
+	}
+	if name == declared.Expiry {
+		e, err = a.expire(timer, in.Now)
+		return e, false, err
 	}
 	return Effects{}, true, nil
 }

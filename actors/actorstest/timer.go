@@ -23,14 +23,16 @@ type Timer struct {
 	Cron, Zone string
 }
 
-// Timers returns the timers of an actor, in the order in which they are due.
+// Timers returns the timers of an actor, in the order in which they are due. It omits the one
+// behind [actors.ExpireAfter].
 func (w *World) Timers(id actors.ActorID) []Timer {
 	s := w.subjects[id]
 	if s == nil {
 		return nil
 	}
-	timers := make([]Timer, len(s.stored.Timers))
-	for i, c := range s.stored.Timers {
+	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), declared.IsExpiry)
+	timers := make([]Timer, len(own))
+	for i, c := range own {
 		t := c.GetTimer()
 		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone()}
 		if name, ok := strings.CutPrefix(c.GetName(), declared.Prefix); ok {
@@ -119,7 +121,7 @@ func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 	for failures := 0; ; failures++ {
 		fired.GiveUp = failures >= failuresMax
 		_, m, reply := w.method(s.id, c.GetTimer().GetMethod())
-		if reply == nil || fired.GetGiveUp() {
+		if reply == nil || fired.GetGiveUp() || declared.IsExpiry(c) {
 			reply = w.run(s, actors.Input{Method: m, Payload: c.GetTimer().GetPayload(), Fired: fired})
 		}
 		if isDurable(reply) {

@@ -124,7 +124,11 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 // handle runs the handler. After a panic, it drops the activation.
 func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects, err error) {
 	if s.live == nil {
-		if s.live, err = s.behavior.Activate(s.id, s.stored, &s.shelf); err != nil {
+		stored := s.stored
+		if s.version == 0 && len(stored.Timers)+len(s.shelf.sizes()) > 0 {
+			stored.Version = s.behavior.Version() // as in a cluster, the actor exists without a state
+		}
+		if s.live, err = s.behavior.Activate(s.id, stored, &s.shelf); err != nil {
 			return actors.Effects{}, err
 		}
 		s.live.Among(w.behaviors, w.complete)

@@ -80,6 +80,9 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	if d.behavior.Version() != 1 {
 		d.fail("actors.Version would prevent rollbacks; use workflow.Version")
 	}
+	if d.behavior.ExpireAfter() > 0 {
+		d.fail("actors.ExpireAfter would delete runs that wait; use workflow.Retention for those that have ended")
+	}
 	*d.behavior.Hints() = library.Hints{
 		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },

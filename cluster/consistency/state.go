@@ -189,9 +189,13 @@ func (s *ActorState) writeBuckets(writes []*messages.BucketWrite) {
 	}
 }
 
+// changeTimers omits the timer of an expiry, which handlers can't observe.
 func (s *ActorState) changeTimers(changes []*messages.TimerChange) {
 	s.Timers = slices.Clone(s.Timers)
 	for _, c := range changes {
+		if declared.IsExpiry(c) {
+			continue
+		}
 		i, found := slices.BinarySearchFunc(s.Timers, c.GetName(), func(t *messages.TimerChange, name string) int {
 			return strings.Compare(t.GetName(), name)
 		})
@@ -251,6 +255,7 @@ func (s *ActorState) Run(b *actors.Behavior, actor actors.ActorID, op *Op) (resu
 
 // apply applies the effects of a handler. It reports whether there were any.
 func (s *ActorState) apply(e actors.Effects) bool {
+	e.Timers = slices.DeleteFunc(slices.Clone(e.Timers), declared.IsExpiry)
 	switch {
 	case e.Deleted:
 		*s = ActorState{}

@@ -9,10 +9,12 @@ const (
 	Put = "(put)"
 	// Compare is the query that tells what Put would change.
 	Compare = "(compare)"
+	// Upgrade is the command that stores the result of the behavior's upgrades, and applies its expiry.
+	Upgrade = "(upgrade)"
 )
 
 // Is reports whether a method is built in.
-func Is(method string) bool { return method == Put || method == Compare }
+func Is(method string) bool { return method == Put || method == Compare || method == Upgrade }
 
 // Position returns the place of a bucket entry among all entries of its actor. Positions sort like
 // the entries.

@@ -100,9 +100,9 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/sync",
-		[]string{"cluster/api/internal/admission", "cluster/api/internal/batch", "internal/backupstore"},
+		[]string{"cluster/api/internal/admission", "cluster/api/internal/batch", "cmd/internal/actorcmd", "internal/backupstore"},
 		nil,
-		"the weighted semaphore at which large bodies and streams of calls wait in turn, and groups of requests to a store",
+		"the weighted semaphore at which large bodies and streams of calls wait in turn, and groups of concurrent requests",
 	},
 	{
 		"github.com/minio/minio-go/v7",

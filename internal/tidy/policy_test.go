@@ -162,7 +162,7 @@ var importRules = []importRule{
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
 	{"cluster/sim/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules", "internal/declared", "internal/runlist"}},
-	{"cluster/sim/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/workflows", "internal/runlist"}},
+	{"cluster/sim/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/workflows", "internal/declared", "internal/runlist"}},
 	// It does not import actors/workflow, so that it shares no mistake with it.
 	{"cluster/sim/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/committed", "internal/runlist"}},
 	{"cluster/sim/internal/rules", []string{"actors"}},
@@ -221,7 +221,7 @@ var importRules = []importRule{
 
 	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
-	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages", "internal/builtin"}},
 	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
 	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},

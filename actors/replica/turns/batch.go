@@ -34,13 +34,13 @@ type Request struct {
 // actor sent has one: its effect is the reply, which is sent exactly once.
 func (r *Request) Query() bool { return r.Method != nil && r.Method.Query && r.Delivery == nil }
 
-// NeedsState is false for the turns that run no handler: a deletion, a built-in method, and the
+// NeedsState is false for the turns that run no handler: a deletion, a put or its comparison, and the
 // discarding of a timer. They are the way out for an actor that can't be activated.
 func (r *Request) NeedsState() bool {
 	if r.Fired != nil {
 		return !r.Fired.GetGiveUp()
 	}
-	return r.Method != nil && !builtin.Is(r.Method.Name)
+	return r.Method != nil && r.Method.Name != builtin.Put && r.Method.Name != builtin.Compare
 }
 
 // From is the actor whose send the turn handles.

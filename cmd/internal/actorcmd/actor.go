@@ -30,7 +30,7 @@ func Actor(env *cli.Env) *cobra.Command {
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env))
+	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env), upgradeCommand(env))
 	return c
 }
 

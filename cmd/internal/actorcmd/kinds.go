@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,20 +52,30 @@ func Kinds(env *cli.Env) *cobra.Command {
 
 // showKinds lists all kinds, or describes one.
 func showKinds(k *api.KindsView, only string) (*cli.Result, error) {
-	var names []string
+	if only == "" {
+		return &cli.Result{Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return kindNames(k) }}, nil
+	}
+	kind, err := findKind(k, only)
+	if err != nil {
+		return nil, err
+	}
+	return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: func() []string { return []string{only} }}, nil
+}
+
+func kindNames(k *api.KindsView) (names []string) {
 	for _, kind := range k.Kinds {
 		names = append(names, kind.Kind)
 	}
-	if only == "" {
-		return &cli.Result{Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return names }}, nil
+	return names
+}
+
+func findKind(k *api.KindsView, name string) (*api.KindView, error) {
+	names := kindNames(k)
+	if i := slices.Index(names, name); i >= 0 {
+		return &k.Kinds[i], nil
 	}
-	for _, kind := range k.Kinds {
-		if kind.Kind == only {
-			return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, &kind) }, Names: func() []string { return []string{only} }}, nil
-		}
-	}
-	text := fmt.Sprintf("no kind %q; the kinds are %s", only, strings.Join(names, ", "))
-	if near := actors.Nearest(only, names); near != "" {
+	text := fmt.Sprintf("no kind %q; the kinds are %s", name, strings.Join(names, ", "))
+	if near := actors.Nearest(name, names); near != "" {
 		text += fmt.Sprintf(". Did you mean %q?", near)
 	}
 	return nil, exit.Errorf(exit.NotFound, "%s", text)
@@ -89,6 +100,9 @@ func describeText(p *term.Page, k *api.KindView) {
 	p.Linef("  state  %s", k.State)
 	if len(k.Tasks) > 0 {
 		p.Linef("  tasks  %s", strings.Join(k.Tasks, " "))
+	}
+	if k.ExpireAfter != "" {
+		p.Linef("  expires after %s without a command", term.ShortDuration(k.ExpireAfter))
 	}
 	var rows [][]string
 	for _, m := range k.Methods {

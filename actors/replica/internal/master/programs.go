@@ -41,7 +41,7 @@ func (p programs) builtins() *actors.Error {
 	if p.node.WritesLevel3() {
 		return nil
 	}
-	return p.require(ring.Level3, "imports of states and restores of single actors")
+	return p.require(ring.Level3, "imports of states, restores of single actors and upgrades of stored actors")
 }
 
 // require returns the error of a turn that uses features of a level, or nil if the cluster uses it.

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -163,7 +164,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 			return true
 		}
 		method, ok := a.Behavior.Method(timer.GetMethod())
-		if !ok && !t.Fired.GetGiveUp() {
+		if !ok && !t.Fired.GetGiveUp() && !declared.IsExpiry(change) {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
 				"%s has no method %q, which its timer %q calls", a.ID.Kind, timer.GetMethod(), t.Fired.GetName())})
 			return true

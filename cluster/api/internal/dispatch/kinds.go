@@ -77,7 +77,7 @@ func NewKinds(behaviors []*actors.Behavior, m *Metrics, nodesWith func(kind stri
 			}
 		}
 		k.Builtins = map[string]func() *Method{}
-		for _, name := range []string{builtin.Put, builtin.Compare} {
+		for _, name := range []string{builtin.Put, builtin.Compare, builtin.Upgrade} {
 			am, _ := b.Builtin(name)
 			k.Builtins[name] = sync.OnceValue(func() *Method { return m.method(am) })
 		}

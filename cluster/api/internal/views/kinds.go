@@ -26,6 +26,8 @@ type KindView struct {
 	Tasks []string `json:"tasks,omitempty"`
 	// Schedules are those that this node's program declares, by key and name.
 	Schedules []ScheduleView `json:"schedules,omitempty"`
+	// ExpireAfter is the time without commands after which an actor is deleted; empty: never.
+	ExpireAfter string `json:"expire_after,omitempty"`
 }
 
 // ScheduleView describes a declared schedule.
@@ -62,6 +64,9 @@ func DescribeKind(b *actors.Behavior) KindView {
 	}
 	for _, w := range b.Works() {
 		view.Tasks = append(view.Tasks, w.Name)
+	}
+	if d := b.ExpireAfter(); d > 0 {
+		view.ExpireAfter = d.String()
 	}
 	schedules := b.Schedules(time.Now())
 	for _, key := range slices.Sorted(maps.Keys(schedules)) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/declared"
 )
 
 // cover counts a committed turn, the effect that it completes, and those that it starts.
@@ -17,7 +18,7 @@ func (l *Log) cover(r *Turn) {
 		c.Method(m.String()).Answer(t.GetRejection())
 	}
 	for _, change := range t.GetTimers() {
-		if timer := change.GetTimer(); timer != nil {
+		if timer := change.GetTimer(); timer != nil && !declared.IsExpiry(change) {
 			c.Expect(coverage.Timer(kind, timer.GetMethod()))
 		}
 	}

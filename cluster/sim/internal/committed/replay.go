@@ -3,12 +3,14 @@ package committed
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -159,6 +161,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	if err != nil {
 		return result{failure: err.Error()}
 	}
+	e.Timers = slices.DeleteFunc(e.Timers, declared.IsExpiry)
 	t := &messages.Turn{
 		Reply: e.Reply, Rejection: e.Rejection, Buckets: e.Buckets, Sends: e.Sends, Events: e.Events, Works: e.Works, Timers: e.Timers,
 		Cause: r.Message.GetCause(), CanceledTasks: r.labels.canceledIDs(e.Canceled),
@@ -196,7 +199,7 @@ func outward(t *messages.Turn, state []byte) []byte {
 		if t := c.GetTimer(); t != nil {
 			change.Timer = &messages.Timer{Method: t.GetMethod(), Payload: t.GetPayload(), Every: t.GetEvery(), Policy: t.GetPolicy(), Cron: t.GetCron(), Zone: t.GetZone(), MissedMax: t.GetMissedMax()}
 		}
-		if t.GetCause().GetFired().GetName() != c.GetName() || c.GetTimer() != nil {
+		if !declared.IsExpiry(c) && (t.GetCause().GetFired().GetName() != c.GetName() || c.GetTimer() != nil) {
 			o.Timers = append(o.Timers, change)
 		}
 	}

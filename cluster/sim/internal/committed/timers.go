@@ -46,7 +46,10 @@ func (l *Log) fired(r *Turn, f *messages.Fired) {
 	if f.GetGiveUp() {
 		l.World.Reached(ProbeGaveUp)
 	}
-	if f.GetGiveUp() || r.skipped() {
+	if declared.IsExpiry(set.change) {
+		l.markNondeterministic(r.Actor.Kind) // no operation explains the deletion
+	}
+	if f.GetGiveUp() || r.skipped() || declared.IsExpiry(set.change) {
 		r.Method = ""
 	}
 	l.internal(r)
@@ -141,7 +144,8 @@ func (l *Log) openTimers(since int64) string {
 }
 
 // NextDue is when the last one-time timer or retry of a task is due; 0: there is none. It ignores the
-// timers of runs after the horizon, because every run that has ended has one for its retention.
+// timers of runs after the horizon, because every run that has ended has one for its retention. It
+// ignores all expiries, which would leave nothing to check.
 func (l *Log) NextDue(horizon int64) int64 {
 	last := int64(0)
 	l.retries(func(at int64) { last = max(last, at) })
@@ -149,7 +153,7 @@ func (l *Log) NextDue(horizon int64) int64 {
 		b := l.behavior(id.Kind)
 		isRun := b != nil && runlist.IsWorkflow(b)
 		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) && (!isRun || set.due() <= horizon) {
+			if !repeats(set.change.GetTimer()) && !declared.IsExpiry(set.change) && (!isRun || set.due() <= horizon) {
 				last = max(last, set.due())
 			}
 		}

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"cmp"
+	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
+	"github.com/ringmaster/ringmaster/internal/declared"
 )
 
 // trial is a candidate for a request, and what it would reach.
@@ -104,7 +106,7 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 		handle = a.Query
 	}
 	s.Effects, err = handle(in)
-	s.failed = err != nil
+	s.failed, s.Timers = err != nil, slices.DeleteFunc(s.Timers, declared.IsExpiry)
 	for _, send := range s.Sends {
 		e.Coverage.Expect(coverage.Send(id.Kind, in.Method.Name, send))
 	}

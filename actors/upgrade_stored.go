@@ -1,0 +1,25 @@
+package actors
+
+import "github.com/ringmaster/ringmaster/messages"
+
+// storeUpgraded brings a stored actor up to date with its behavior, without a handler: it stores the state that
+// activation has upgraded, and applies [ExpireAfter]. The request names the version that its sender expects.
+func (a *Activation) storeUpgraded(in Input) (e Effects, err error) {
+	step := &messages.PutStep{}
+	if err := decodePayload(in.Method, in.Payload, step); err != nil {
+		return Effects{}, err
+	}
+	if want, b := step.GetBehaviorVersion(), a.behavior; want != b.version {
+		return Effects{}, failed(nil, "%s: its master runs version %d, not %d; finish the rollout first", a.id, b.version, want)
+	}
+	if a.older {
+		// An upgrade may have grown the state beyond its limit.
+		if e.State, err = a.encodeState(in.Method, a.state); err != nil {
+			return Effects{}, err
+		}
+		e.Changed, a.last, a.dirty, a.older = true, e.State, false, false
+	}
+	a.adjustExpiry(&e, in.Now)
+	e.Reply, err = encode(&messages.PutResult{StateChanged: e.Changed})
+	return e, err
+}
