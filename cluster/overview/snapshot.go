@@ -59,6 +59,8 @@ type Health struct {
 	MovesRunning int             `json:"moves_running"`
 	OpenStates   []api.OpenState `json:"open_states"`
 	Alerts       []api.Alert     `json:"alerts,omitempty"`
+	// Backup is nil without a backup schedule, and if the ring owner did not answer.
+	Backup *api.BackupStatus `json:"backup,omitempty"`
 }
 
 // Member is a member of the cluster.
@@ -180,7 +182,7 @@ func clusterOf(status *api.Status, c *operator.ClusterStatus, chaos bool) *Clust
 func healthOf(c *operator.ClusterStatus) *Health {
 	h := &Health{
 		Verdict: c.Verdict, Headline: c.Headline(), NodesUp: c.NodesUp, Nodes: c.Nodes, WithMaster: c.WithMaster,
-		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates, Alerts: c.Alerts,
+		FullyCopied: c.FullyReplicated, MovesRunning: c.MovesUnderWay, OpenStates: c.OpenStates, Alerts: c.Alerts, Backup: c.Backup,
 	}
 	h.Reasons, h.Fixes = append([]string{}, h.Reasons...), append([]string{}, h.Fixes...)
 	return h

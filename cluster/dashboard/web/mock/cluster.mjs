@@ -13,7 +13,7 @@ function random(seed) {
 }
 
 export class Cluster {
-  constructor({ nodes = 3, partitions = 64, replicas = 3, port = 45700, seed = 1, chaos = true, lab } = {}) {
+  constructor({ nodes = 3, partitions = 64, groupSize = 8, replicas = 3, port = 45700, seed = 1, chaos = true, lab } = {}) {
     this.draw = random(seed);
     this.seq = 1;
     this.chaos = chaos;
@@ -35,6 +35,12 @@ export class Cluster {
         replicas: names.map((node, i) => ({ node, role: i ? "slave" : "master", up: true })),
       };
     });
+    for (const p of this.partitions.slice(1)) {
+      p.group = p.id - ((p.id - 1) % groupSize);
+      const { master, term, replicas } = structuredClone(this.partitions[p.group]);
+      Object.assign(p, { master, term, replicas });
+    }
+    this.openStates = [];
     this.weights = this.partitions.map(() => this.draw() ** 3);
     this.history = [];
     this.events = [];
@@ -100,7 +106,8 @@ export class Cluster {
       can_lose: down.length ? 0 : 1, failure_tolerance: down.length ? "none" : "any 1 node",
       reasons: down.map((name) => `${name} is not reachable; its replicas are rebuilt on other nodes in 9 min`),
       fixes: down.map((name) => `start ${name} again; its data is intact`),
-      nodes_up: up, nodes: this.members.length, with_master: served, fully_copied: full, moves_running: 0,
+      nodes_up: up, nodes: this.members.length, with_master: served, fully_copied: full, moves_running: 0, open_states: this.openStates,
+      backup: { last_good: iso(this.started - 4_000_000), running: true, failures_in_a_row: 1 },
     };
   }
 

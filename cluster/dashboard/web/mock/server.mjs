@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { bundle } from "../build.mjs";
 import { Cluster } from "./cluster.mjs";
+import * as data from "./data.mjs";
 
 const types = { html: "text/html; charset=utf-8", js: "text/javascript", css: "text/css", txt: "text/plain; charset=utf-8" };
 
@@ -47,7 +48,7 @@ const schema = {
 const keys = ["alice", "bob", "<img src=x onerror=alert(1)>", "مرحبا/بالعالم", "two\nlines", "user-\u202egnp.exe", `long-${"x".repeat(4091)}`, "a/b c%2F?#"];
 
 /** listen starts the nodes and returns a function that ends them. */
-export async function listen({ port = 45700, busy = false, token = "", ...options } = {}) {
+export async function listen({ port = 45700, busy = false, token = "", permissions = ["view", "operate", "admin"], ...options } = {}) {
   const files = await bundle();
   const cluster = new Cluster({ port, ...options });
   const counters = new Map([["alice", 41]]);
@@ -87,8 +88,13 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
       return res.on("close", () => streams.delete(stream));
     }
     if (first === "lab") return answer(res, 200, {});
-    if (first === "access") return answer(res, 200, token ? { mode: "roles", name: "alice", roles: ["admin"], permissions: ["view", "operate", "admin"] } : { mode: "open" });
+    if (first === "access") return answer(res, 200, token ? { mode: "roles", name: "alice", roles: ["admin"], permissions } : { mode: "open" });
     if (first === "kinds") return answer(res, 200, { node: node.name, kinds: ["account", "counter", "room"].map((kind) => ({ kind, version: 1, state: "", methods: [] })) });
+    const ofKind = (list) => list.filter((x) => x.kind === (url.searchParams.get("kind") ?? x.kind));
+    if (first === "counts") return answer(res, 200, { counts: ofKind(data.counts()) });
+    if (first === "indexes") return answer(res, 200, { indexes: ofKind(data.indexes()) });
+    if (first === "subscriptions") return answer(res, 200, second ? data.subscriptions().find((s) => s.name === url.searchParams.get("name")) : { subscriptions: data.subscriptions() });
+    if (first === "backups") return answer(res, 200, data.backups());
     if (first === "schema") return answer(res, 200, { kind: url.searchParams.get("kind"), ...schema });
     if (first === "masterships") return answer(res, 200, { node: node.name, changes: cluster.masterships.filter((c) => c.time >= (url.searchParams.get("since") ?? "")) });
     if (first === "history") {
@@ -144,8 +150,10 @@ export async function listen({ port = 45700, busy = false, token = "", ...option
   const actors = (res, req, url, { kind, key, method, body }) => {
     if (key === undefined) {
       const prefix = url.searchParams.get("prefix") ?? "";
-      const list = keys.filter((k) => k.startsWith(prefix)).map((k, i) => ({ key: k, version: 12 + i, state_bytes: 40 + i, behavior_version: 1 }));
-      return answer(res, 200, url.searchParams.has("count") ? { count: list.length } : { kind, actors: list, next: "" });
+      const index = url.searchParams.has("where") ? "owner,due" : undefined;
+      const list = keys.filter((k) => k.startsWith(prefix)).map((k, i) => ({ key: k, version: 12 + i, state_bytes: 40 + i, behavior_version: 1, values: index && [k, iso()], state: { owner: k } }));
+      const next = prefix || url.searchParams.has("after") ? "" : "more";
+      return answer(res, 200, url.searchParams.has("count") ? { count: 1_000_003 } : { kind, actors: list, next, index });
     }
     if (method === "watch") {
       res.writeHead(200, { "Content-Type": "text/event-stream" });

@@ -18,6 +18,12 @@ export const failover = signal<Failover | null>(null);
 export const lab = signal<Lab | undefined>(undefined);
 export const latest = signal<Snapshot["history"]>(undefined);
 
+/** pausedWork is set while timers, tasks or subscriptions are paused in the whole cluster. */
+export const pausedWork = computed(() => health.value?.open_states?.find((s) => s.kind === "paused"));
+
+/** ownerAnswers is false while the stream lacks what only the ring owner knows, such as the state of backups. */
+export const ownerAnswers = computed(() => members.value.some((m) => m.name === about.value?.ring_owner && m.answers));
+
 /** Link is the connection to the cluster, for the status bar. */
 export type Link =
   | { state: "connecting" }

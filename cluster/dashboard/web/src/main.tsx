@@ -3,23 +3,27 @@ import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
 import { access, base, setToken, signIn, token } from "./api";
-import { about, health, lab, link, members, moved, node, originOf, reconnect, run } from "./cluster";
+import { about, health, lab, link, members, moved, node, originOf, pausedWork, reconnect, run } from "./cluster";
 import { LabBar } from "./lab";
-import { Ago, Command, Confirmation, Empty, Mark, Notice, Status } from "./parts";
-import { path, segments } from "./router";
+import { Ago, Command, Confirmation, Empty, Mark, Notice, Status, here } from "./parts";
+import { parameters, path, segments } from "./router";
 import { ActorPage } from "./pages/actor";
 import { Actors } from "./pages/actors";
+import { Backups } from "./pages/backups";
 import { Chaos } from "./pages/chaos";
 import { FailingWork } from "./pages/failing";
 import { History } from "./pages/history";
+import { KindPage } from "./pages/kind";
 import { NodePage, Nodes } from "./pages/nodes";
 import { Overview, verdictLevel } from "./pages/overview";
 import { RingPage } from "./pages/ring";
 import { RunPage } from "./pages/run";
 import { SignIn } from "./pages/signin";
+import { Subscriptions } from "./pages/subscriptions";
 import { Tasks } from "./pages/tasks";
 import { Workflows } from "./pages/workflows";
 import "./style.css";
+import "./actors/style.css";
 import "./workflows/style.css";
 
 const pages: [string, string][] = [
@@ -30,6 +34,8 @@ const pages: [string, string][] = [
   ["workflows", "Workflows"],
   ["tasks", "Tasks"],
   ["failing", "Failing work"],
+  ["subscriptions", "Subscriptions"],
+  ["backups", "Backups"],
   ["history", "History"],
   ["chaos", "Chaos"],
 ];
@@ -43,14 +49,21 @@ function Page() {
       return <RingPage />;
     case "nodes":
       return first ? <NodePage name={first} /> : <Nodes />;
-    case "actors":
-      return first && second !== undefined ? <ActorPage key={`${first}/${second}`} kind={first} name={second} /> : <Actors />;
+    case "actors": {
+      if (first && second !== undefined) return <ActorPage key={`${first}/${second}`} kind={first} name={second} />;
+      const kind = first || parameters.value.kind;
+      return kind ? <KindPage key={kind} kind={kind} /> : <Actors />;
+    }
     case "workflows":
       return first && second ? <RunPage key={`${first}/${second}`} kind={first} id={second} /> : <Workflows />;
     case "tasks":
       return <Tasks />;
     case "failing":
       return <FailingWork />;
+    case "subscriptions":
+      return <Subscriptions name={first} />;
+    case "backups":
+      return <Backups />;
     case "history":
       return <History />;
     case "chaos":
@@ -84,7 +97,7 @@ function Header() {
       </a>
       <nav aria-label="Pages">
         {pages
-          .filter(([name]) => (lab.value ? !["actors", "workflows", "tasks", "failing", "history", "chaos"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
+          .filter(([name]) => (lab.value ? ["", "ring", "nodes"].includes(name) : name !== "chaos" || about.value?.chaos || page === "chaos"))
           .map(([name, title]) => (
             <a key={name} href={name ? path(name) : "/"} aria-current={page === name ? "page" : undefined}>
               {title}
@@ -142,17 +155,35 @@ function Banner() {
   );
 }
 
+/** Paused is on every screen: such a cluster is healthy and answers calls, yet leaves work undone. */
+function Paused() {
+  const p = pausedWork.value;
+  if (!p || signIn.value !== undefined) return null;
+  return (
+    <section class="banner paused" aria-label="Paused work">
+      <p>
+        <Mark level="warn" /> <b>{p.text}.</b> {p.since && <>The pause began <Ago time={p.since} /> ago.</>} To end it:
+      </p>
+      {p.ended_by.map((command) => (
+        <Command key={command} text={here(command)} />
+      ))}
+    </section>
+  );
+}
+
 function App() {
   const l = link.value;
   const visited = useSignal(false);
-  const here = segments.value.join("/");
+  const [page = "", ...rest] = segments.value;
+  // The page of a kind has no segment of its own.
+  const subject = rest.join("/") || (page === "actors" && parameters.value.kind) || "";
   useEffect(() => {
-    const name = pages.find(([p]) => p === (segments.value[0] ?? ""))?.[1];
-    document.title = [segments.value.slice(1).join("/").slice(0, 60), name, "Ringmaster"].filter(Boolean).join(" · ");
+    const name = pages.find(([p]) => p === page)?.[1];
+    document.title = [subject.slice(0, 60), name, "Ringmaster"].filter(Boolean).join(" · ");
     // Screen readers and keyboard users continue at the new page's heading.
     if (visited.value) document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
     visited.value = true;
-  }, [here]);
+  }, [page, subject]);
   let content = <Page />;
   if (signIn.value !== undefined) content = <SignIn />;
   else if (l.state === "refused")
@@ -178,6 +209,7 @@ function App() {
       <div role="status">
         <Banner />
       </div>
+      <Paused />
       <main id="main" tabIndex={-1}>
         <LabBar />
         {content}

@@ -139,6 +139,14 @@ export const Panel = ({ title, aside, class: c = "", children }: PanelProps) => 
   </section>
 );
 
+/** Fact is an entry of a list with the class "facts". */
+export const Fact = ({ name, children }: { name: string; children: ComponentChildren }) => (
+  <div>
+    <dt>{name}</dt>
+    <dd>{children}</dd>
+  </div>
+);
+
 export const Empty = ({ children }: { children: ComponentChildren }) => <div class="empty">{children}</div>;
 
 export function Failure({ error }: { error: unknown }) {

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { members } from "./cluster";
+import { groupOf, groups } from "./groups";
 import type { Level } from "./parts";
 import type { Partition } from "./types";
 
@@ -63,33 +64,40 @@ interface Props {
   /** masters replaces the current masters, for a replay. */
   masters?: string[];
   highlight?: string;
+  /** selected is a partition, and group the one to outline. */
   selected?: number;
-  select?: (id: number) => void;
+  group?: number;
+  /** select gets a partition, or with whole its group. */
+  select?: (id: number, whole?: boolean) => void;
   describe?: (id: number) => string;
   children?: ComponentChildren;
 }
+
+/** Span is a segment of the ring: the partitions from id to last. */
+type Span = { id: number; last: number };
 
 class Drawing {
   private readonly paths: SVGPathElement[][] = [];
   private readonly colors = new WeakMap<Element, string>();
   private readonly sizes = new WeakMap<Element, string>();
   private gap = 0;
-  private count = -1;
-  private tracks = 0;
+  private count = 0;
+  /** shape identifies the spans and tracks that the paths were created for. */
+  private shape = "";
 
   constructor(private readonly group: SVGGElement) {}
 
-  private create(count: number, tracks: number) {
+  private create(spans: Span[], tracks: number) {
+    const count = spans.at(-1)?.last ?? 0;
     this.count = count;
-    this.tracks = tracks;
     this.paths.length = 0;
     this.group.replaceChildren();
-    this.gap = count > 300 ? 0 : Math.min(0.0012, 0.12 / count);
+    this.gap = spans.length > 300 ? 0 : Math.min(0.0012, 0.12 / spans.length);
     const gap = this.gap;
-    for (let id = 1; id <= count; id++) {
+    for (const { id, last } of spans) {
       const row = [master, alert, ...Array.from({ length: tracks }, (_, i) => [master[0]! - 1 - (i + 1) * track + 0.8, master[0]! - 1 - i * track])].map((radii) => {
         const path = document.createElementNS(space, "path");
-        path.setAttribute("d", arc(radii, (id - 1) / count + gap, id / count - gap));
+        path.setAttribute("d", arc(radii, (id - 1) / count + gap, last / count - gap));
         this.group.append(path);
         return path;
       });
@@ -104,33 +112,35 @@ class Drawing {
     path.setAttribute("class", value);
   }
 
-  /** size draws the bar of a partition; its length is 1 for a full band. */
-  private size(path: SVGPathElement, id: number, [inner, outer]: number[], length: number) {
+  /** size draws the bar of a span; its length is 1 for a full band. */
+  private size(path: SVGPathElement, { id, last }: Span, [inner, outer]: number[], length: number) {
     const end = (inner! + (outer! - inner!) * length).toFixed(1);
     if (this.sizes.get(path) === end) return;
     this.sizes.set(path, end);
-    path.setAttribute("d", arc([inner!, Number(end)], (id - 1) / this.count + this.gap, id / this.count - this.gap));
+    path.setAttribute("d", arc([inner!, Number(end)], (id - 1) / this.count + this.gap, last / this.count - this.gap));
   }
 
   update(p: Props) {
-    const count = Math.max(0, p.partitions.length - 1);
+    // Only the load differs between the partitions of a group.
+    const spans = (p.view === "load" ? p.partitions.filter(Boolean).map((q) => ({ ...q, last: q.id })) : groups.value).slice(1);
     let most = 0;
     for (const q of p.partitions) most = Math.max(most, q ? q.replicas.length : 0);
     const tracks = Math.max(0, Math.min(most - 1, Math.floor((master[0]! - floor) / track)));
-    if (count !== this.count || tracks !== this.tracks) this.create(count, tracks);
+    const shape = `${tracks} ${spans.map((s) => s.last)}`;
+    if (shape !== this.shape) this.create(spans, tracks);
+    this.shape = shape;
     const colors = new Map(members.value.map((m, i) => [m.name, `c${i % nodeColors}`]));
     const max = Math.max(1, ...p.rates.slice(1));
-    for (let id = 1; id <= count; id++) {
-      const q = p.partitions[id];
-      const row = this.paths[id];
-      if (!q || !row) continue;
+    for (const q of spans) {
+      const id = q.id;
+      const row = this.paths[id]!;
       const head = p.masters ? (p.masters[id] ?? "") : q.master;
       const dim = (node: string) => (p.highlight && node !== p.highlight ? " dim" : "");
       const level = p.masters ? (head ? "ok" : "bad") : levelOf(q.state);
       let outer = head ? (colors.get(head) ?? "none") : "lost";
       if (p.view === "state") outer = `s-${level}`;
       const load = p.view === "load";
-      this.size(row[0]!, id, load ? [floor, master[1]!] : master, load ? Math.max(0.02, (p.rates[id] ?? 0) / max) : 1);
+      this.size(row[0]!, q, load ? [floor, master[1]!] : master, load ? Math.max(0.02, (p.rates[id] ?? 0) / max) : 1);
       this.color(row[0]!, outer + dim(head));
       this.color(row[1]!, level === "ok" || p.view === "state" ? "none" : `s-${level}`);
       const others = q.replicas.filter((r) => r.node !== head);
@@ -155,6 +165,8 @@ export function Ring(p: Props) {
   const selected = p.selected !== undefined && p.selected <= count ? p.selected : undefined;
   const middle = selected ? (selected - 0.5) / count : 0;
   const half = Math.max(0.5 / Math.max(count, 1), 0.002);
+  const outlined = groupOf(p.group);
+  const radii = [depth(p.partitions, p.view) - 1.5, 102];
 
   const pointer = (e: MouseEvent) => {
     const box = (e.currentTarget as Element).getBoundingClientRect();
@@ -163,10 +175,12 @@ export function Ring(p: Props) {
     const r = Math.hypot(x, y) * 212;
     if (r < floor - 8 || r > 104) return;
     const turn = (Math.atan2(x, -y) / (2 * Math.PI) + 1) % 1;
-    p.select?.(Math.min(count, Math.floor(turn * count) + 1));
+    const id = Math.min(count, Math.floor(turn * count) + 1);
+    // The first click selects a group, and the next one a partition in it.
+    p.select?.(id, p.view !== "load" && groupOf(id) !== outlined);
   };
   const keys = (e: KeyboardEvent) => {
-    const at = selected ?? 0;
+    const at = selected ?? (outlined?.id ? outlined.id - 1 : 0);
     const page = Math.max(1, Math.round(count / 16));
     const next = { ArrowRight: at + 1, ArrowDown: at + 1, ArrowLeft: at - 1, ArrowUp: at - 1, PageDown: at + page, PageUp: at - page, Home: 0, End: count }[e.key];
     if (next === undefined) return;
@@ -188,7 +202,8 @@ export function Ring(p: Props) {
     <div class={`ring ${p.select ? "active" : ""}`} {...(control || { "aria-hidden": true })}>
       <svg viewBox="-106 -106 212 212" aria-hidden="true">
         <g ref={group} class={`bands ${p.view}`} />
-        {selected ? <path class="cursor" d={arc([depth(p.partitions, p.view) - 1.5, 102], middle - half, middle + half)} /> : null}
+        {outlined && outlined.last > outlined.id && <path class="cursor" d={arc(radii, (outlined.id - 1) / count, outlined.last / count)} />}
+        {selected ? <path class="cursor" d={arc(radii, middle - half, middle + half)} /> : null}
       </svg>
       <div class="center">{p.children}</div>
     </div>

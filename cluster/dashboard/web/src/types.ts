@@ -13,6 +13,27 @@ export interface Health {
   fully_copied: number;
   moves_running: number;
   alerts?: Alert[];
+  open_states?: OpenState[] | null;
+  backup?: BackupSummary;
+}
+
+/** BackupSummary is what every viewer may know about scheduled backups. */
+export interface BackupSummary {
+  last_good?: string;
+  next_run?: string;
+  running?: boolean;
+  failures_in_a_row?: number;
+  last_failure?: string;
+}
+
+/** OpenState is a state of the cluster that lasts until a command ends it. */
+export interface OpenState {
+  kind: string;
+  text: string;
+  since?: string;
+  ended_by: string[];
+  /** work is what the kind "paused" stops: timers, tasks or subscriptions. */
+  work?: string[];
 }
 
 export interface Alert {
@@ -55,6 +76,8 @@ export interface Replica {
 
 export interface Partition {
   id: number;
+  /** group is the first of the partitions that share its log. */
+  group?: number;
   master: string;
   term: number;
   state: string;
@@ -281,6 +304,11 @@ export interface Listed {
   version: number;
   state_bytes: number;
   behavior_version: number;
+  /** values are those of the index that answered a filter. */
+  values?: string[];
+  /** note says why a requested state is absent. */
+  state?: unknown;
+  note?: string;
 }
 
 export interface Turn {

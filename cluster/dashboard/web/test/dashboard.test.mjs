@@ -10,7 +10,8 @@ const strange = '<img src=x onerror=alert(1)>مرحبا\n' + "x".repeat(4000);
 const screens = {
   overview: "/", ring: "/ring?partition=17&view=state", load: "/ring?view=load", nodes: "/nodes", node: "/nodes/n2", actors: "/actors?kind=counter",
   actor: "/actors/counter/bob?method=Configure", "a strange key": `/actors/counter/${encodeURIComponent(strange)}`, history: "/history?node=n2", chaos: "/chaos", "an unknown node": "/nodes/n77",
-  "failing work": "/failing", tasks: "/tasks", "no workflows": "/workflows",
+  "failing work": "/failing", tasks: "/tasks", "no workflows": "/workflows", groups: "/ring", group: "/ring?group=9", kinds: "/actors",
+  search: "/actors?kind=counter&where=owner+%3D+ann&states=true", subscriptions: "/subscriptions", subscription: "/subscriptions/billing", backups: "/backups",
 };
 
 let mock;
@@ -129,7 +130,7 @@ test("the page continues at another node after its own fails", { skip }, async (
 });
 
 test("1,024 partitions on 50 nodes, ten updates a second", { skip }, async () => {
-  const large = await listen({ port: port + 30, nodes: 50, partitions: 1024, busy: true });
+  const large = await listen({ port: port + 30, nodes: 50, partitions: 1024, groupSize: 1, busy: true });
   const { page, errors } = await open(browser, `${large.origins[0]}/ring`);
   // The time that the browser needs for updates, as a share of the time that passes. It is measured
   // in CPU time of the page, so other programs on the machine do not matter much.
@@ -195,4 +196,55 @@ test("failing work is not reported as absent while partitions do not answer", { 
   await page.getByText("2 partitions did not answer: no master").waitFor();
   assert.equal(await page.getByText("No timer, send or task is failing").count(), 0);
   await page.close();
+});
+
+test("large kinds are estimated until the viewer asks, and index builds show their progress", { skip }, async () => {
+  const { page, errors } = await open(browser, `${mock.origins[0]}/ring`);
+  const counted = [];
+  page.on("request", (r) => /actors.*count=true/.test(r.url()) && counted.push(r.url()));
+  await page.getByRole("navigation").getByRole("link", { name: "Actors" }).click();
+  await page.getByRole("row", { name: "room at least 203,117" }).waitFor();
+  assert.deepEqual(await page.getByRole("region", { name: "Kinds" }).getByRole("link").allInnerTexts(), ["counter", "room", "account"], "empty kinds come last");
+  await page.getByText("the nodes declare different indexes").waitFor();
+  await page.getByRole("row", { name: "counter about 1,000,000" }).getByRole("link").click();
+  await page.getByText("about 1,000,000 actors", { exact: true }).waitFor();
+  assert.equal(await page.getByRole("progressbar").evaluate((e) => e.position), 0.41);
+  assert.deepEqual(counted, []);
+  await page.getByRole("button", { name: "Count exactly" }).click();
+  await page.getByText("1,000,003 actors").waitFor();
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
+test("a search that waits for an index runs when the build ends", { skip }, async () => {
+  const { page } = await open(browser, `${mock.origins[0]}/actors?kind=counter`);
+  await page.getByRole("progressbar").waitFor();
+  await page.route(/\/v1\/actors.*where=/, (route) => route.fulfill({ status: 503, json: { code: "unavailable", message: "the index is not ready" } }), { times: 1 });
+  await page.getByLabel("state matches").fill("owner = ann");
+  await page.keyboard.press("Enter");
+  await page.getByRole("alert").getByText("the index is not ready").waitFor();
+  await page.route("**/v1/indexes?*", (route) => route.fulfill({ json: { indexes: [{ kind: "counter", name: "owner,due", state: "ready" }] } }));
+  await page.getByRole("columnheader", { name: "owner" }).waitFor();
+  await page.close();
+});
+
+test("a viewer sees paused work on every screen, and no control that needs another role", { skip }, async () => {
+  const secured = await listen({ port: port + 40, token: "secret", permissions: ["view"] });
+  secured.cluster.openStates = [{ kind: "paused", text: "timers and tasks are paused", since: new Date().toISOString(), ended_by: ["ringmaster resume"], work: ["timers", "tasks"] }];
+  const { page, errors } = await open(browser, `${secured.origins[0]}/actors?kind=counter&states=true`, { viewport: { width: 360, height: 740 } });
+  await page.getByLabel("Token").fill("secret");
+  await page.keyboard.press("Enter");
+  await page.getByText("Searching by state needs the permission read_state").waitFor();
+  await page.getByRole("link", { name: "alice" }).waitFor();
+  assert.equal(await page.getByLabel(/state matches|Show states/).count(), 0);
+  for (const [name, text] of [["Subscriptions", "needs the role admin"], ["Backups", /1 h \d+ min ago/]]) {
+    await page.getByRole("navigation").getByRole("link", { name }).click();
+    await page.getByText(text).waitFor();
+    await page.getByRole("region", { name: "Paused work" }).getByText("ringmaster resume --addr").waitFor();
+  }
+  assert.equal(await page.getByRole("main").getByRole("button").count(), 0);
+  assert.equal(await tooWide(page), 0);
+  assert.deepEqual([...errors, ...(await violations(page))], []);
+  await page.close();
+  secured.end();
 });

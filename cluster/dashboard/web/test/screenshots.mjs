@@ -90,9 +90,14 @@ try {
     await page.getByRole("region", { name: "state" }).getByText(`"value": "${i + 1}"`).waitFor();
   }
   await save(page, "dashboard-actor");
+  const countries = ["NZ", "DE", "BR", "JP"];
+  const calls = Array.from({ length: 800 }, (_, i) => ({ kind: "user", key: `u${1000 + i}`, method: "Update", request: { country: countries[i % 4], age: 16 + ((i * 7) % 61) } }));
+  await fetch(`${nodes.url(0)}/v1/batch`, { method: "POST", body: JSON.stringify({ calls }) });
+  await show(`/actors?${new URLSearchParams({ kind: "user", where: "country in (NZ, JP) and age >= 65", order: "desc", states: "true" })}`);
+  await save(page, "dashboard-search");
   await show("/history");
   await save(page, "dashboard-history");
-  await review({ actors: "/actors?kind=counter", actor: "/actors/counter/alice", node: "/nodes/n2" });
+  await review({ kinds: "/actors", actors: "/actors?kind=counter", subscriptions: "/subscriptions", backups: "/backups", actor: "/actors/counter/alice", node: "/nodes/n2" });
   await show("/ring", "dark");
   await nodes.kill("n3");
   await page.getByText("n3 (down)").first().waitFor();

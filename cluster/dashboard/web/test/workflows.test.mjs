@@ -169,6 +169,9 @@ test("a parked run shows its panic, and is retried or canceled by force", { skip
   await list.page.getByRole("link", { name: "1 parked: trip" }).click();
   await list.page.getByRole("row", { name: /trip-1005/ }).waitFor({ state: "detached" });
   await list.page.getByRole("row", { name: /trip-1004 parked .*no rate/ }).waitFor();
+  const overview = await visit(t, "/");
+  await overview.page.getByText("workflow trip has 1 parked run").waitFor();
+  assert.equal(await overview.page.getByRole("link", { name: "Show parked runs" }).getAttribute("href"), "/workflows?kind=trip&status=parked");
   repair();
   await post(`${pathOf("trip", "trip-1004")}/signal/Note`, "any input makes a parked run try again");
   await list.page.getByText("No run matches this filter.").waitFor();

@@ -1,147 +1,90 @@
-import { useSignal } from "@preact/signals";
 import { get, query } from "../api";
+import { type Count, countText, countsOf } from "../actors/counts";
+import { Builds, type Index, fieldsOf, useIndexes } from "../actors/indexes";
 import { failing, methods } from "../cluster";
-import { bytes, number, plural } from "../format";
-import { Empty, Failure, Panel, Text, useLoad } from "../parts";
-import { parameters, path, setParameters } from "../router";
-import { Table } from "../table";
-import type { Listed } from "../types";
-import { isRun, pageOf } from "../workflows/data";
+import { number } from "../format";
+import { Empty, Failure, Panel, Text, useLoad, useRefresh } from "../parts";
+import { type Column, Table } from "../table";
+import { isRun } from "../workflows/data";
 import { FailingActors, Methods } from "./methods";
 
-interface Kinds {
-  kinds: { kind: string; version: number; state: string; methods: { name: string }[] }[];
+interface Kind {
+  kind: string;
+  version: number;
+  count?: Count;
+  indexes: Index[];
+  workflow: boolean;
 }
 
+/** Actors shows all kinds. */
 export function Actors() {
-  const p = parameters.value;
-  const kinds = useLoad<Kinds>("kinds", (signal) => get("/v1/kinds", { signal }));
-  const names = kinds.data?.kinds.map((k) => k.kind) ?? [];
-  const kind = p.kind ?? names[0];
-  const prefix = p.prefix ?? "";
+  // Counts and indexes ask the partitions. The names come first, so that they don't wait for that, or fail with it.
+  const names = useLoad<{ kinds: { kind: string; version: number }[] }>("kinds", (signal) => get("/v1/kinds", { signal }));
+  const counts = useLoad("counts", (signal) => countsOf({}, signal));
+  useRefresh(counts, counts.error ? 5000 : 60_000);
+  const indexes = useIndexes();
+  const kinds = names.data?.kinds
+    .map(({ kind, version }) => ({
+      kind,
+      version,
+      count: counts.data?.find((c) => c.kind === kind),
+      indexes: indexes.data?.filter((x) => x.kind === kind && x.state !== "unused") ?? [],
+      workflow: isRun(kind, ""),
+    }))
+    // The counts leave out the kinds that the viewer may not list.
+    .filter((k) => k.count || !counts.data)
+    .sort((a, b) => Number(a.count?.count === 0) - Number(b.count?.count === 0));
+  const error = names.error ?? counts.error ?? indexes.error;
   return (
     <>
       <h1 tabIndex={-1}>Actors</h1>
-      <form class="filters" role="search" onSubmit={(e) => e.preventDefault()}>
-        <label>
-          Kind
-          <select value={kind} onChange={(e) => setParameters({ kind: e.currentTarget.value })}>
-            {kind && !names.includes(kind) && <option value={kind}>{kind}</option>}
-            {names.map((n) => (
-              <option key={n} value={n}>
-                {n}
-              </option>
-            ))}
-          </select>
-        </label>
-        <label class="grow">
-          Key begins with
-          <input type="search" value={prefix} spellcheck={false} autocomplete="off" dir="auto" placeholder="any key" onInput={(e) => setParameters({ kind, prefix: e.currentTarget.value })} />
-        </label>
-      </form>
-      {kinds.error !== undefined && <Failure error={kinds.error} />}
-      {kinds.data && names.length === 0 && <Empty>This node runs no behaviors. Start it with a program that registers some, see "ringmaster new".</Empty>}
+      {error !== undefined && <Failure error={error} />}
+      <Builds of={indexes.data} />
       <div class="columns">
-        {kind && <List key={`${kind}/${prefix}`} kind={kind} prefix={prefix} />}
-        <div>
-          <Panel title="Slowest and failing methods">
-            <Methods list={methods.value} />
-          </Panel>
-          <Panel title="Actors that panic" aside={number(failing.value.length)}>
-            {failing.value.length > 0 ? <FailingActors list={failing.value} /> : <Empty>No actor has panicked recently.</Empty>}
-          </Panel>
-        </div>
+        <Panel title="Kinds" aside={kinds && number(kinds.length)}>
+          {!kinds && names.busy && <Empty>Loading…</Empty>}
+          {kinds && (
+            <Table
+              label="Kinds"
+              rows={kinds}
+              id={(k) => k.kind}
+              columns={columns}
+              empty={names.data?.kinds.length ? "Your role includes none of this node's kinds." : 'This node runs no behaviors. Start it with a program that registers some, see "ringmaster new".'}
+            />
+          )}
+        </Panel>
+        <Activity />
       </div>
     </>
   );
 }
 
-interface Page {
-  actors: Listed[];
-  next: string;
-}
+const columns: Column<Kind>[] = [
+  {
+    title: "Kind",
+    sort: (k) => k.kind,
+    cell: (k) => (
+      <>
+        <a href={`/actors${query({ kind: k.kind })}`}>
+          <Text of={k.kind} />
+        </a>{" "}
+        {k.workflow && <small>workflow</small>}
+      </>
+    ),
+  },
+  { title: "Actors", number: true, sort: (k) => k.count?.count ?? 0, cell: (k) => <span class={k.count?.count ? "" : "hint"}>{k.count ? countText(k.count) : "–"}</span> },
+  { title: "Indexes", wide: true, minor: true, cell: (k) => <Text class="code" of={k.indexes.map((x) => fieldsOf(x).join(", ")).join(" · ")} /> },
+  { title: "Version", number: true, minor: true, cell: (k) => k.version },
+];
 
-const pageSize = 50;
-
-function List({ kind, prefix }: { kind: string; prefix: string }) {
-  const more = useSignal<{ actors: Listed[]; next?: string; error?: unknown; busy?: boolean }>({ actors: [] });
-  const list = (after: string, signal?: AbortSignal) => get<Page>(`/v1/actors/${encodeURIComponent(kind)}${query({ prefix, after, limit: pageSize })}`, { signal });
-  const first = useLoad<Page>(`${kind}/${prefix}`, async (signal) => {
-    // Typing a prefix sends one request, not one per letter.
-    await new Promise((done) => setTimeout(done, prefix ? 120 : 0));
-    signal.throwIfAborted();
-    return list("", signal);
-  });
-  const count = useLoad<{ count: number }>(`count ${kind}/${prefix}`, async (signal) => {
-    await new Promise((done) => setTimeout(done, prefix ? 250 : 0));
-    signal.throwIfAborted();
-    return get(`/v1/actors/${encodeURIComponent(kind)}${query({ prefix, count: "true" })}`, { signal });
-  });
-  const rows = [...(first.data?.actors ?? []), ...more.value.actors];
-  const next = more.value.next ?? first.data?.next;
-  const older = async () => {
-    if (!next || more.value.busy) return;
-    more.value = { ...more.value, busy: true };
-    try {
-      const page = await list(next);
-      more.value = { actors: [...more.value.actors, ...page.actors], next: page.next };
-    } catch (error) {
-      more.value = { ...more.value, busy: false, error };
-    }
-  };
-  const workflow = isRun(kind, "");
-  const exact = rows.some((a) => a.key === prefix);
-  return (
-    <Panel title={<Text of={kind} />} aside={count.data ? plural(count.data.count, "actor") : ""}>
-      {first.error !== undefined && <Failure error={first.error} />}
-      {!first.data && first.busy && <Empty>Loading…</Empty>}
-      {first.data && (
-        <Table
-          label="Actors"
-          rows={rows}
-          page={Number.POSITIVE_INFINITY}
-          id={(a) => a.key}
-          version={workflow}
-          empty={prefix ? `No ${kind} has a key that begins with this text.` : `There is no ${kind} yet. The first call creates an actor.`}
-          columns={[
-            { title: "Key", wide: true, cell: (a) => <a href={pageOf(`${kind}/${a.key}`)}><Text of={a.key} /></a> },
-            { title: "Version", number: true, cell: (a) => number(a.version) },
-            { title: "State", number: true, cell: (a) => bytes(a.state_bytes) },
-            { title: "Behavior", number: true, minor: true, cell: (a) => a.behavior_version },
-          ]}
-        />
-      )}
-      {next && (
-        <button type="button" class="more" onClick={older}>
-          {more.value.busy ? "Loading…" : "Show more"}
-        </button>
-      )}
-      {more.value.error !== undefined && <Failure error={more.value.error} />}
-      {workflow && (
-        <p class="links">
-          This kind is a workflow. <a href={`/workflows${query({ kind })}`}>List its runs by status and time</a>
-        </p>
-      )}
-      {first.data && !exact && (
-        <NewActor kind={kind} prefix={prefix} />
-      )}
+/** Activity is a component of its own, because the stream changes it every second. */
+const Activity = () => (
+  <div>
+    <Panel title="Slowest and failing methods">
+      <Methods list={methods.value} />
     </Panel>
-  );
-}
-
-/** NewActor opens the page of any key: a call can create the actor there. */
-function NewActor({ kind, prefix }: { kind: string; prefix: string }) {
-  if (!prefix)
-    return (
-      <p class="links">
-        <a href={path("actors", kind, "example")}>Call a new {kind}</a>
-      </p>
-    );
-  return (
-    <p class="links">
-      <a href={path("actors", kind, prefix)}>
-        Open <Text of={`${kind}/${prefix}`} />
-      </a>
-    </p>
-  );
-}
+    <Panel title="Actors that panic" aside={number(failing.value.length)}>
+      {failing.value.length > 0 ? <FailingActors list={failing.value} /> : <Empty>No actor has panicked recently.</Empty>}
+    </Panel>
+  </div>
+);

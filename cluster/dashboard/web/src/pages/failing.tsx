@@ -4,12 +4,9 @@ import { health } from "../cluster";
 import { number, plural, shell, visible } from "../format";
 import { Ago, Empty, Failure, Mark, Panel, Text, cli, confirm, useLoad } from "../parts";
 import { parameters, setParameters } from "../router";
-import type { Alert, Work, WorkList, WorkResult } from "../types";
+import type { Work, WorkList, WorkResult } from "../types";
 import { pageOf } from "../workflows/data";
 import { Json } from "./actor";
-
-/** concernsWork reports whether this page helps with an alert. */
-export const concernsWork = (a: Alert) => ["failing_work", "overdue_timers", "stalled_sends"].includes(a.name);
 
 type Filter = { kind: string; key: string };
 type Action = "retry" | "discard";

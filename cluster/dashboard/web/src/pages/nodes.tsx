@@ -1,7 +1,7 @@
 import { get, may, post, query } from "../api";
 import { about, health, lab, latest, members, node, partitions } from "../cluster";
 import { bytes, millis, number, plural } from "../format";
-import { Ago, Empty, Fix, Panel, Status, attempt, confirm, here, type Level } from "../parts";
+import { Ago, Empty, Fact, Fix, Panel, Status, attempt, confirm, here, type Level } from "../parts";
 import { path } from "../router";
 import { Table } from "../table";
 import type { Member } from "../types";
@@ -106,13 +106,6 @@ export function Nodes() {
     </>
   );
 }
-
-const Fact = ({ name, children }: { name: string; children: preact.ComponentChildren }) => (
-  <div>
-    <dt>{name}</dt>
-    <dd>{children}</dd>
-  </div>
-);
 
 export function NodePage({ name }: { name: string }) {
   const m = members.value.find((x) => x.name === name) ?? members.value.find((x) => x.node_id === name);

@@ -1,11 +1,12 @@
 import { Chart } from "../chart";
-import { failing, failover, health, lab, latest, load, members, methods, partitions, rates } from "../cluster";
-import { interval, millis, number, plural, visible } from "../format";
-import { Empty, Fix, Panel, Status, type Level } from "../parts";
+import { failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
+import { interval, millis, number, plural } from "../format";
+import { masterships } from "../groups";
+import { Ago, Empty, Fact, Fix, Panel, Status, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
 import { path } from "../router";
-import type { Alert, Load } from "../types";
-import { concernsWork } from "./failing";
+import type { Load } from "../types";
+import { AlertLink, Alerts, useParkedRuns } from "./alerts";
 import { EventList } from "./history";
 import { FailingActors, Methods } from "./methods";
 import { NodeState } from "./nodes";
@@ -28,7 +29,7 @@ function Verdict() {
           <ul>
             {h.reasons.map((r) => (
               <li key={r}>
-                {r} <WorkLink alert={h.alerts?.find((a) => a.message === r)} />
+                {r} <AlertLink alert={h.alerts?.find((a) => a.message === r)} />
               </li>
             ))}
           </ul>
@@ -59,6 +60,11 @@ function Verdict() {
           <dt>Moves running</dt>
           <dd>{number(h.moves_running)}</dd>
         </div>
+        {!lab.value && (
+          <Fact name="Last good backup">
+            <a href="/backups">{h.backup?.last_good ? <><Ago time={h.backup.last_good} /> ago</> : h.backup ? "none" : ownerAnswers.value ? "not scheduled" : "unknown"}</a>
+          </Fact>
+        )}
         {failover.value && (
           <div>
             <dt>Last failover</dt>
@@ -72,32 +78,10 @@ function Verdict() {
   );
 }
 
-/** WorkLink leads from an alert to the page that helps with it. */
-const WorkLink = ({ alert }: { alert?: Alert }) => (alert && concernsWork(alert) && !lab.value ? <a href="/failing">Show failing work</a> : null);
-
-/** Alerts shows the alerts that the verdict does not mention. */
-function Alerts() {
+/** OtherAlerts shows the alerts that the verdict does not mention. */
+function OtherAlerts() {
   const h = health.value;
-  const list = h?.alerts?.filter((a) => !h.reasons.includes(a.message)) ?? [];
-  if (list.length === 0) return null;
-  return (
-    <Panel title="Alerts">
-      <ul class="failing alerts">
-        {list.map((a) => (
-          <li key={a.message}>
-            <p>
-              <Status level={a.fails_calls ? "bad" : "warn"}>{visible(a.message)}</Status> <WorkLink alert={a} />
-            </p>
-            {a.fix && (
-              <div class="reason">
-                <Fix text={a.fix} />
-              </div>
-            )}
-          </li>
-        ))}
-      </ul>
-    </Panel>
-  );
+  return <Alerts of={[...(h?.alerts?.filter((a) => !h.reasons.includes(a.message)) ?? []), ...useParkedRuns()]} />;
 }
 
 const sharesMax = 8;
@@ -113,7 +97,7 @@ function Shares() {
             <i class={`dot ${colorOf(m.name)}`} aria-hidden="true" />
             <bdi>{m.name}</bdi>
           </a>
-          {m.state === "alive" && !m.standing ? <span>{plural(m.masters, "master")}</span> : <NodeState of={m} />}
+          {m.state === "alive" && !m.standing ? <span>{plural(masterships.value.get(m.name) ?? 0, "master")}</span> : <NodeState of={m} />}
         </li>
       ))}
       {list.length > sharesMax && (
@@ -149,7 +133,7 @@ export function Overview() {
         Overview
       </h1>
       <Verdict />
-      <Alerts />
+      <OtherAlerts />
       {/* A lab records no latency, methods and events. */}
       <div class={`overview ${lab.value ? "recorded" : ""}`}>
         <Panel title="Calls per second" aside={l && `${number(l.waiting)} waiting`}>

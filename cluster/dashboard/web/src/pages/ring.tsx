@@ -1,12 +1,13 @@
 import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
+import { useEffect, useMemo } from "preact/hooks";
 import { get, query } from "../api";
 import { about, failover, lab, members, partitions, rates } from "../cluster";
 import { bytes, clock, millis, number, plural } from "../format";
-import { Ago, Choice, Empty, Failure, Panel, Status, useLoad, type Level } from "../parts";
+import { type Group, groupOf, groups, masterships } from "../groups";
+import { Ago, Choice, Empty, Fact, Failure, Panel, Status, useLoad, type Level } from "../parts";
 import { Ring, type View, colorOf, levelOf } from "../ring";
 import { parameters, path, setParameters } from "../router";
-import { Table } from "../table";
+import { type Column, Table } from "../table";
 import type { Failover, Partition } from "../types";
 
 const replicasOf = (p: Partition) => p.replicas.filter((r) => r.node !== p.master);
@@ -32,28 +33,34 @@ const NodeLink = ({ name }: { name: string }) =>
 
 export const PartitionState = ({ of: p }: { of: Partition }) => <Status level={levelOf(p.state)}>{p.state}</Status>;
 
-function Details({ p }: { p: Partition }) {
+/** Part is a group or a partition. */
+type Part = Partition & { last?: number };
+
+const sizeOf = (p: Part) => (p.last ?? p.id) - p.id + 1;
+const rateOf = (p: Part) => rates.value.slice(p.id, p.id + sizeOf(p)).reduce((sum, r) => sum + r, 0);
+const rangeOf = (p: Part) => (p.id === 0 ? "0 (ring table)" : sizeOf(p) > 1 ? `${p.id}–${p.last}` : `${p.id}`);
+
+/** selection are the parameters that select a group or a partition. A group of one is its partition. */
+const selection = (p?: Part) => (p && sizeOf(p) > 1 ? { group: p.id, partition: "" } : { group: "", partition: p?.id });
+const linkTo = (p?: Part) => `/ring${query({ ...parameters.value, ...selection(p) })}`;
+
+function Details({ p, group }: { p: Part; group: Group }) {
+  const whole = sizeOf(p) > 1;
   return (
-    <Panel title={p.id === 0 ? "Partition 0 (ring table)" : `Partition ${p.id}`} aside={<PartitionState of={p} />}>
+    <Panel title={whole ? `Group ${p.id}` : p.id === 0 ? "Partition 0 (ring table)" : `Partition ${p.id}`} aside={<PartitionState of={p} />}>
       <dl class="facts">
-        <div>
-          <dt>Master</dt>
-          <dd>
-            <NodeLink name={p.master} />
-          </dd>
-        </div>
-        <div>
-          <dt>Term</dt>
-          <dd>{p.term}</dd>
-        </div>
-        <div>
-          <dt>Calls</dt>
-          <dd>{number(rates.value[p.id] ?? 0)}/s</dd>
-        </div>
-        <div>
-          <dt>Size</dt>
-          <dd>{bytes(p.bytes)}</dd>
-        </div>
+        {whole && <Fact name="Partitions">{rangeOf(group)}</Fact>}
+        {!whole && sizeOf(group) > 1 && (
+          <Fact name="Group">
+            <a href={linkTo(group)}>{group.id}</a>
+          </Fact>
+        )}
+        <Fact name="Master">
+          <NodeLink name={p.master} />
+        </Fact>
+        <Fact name="Term">{p.term}</Fact>
+        <Fact name="Calls">{number(rateOf(p))}/s</Fact>
+        <Fact name="Size">{bytes(p.bytes)}</Fact>
       </dl>
       <ul class="replicas" aria-label="Replicas">
         {p.replicas.map((r) => (
@@ -215,7 +222,7 @@ function Legend({ view, highlight }: { view: View; highlight: string }) {
       {members.value.map((m) => (
         <button key={m.node_id} type="button" class="quiet" aria-pressed={highlight === m.name} onClick={() => setParameters({ node: highlight === m.name ? "" : m.name })}>
           <Dot node={m.name} />
-          <bdi>{m.name}</bdi> <small>{number(m.masters)}</small>
+          <bdi>{m.name}</bdi> <small>{number(masterships.value.get(m.name) ?? 0)}</small>
         </button>
       ))}
     </div>
@@ -224,41 +231,66 @@ function Legend({ view, highlight }: { view: View; highlight: string }) {
 
 const severity: Level[] = ["bad", "warn", "note", "idle", "ok"];
 
-function PartitionTable({ list, selected }: { list: Partition[]; selected?: number }) {
+const columns: Column<Part>[] = [
+  { title: "ID", number: true, sort: (p) => p.id, cell: (p) => <a href={linkTo(p)}>{p.id}</a> },
+  { title: "Partitions", cell: (p) => <a href={linkTo(p)}>{rangeOf(p)}</a> },
+  { title: "State", sort: (p) => severity.indexOf(levelOf(p.state)), cell: (p) => <PartitionState of={p} /> },
+  { title: "Master", sort: (p) => p.master, cell: (p) => <NodeLink name={p.master} /> },
+  {
+    title: "Other replicas",
+    wide: true,
+    minor: true,
+    cell: (p) => (
+      <span class="nodes">
+        {replicasOf(p).map((r) => (
+          <span key={r.node} class={r.up ? "" : "down"}>
+            <Dot node={r.node} />
+            <bdi>{r.node}</bdi>
+            {r.up ? "" : " (down)"}
+          </span>
+        ))}
+      </span>
+    ),
+  },
+  { title: "Calls/s", number: true, sort: rateOf, cell: (p) => number(rateOf(p)) },
+  { title: "Size", number: true, minor: true, sort: (p) => p.bytes ?? 0, cell: (p) => bytes(p.bytes) },
+  { title: "Term", number: true, minor: true, sort: (p) => p.term, cell: (p) => p.term },
+];
+
+/** Groups lists the groups. Where each partition has its own log, they are called partitions. */
+function Groups({ selected }: { selected?: number }) {
+  const p = parameters.value;
+  const all = groups.value;
+  const shared = all.length < partitions.value.length;
+  const title = shared ? "Groups" : "Partitions";
+  const problems = all.filter((g) => g.state !== "ok");
+  const only = p.only === "problems";
+  const rows = (only ? problems : all).filter((g) => !p.node || g.replicas.some((r) => r.node === p.node));
+  const hidden = [shared ? "Term" : "Partitions", ...(lab.value ? ["Calls/s", "Size", "Term"] : [])];
   return (
-    <Table
-      label="Partitions"
-      rows={list}
-      id={(p) => p.id}
-      selected={selected}
-      version={rates.value}
-      hidden={lab.value ? ["Calls/s", "Size", "Term"] : []}
-      empty="No partition matches."
-      columns={[
-        { title: "ID", number: true, sort: (p) => p.id, cell: (p) => <a href={`/ring${query({ ...parameters.value, partition: p.id })}`}>{p.id}</a> },
-        { title: "State", sort: (p) => severity.indexOf(levelOf(p.state)), cell: (p) => <PartitionState of={p} /> },
-        { title: "Master", sort: (p) => p.master, cell: (p) => <NodeLink name={p.master} /> },
-        {
-          title: "Other replicas",
-          wide: true,
-          minor: true,
-          cell: (p) => (
-            <span class="nodes">
-              {replicasOf(p).map((r) => (
-                <span key={r.node} class={r.up ? "" : "down"}>
-                  <Dot node={r.node} />
-                  <bdi>{r.node}</bdi>
-                  {r.up ? "" : " (down)"}
-                </span>
-              ))}
-            </span>
-          ),
-        },
-        { title: "Calls/s", number: true, sort: (p) => rates.value[p.id] ?? 0, cell: (p) => number(rates.value[p.id] ?? 0) },
-        { title: "Size", number: true, minor: true, sort: (p) => p.bytes ?? 0, cell: (p) => bytes(p.bytes) },
-        { title: "Term", number: true, minor: true, sort: (p) => p.term, cell: (p) => p.term },
-      ]}
-    />
+    <Panel
+      title={title}
+      aside={<Choice label="Filter" value={only ? "problems" : ""} options={[["", `All ${number(all.length)}`], ["problems", `Not ok ${number(problems.length)}`]]} set={(v) => setParameters({ only: v })} />}
+    >
+      <Table label={title} rows={rows} id={(g) => g.id} selected={selected} version={useMemo(() => ({}), [rates.value, p])} hidden={hidden} empty={`No ${shared ? "group" : "partition"} matches.`} columns={columns} />
+    </Panel>
+  );
+}
+
+/** Members lists the partitions of a group, with only what differs between them. */
+function Members({ of: g, selected }: { of: Group; selected?: number }) {
+  const rows = partitions.value.slice(g.id, g.last + 1).filter(Boolean);
+  const most = Math.max(1, ...rows.map(rateOf));
+  const differing: Column<Part>[] = [
+    { title: "Partition", number: true, sort: (p) => p.id, cell: (p) => <a href={linkTo(p)}>{p.id}</a> },
+    { title: "Size", number: true, sort: (p) => p.bytes ?? 0, cell: (p) => bytes(p.bytes) },
+    { title: "Calls/s", number: true, sort: rateOf, cell: (p) => number(rateOf(p)) },
+    { title: "Load", wide: true, cell: (p) => <meter min={0} max={most} value={rateOf(p)} aria-hidden="true" /> },
+  ];
+  return (
+    <Panel title={`Partitions of group ${g.id}`} class="members" aside={<a href={linkTo()}>All groups</a>}>
+      <Table label="Partitions" rows={rows} id={(p) => p.id} selected={selected} version={useMemo(() => ({}), [rates.value, parameters.value])} empty="" columns={differing} />
+    </Panel>
   );
 }
 
@@ -268,10 +300,9 @@ export function RingPage() {
   const selected = p.partition === undefined ? undefined : Number(p.partition);
   const past = useSignal<string[] | undefined>(undefined);
   const list = partitions.value;
-  const chosen = selected === undefined ? undefined : list[selected];
-  const problems = list.filter((q) => q && q.state !== "ok");
-  const only = p.only === "problems";
-  const rows = (only ? problems : list.filter(Boolean)).filter((q) => !p.node || q.replicas.some((r) => r.node === p.node));
+  const group = groupOf(selected ?? (p.group === undefined ? undefined : Number(p.group)));
+  const chosen: Part | undefined = selected === undefined ? group : list[selected];
+  const shared = groups.value.length < list.length;
   const at = chosen && (past.value ? past.value[chosen.id] : chosen.master);
   return (
     <>
@@ -298,19 +329,20 @@ export function RingPage() {
             masters={past.value}
             highlight={p.node}
             selected={selected}
-            select={(id) => setParameters({ partition: id })}
+            group={group?.id}
+            select={(id, whole) => setParameters(selection(whole ? groupOf(id) : list[id]))}
             describe={describe}
           >
             {chosen ? (
               <>
-                <span>partition</span>
+                <span>{sizeOf(chosen) > 1 ? "group" : "partition"}</span>
                 <b>{chosen.id}</b>
                 <span>{at ? <bdi>{at}</bdi> : "no master"}</span>
               </>
             ) : (
               <>
                 <b>{number(Math.max(0, list.length - 1))}</b>
-                <span>partitions</span>
+                <span>partitions{shared && ` in ${plural(groups.value.length - 1, "group")}`}</span>
                 <span>{about.value?.replication_factor ? `${number(about.value.replication_factor)} replicas each` : ""}</span>
               </>
             )}
@@ -327,14 +359,14 @@ export function RingPage() {
               />
             </Panel>
           )}
-          {chosen && <Details p={chosen} />}
-          {!chosen && !p.replay && <p class="hint">Select a partition in the ring or in the table. The outer band is its master, the inner bands are its other replicas. Partition 0 stores the ring itself and is only in the table.</p>}
-          <Panel
-            title="Partitions"
-            aside={<Choice label="Filter" value={only ? "problems" : ""} options={[["", `All ${number(list.length)}`], ["problems", `Not ok ${number(problems.length)}`]]} set={(v) => setParameters({ only: v })} />}
-          >
-            <PartitionTable list={rows} selected={selected} />
-          </Panel>
+          {chosen && group && <Details p={chosen} group={group} />}
+          {!chosen && !p.replay && (
+            <p class="hint">
+              {shared ? "The partitions of a group share a log, a master and replicas. Select a group in the ring or in the table to see its partitions." : "Select a partition in the ring or in the table."} The outer band is the master, the
+              inner bands are the other replicas. Partition 0 stores the ring itself and is only in the table.
+            </p>
+          )}
+          {group && sizeOf(group) > 1 ? <Members key={group.id} of={group} selected={selected} /> : <Groups selected={selected} />}
         </div>
       </div>
     </>

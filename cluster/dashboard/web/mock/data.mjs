@@ -1,0 +1,40 @@
+// Generated indexes, subscriptions and backups. Each function returns the body of a response.
+
+const ago = (seconds) => new Date(Date.now() - seconds * 1000).toISOString();
+const markup = `<img src=x onerror=alert(1)>\u202e ${"x".repeat(300)}`;
+
+export const counts = () => [
+  { kind: "account", count: 0, precision: "exact" },
+  { kind: "counter", count: 1_012_480, precision: "estimate" },
+  { kind: "room", count: 203_117, precision: "minimum" },
+];
+
+export const indexes = () => [
+  { kind: "counter", name: "value", state: "ready", ready_partitions: 64, partitions: 64, built: 0, total: 0 },
+  { kind: "counter", name: "owner,due", state: "building", ready_partitions: 12, partitions: 64, built: 410_000, total: 1_000_000 },
+  { kind: "room", name: "topic", state: "partial", detail: "the nodes declare different indexes; run the same program on every node", ready_partitions: 20, partitions: 64, built: 0, total: 0 },
+];
+
+export function subscriptions() {
+  const idle = { kind: "counter", delivered: 120_400, queued: 0, failing: 0, skipped: 0, gaps: 0 };
+  const event = { key: markup, type: "counter.Changed", time: ago(400), attempts: 9, error: markup, blocked: 0 };
+  const events = [{ ...event, id: "12-40-0-18864a3c5e1f2b00", skipped: false, blocked: 4, next_attempt: ago(-90) }, { ...event, id: "9-7-0-18864a3c5e1f2000", skipped: true }];
+  return [
+    { ...idle, name: "archive", url: "https://archive.example/events?...", state: "paused", paused: true, gone: true, gaps: 2, oldest_pending: ago(90_000) },
+    { ...idle, name: "billing", url: `https://billing.example/${"hooks/".repeat(40)}`, state: "failing", queued: 5, failing: 1, skipped: 1, oldest_pending: ago(400), error: markup, events },
+    { ...idle, name: "search", url: "https://search.example/", state: "unknown", unavailable: [3, 4] },
+  ];
+}
+
+export function backups() {
+  const location = "s3://backups/shop";
+  const list = Array.from({ length: 24 }, (_, i) => {
+    const name = `backup-${String(40 - i).padStart(6, "0")}.tar.age`;
+    return { number: 40 - i, name, url: `${location}/${name}`, time: ago(4000 + i * 3600), node: "n1", bytes: 4.1e9 - i * 2e6, rows: 9_200_000, took_ms: 131_000, unavailable: i === 2 ? markup : undefined };
+  });
+  return {
+    schedule: { location, every_ms: 3_600_000, recipients: ["age1"], keep: 24, max_age_ms: 0 },
+    running: { number: 42, name: "backup-000042.tar.age", node: "n2", started: ago(40), phase: "writing", bytes: 1.2e9 },
+    last_good: list[0], backups: list, failures: [{ number: 41, time: ago(300), node: "n1", cause: markup }], failures_in_a_row: 1,
+  };
+}
