@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
+	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
@@ -29,6 +30,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		c.Timeline, c.Tasks = (&timeline.Reader{}).Events, oneTask
 		maps.Copy(c.Routes, timeline.Routes(nil))
 		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
+		maps.Copy(c.Routes, (&autobackup.Service{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }
