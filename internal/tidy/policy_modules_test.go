@@ -107,7 +107,7 @@ var dependencies = []dependency{
 	{
 		"github.com/minio/minio-go/v7",
 		[]string{"internal/s3"},
-		nil,
+		[]string{"internal/s3", "internal/backupstore"},
 		"signs requests to S3-compatible stores and finds credentials, in far fewer packages than the SDK of AWS",
 	},
 	{
@@ -125,7 +125,7 @@ var dependencies = []dependency{
 	{
 		"filippo.io/age",
 		[]string{"internal/backupstore"},
-		[]string{"internal/backupstore", "cluster/backup"},
+		nil,
 		"encrypts backups as streams, in a format that a standard tool decrypts",
 	},
 	{
