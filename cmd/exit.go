@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -114,6 +115,9 @@ func errorIDOf(err error, code int) string {
 	}
 	if e, ok := errors.AsType[*storage.Error](err); ok {
 		return storageErrorIDs[e.Kind]
+	}
+	if backupflag.Explains(err) {
+		return api.ErrorIDOther // the entries for its exit code are about nodes
 	}
 	for _, known := range knownErrorIDs {
 		if errors.Is(err, known.err) {

@@ -115,6 +115,12 @@ func Check(location string) error {
 	return nil
 }
 
+// Explains reports whether an error is one of a store or of keys.
+func Explains(err error) bool {
+	_, store := errors.AsType[*s3.Error](err)
+	return store || errors.Is(err, backupstore.ErrNoIdentity) || errors.Is(err, backupstore.ErrWrongIdentity)
+}
+
 // Explain adds the exit code to an error of a store or of keys, and the flag that helps. It returns
 // other errors unchanged.
 func Explain(err error) error {

@@ -26,8 +26,8 @@ func backupListCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list LOCATION",
 		Short: "List the backups in a directory or a store",
-		Long: `Lists the backups directly below a location, the newest first. It needs neither
-a cluster nor a key, and reads no rows. A backup is
+		Long: `Lists the backups directly below a location, the newest first. It needs
+neither a cluster nor a key, and reads no rows. A backup is
 
   complete    if all its files exist and have their sizes
   partial     if it lacks partitions that its cluster had lost
@@ -90,9 +90,9 @@ func backupDeleteCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete LOCATION",
 		Short: "Delete a backup, or what an interrupted one has left",
-		Long: `Deletes one backup with its temporary files and unfinished uploads. Other files
-stay. A backup that is still being written fails. Only an incomplete backup can
-be deleted without --yes.`,
+		Long: `Deletes one backup with its temporary files and unfinished uploads. Other
+files stay. A backup that is still being written fails. Only an incomplete
+backup can be deleted without --yes.`,
 		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {
