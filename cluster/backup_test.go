@@ -239,6 +239,7 @@ func TestBackupUnderLoad(t *testing.T) {
 			(&vault{t: t}).check(to.Nodes()[test.nodes-1].Client())
 		})
 	}
+	t.Run("into other partitions", func(t *testing.T) { repartitionVault(t, filepath.Join(dir, "a")) })
 	t.Run("into the simulator", func(t *testing.T) { simulate(t, filepath.Join(dir, "b.tar")) })
 }
 

@@ -112,6 +112,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	backup := operatecmd.Backup(env)
 	backup.AddCommand(schedulecmd.Command(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),
+		operatecmd.Pause(env), operatecmd.Resume(env),
 		operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
 	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))

@@ -2290,10 +2290,13 @@ type EventRow struct {
 	Measured int64 `protobuf:"varint,6,opt,name=measured,proto3" json:"measured,omitempty"`
 	// The event's position in the log that it was emitted in, which is part of its ID. Set by
 	// backups of partitions with subscriptions.
-	OriginIndex   uint64 `protobuf:"varint,55,opt,name=origin_index,json=originIndex,proto3" json:"origin_index,omitempty"`
-	OriginNumber  uint32 `protobuf:"varint,56,opt,name=origin_number,json=originNumber,proto3" json:"origin_number,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OriginIndex  uint64 `protobuf:"varint,55,opt,name=origin_index,json=originIndex,proto3" json:"origin_index,omitempty"`
+	OriginNumber uint32 `protobuf:"varint,56,opt,name=origin_number,json=originNumber,proto3" json:"origin_number,omitempty"`
+	// The partition of that log; 0: the one that has the row. Set by a restore into another
+	// number of partitions, from level 3 on.
+	OriginPartition uint64 `protobuf:"varint,95,opt,name=origin_partition,json=originPartition,proto3" json:"origin_partition,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *EventRow) Reset() {
@@ -2378,6 +2381,13 @@ func (x *EventRow) GetOriginIndex() uint64 {
 func (x *EventRow) GetOriginNumber() uint32 {
 	if x != nil {
 		return x.OriginNumber
+	}
+	return 0
+}
+
+func (x *EventRow) GetOriginPartition() uint64 {
+	if x != nil {
+		return x.OriginPartition
 	}
 	return 0
 }
@@ -4010,7 +4020,9 @@ type Table struct {
 	Upgrade *Upgrade `protobuf:"bytes,14,opt,name=upgrade,proto3" json:"upgrade,omitempty"`
 	// Members that never had a replica, by node ID, sorted. They have never voted or stored an
 	// entry, so they may be forgotten when they are silent.
-	Blank         []string `protobuf:"bytes,21,rep,name=blank,proto3" json:"blank,omitempty"`
+	Blank []string `protobuf:"bytes,21,rep,name=blank,proto3" json:"blank,omitempty"`
+	// Absent: no work is paused. Written from level 3 on.
+	PausedWork    *PausedWork `protobuf:"bytes,95,opt,name=paused_work,json=pausedWork,proto3" json:"paused_work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4157,6 +4169,77 @@ func (x *Table) GetBlank() []string {
 	return nil
 }
 
+func (x *Table) GetPausedWork() *PausedWork {
+	if x != nil {
+		return x.PausedWork
+	}
+	return nil
+}
+
+// PausedWork is the work that no node starts until an operator resumes it.
+type PausedWork struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "timers", "tasks" or "subscriptions", in this order.
+	Classes []string `protobuf:"bytes,1,rep,name=classes,proto3" json:"classes,omitempty"`
+	// Nanoseconds since 1970.
+	Since int64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	// A restore began the pause, so aborting the restore ends it.
+	ByRestore     bool `protobuf:"varint,3,opt,name=by_restore,json=byRestore,proto3" json:"by_restore,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PausedWork) Reset() {
+	*x = PausedWork{}
+	mi := &file_log_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PausedWork) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PausedWork) ProtoMessage() {}
+
+func (x *PausedWork) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
+func (*PausedWork) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *PausedWork) GetClasses() []string {
+	if x != nil {
+		return x.Classes
+	}
+	return nil
+}
+
+func (x *PausedWork) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *PausedWork) GetByRestore() bool {
+	if x != nil {
+		return x.ByRestore
+	}
+	return false
+}
+
 // Upgrade is the step from one feature level to the next. Until it is finalized, nodes
 // write nothing that a program of the previous level cannot read.
 type Upgrade struct {
@@ -4174,7 +4257,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4186,7 +4269,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4199,7 +4282,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -4241,7 +4324,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4253,7 +4336,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4266,7 +4349,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -4317,7 +4400,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4329,7 +4412,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4342,7 +4425,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -4386,7 +4469,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4398,7 +4481,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4411,7 +4494,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{47}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -4466,7 +4549,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4561,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4574,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{48}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Member) GetNodeId() string {
@@ -4610,7 +4693,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4705,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4718,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -4874,7 +4957,7 @@ const file_log_proto_rawDesc = "" +
 	"\von_progress\x18Q \x01(\tR\n" +
 	"onProgress\x12\x10\n" +
 	"\x03uid\x18R \x01(\tR\x03uid\x12+\n" +
-	"\x05state\x18S \x01(\v2\x15.ringmaster.TaskStateR\x05state\"\xd6\x01\n" +
+	"\x05state\x18S \x01(\v2\x15.ringmaster.TaskStateR\x05state\"\x81\x02\n" +
 	"\bEventRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +
@@ -4883,7 +4966,8 @@ const file_log_proto_rawDesc = "" +
 	"\x04time\x18\x05 \x01(\x03R\x04time\x12\x1a\n" +
 	"\bmeasured\x18\x06 \x01(\x03R\bmeasured\x12!\n" +
 	"\forigin_index\x187 \x01(\x04R\voriginIndex\x12#\n" +
-	"\rorigin_number\x188 \x01(\rR\foriginNumber\"q\n" +
+	"\rorigin_number\x188 \x01(\rR\foriginNumber\x12)\n" +
+	"\x10origin_partition\x18_ \x01(\x04R\x0foriginPartition\"q\n" +
 	"\tDelivered\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
@@ -5017,7 +5101,7 @@ const file_log_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1a\n" +
 	"\bproposer\x18\x02 \x01(\tR\bproposer\x12'\n" +
 	"\x05table\x18\x03 \x01(\v2\x11.ringmaster.TableR\x05table\x12\x12\n" +
-	"\x04time\x18\x04 \x01(\x03R\x04time\"\x8b\x05\n" +
+	"\x04time\x18\x04 \x01(\x03R\x04time\"\xc4\x05\n" +
 	"\x05Table\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
@@ -5036,7 +5120,15 @@ const file_log_proto_rawDesc = "" +
 	"\x0frestored_backup\x18\r \x01(\tR\x0erestoredBackup\x12'\n" +
 	"\x0frestore_aborted\x18\x14 \x01(\bR\x0erestoreAborted\x12-\n" +
 	"\aupgrade\x18\x0e \x01(\v2\x13.ringmaster.UpgradeR\aupgrade\x12\x14\n" +
-	"\x05blank\x18\x15 \x03(\tR\x05blank\"^\n" +
+	"\x05blank\x18\x15 \x03(\tR\x05blank\x127\n" +
+	"\vpaused_work\x18_ \x01(\v2\x16.ringmaster.PausedWorkR\n" +
+	"pausedWork\"[\n" +
+	"\n" +
+	"PausedWork\x12\x18\n" +
+	"\aclasses\x18\x01 \x03(\tR\aclasses\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x1d\n" +
+	"\n" +
+	"by_restore\x18\x03 \x01(\bR\tbyRestore\"^\n" +
 	"\aUpgrade\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\rR\tfinalized\x12\x16\n" +
 	"\x06waited\x18\x02 \x01(\x03R\x06waited\x12\x1d\n" +
@@ -5107,7 +5199,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -5155,17 +5247,18 @@ var file_log_proto_goTypes = []any{
 	(*Acquaintance)(nil),    // 43: ringmaster.Acquaintance
 	(*BootstrapPlan)(nil),   // 44: ringmaster.BootstrapPlan
 	(*Table)(nil),           // 45: ringmaster.Table
-	(*Upgrade)(nil),         // 46: ringmaster.Upgrade
-	(*Standing)(nil),        // 47: ringmaster.Standing
-	(*FormerMember)(nil),    // 48: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 49: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 50: ringmaster.Member
-	(*Assignment)(nil),      // 51: ringmaster.Assignment
-	(*IndexChange)(nil),     // 52: ringmaster.IndexChange
+	(*PausedWork)(nil),      // 46: ringmaster.PausedWork
+	(*Upgrade)(nil),         // 47: ringmaster.Upgrade
+	(*Standing)(nil),        // 48: ringmaster.Standing
+	(*FormerMember)(nil),    // 49: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 50: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 51: ringmaster.Member
+	(*Assignment)(nil),      // 52: ringmaster.Assignment
+	(*IndexChange)(nil),     // 53: ringmaster.IndexChange
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	52, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	53, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
 	25, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
@@ -5212,21 +5305,22 @@ var file_log_proto_depIdxs = []int32{
 	44, // 45: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
 	43, // 46: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
 	45, // 47: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	50, // 48: ringmaster.Table.members:type_name -> ringmaster.Member
-	51, // 49: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	47, // 50: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	48, // 51: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	49, // 52: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	46, // 53: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	1,  // 54: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	51, // 55: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	40, // 56: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	40, // 57: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	51, // 48: ringmaster.Table.members:type_name -> ringmaster.Member
+	52, // 49: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	48, // 50: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	49, // 51: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	50, // 52: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	47, // 53: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	46, // 54: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 55: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	52, // 56: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	40, // 57: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	40, // 58: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	59, // [59:59] is the sub-list for method output_type
+	59, // [59:59] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -5254,7 +5348,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -619,7 +619,9 @@ type RestoreRequest struct {
 	Done   bool                   `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
 	// Abort the restore. Without done, partitions start to delete the data of the backup.
 	// With done, all of it is deleted, and the cluster serves clients again.
-	Abort         bool `protobuf:"varint,3,opt,name=abort,proto3" json:"abort,omitempty"`
+	Abort bool `protobuf:"varint,3,opt,name=abort,proto3" json:"abort,omitempty"`
+	// Pause all classes of work together with the start.
+	Paused        bool `protobuf:"varint,95,opt,name=paused,proto3" json:"paused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -675,6 +677,66 @@ func (x *RestoreRequest) GetAbort() bool {
 	return false
 }
 
+func (x *RestoreRequest) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+// PauseWorkRequest pauses or resumes classes of work; see PausedWork.
+type PauseWorkRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Classes       []string               `protobuf:"bytes,1,rep,name=classes,proto3" json:"classes,omitempty"`
+	Resume        bool                   `protobuf:"varint,2,opt,name=resume,proto3" json:"resume,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseWorkRequest) Reset() {
+	*x = PauseWorkRequest{}
+	mi := &file_ring_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseWorkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseWorkRequest) ProtoMessage() {}
+
+func (x *PauseWorkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ring_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseWorkRequest.ProtoReflect.Descriptor instead.
+func (*PauseWorkRequest) Descriptor() ([]byte, []int) {
+	return file_ring_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PauseWorkRequest) GetClasses() []string {
+	if x != nil {
+		return x.Classes
+	}
+	return nil
+}
+
+func (x *PauseWorkRequest) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
 // RecoverRequest records the recovery of partitions that had lost their majority: one
 // replica of each is its only voter now.
 type RecoverRequest struct {
@@ -697,7 +759,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +771,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +784,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{12}
+	return file_ring_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RecoverRequest) GetAssignments() []*Assignment {
@@ -790,7 +852,7 @@ type RingEvent struct {
 
 func (x *RingEvent) Reset() {
 	*x = RingEvent{}
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +864,7 @@ func (x *RingEvent) String() string {
 func (*RingEvent) ProtoMessage() {}
 
 func (x *RingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +877,7 @@ func (x *RingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingEvent.ProtoReflect.Descriptor instead.
 func (*RingEvent) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{13}
+	return file_ring_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RingEvent) GetKind() string {
@@ -878,7 +940,7 @@ type RingChange struct {
 
 func (x *RingChange) Reset() {
 	*x = RingChange{}
-	mi := &file_ring_proto_msgTypes[14]
+	mi := &file_ring_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +952,7 @@ func (x *RingChange) String() string {
 func (*RingChange) ProtoMessage() {}
 
 func (x *RingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[14]
+	mi := &file_ring_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +965,7 @@ func (x *RingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingChange.ProtoReflect.Descriptor instead.
 func (*RingChange) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{14}
+	return file_ring_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RingChange) GetEpoch() uint64 {
@@ -951,11 +1013,15 @@ const file_ring_proto_rawDesc = "" +
 	"\x05level\x18\x01 \x01(\rR\x05level\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"-\n" +
 	"\x13AwaitUpgradeRequest\x12\x16\n" +
-	"\x06waited\x18\x01 \x01(\x03R\x06waited\"R\n" +
+	"\x06waited\x18\x01 \x01(\x03R\x06waited\"j\n" +
 	"\x0eRestoreRequest\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\bR\x04done\x12\x14\n" +
-	"\x05abort\x18\x03 \x01(\bR\x05abort\"\xdd\x01\n" +
+	"\x05abort\x18\x03 \x01(\bR\x05abort\x12\x16\n" +
+	"\x06paused\x18_ \x01(\bR\x06paused\"D\n" +
+	"\x10PauseWorkRequest\x12\x18\n" +
+	"\aclasses\x18\x01 \x03(\tR\aclasses\x12\x16\n" +
+	"\x06resume\x18\x02 \x01(\bR\x06resume\"\xdd\x01\n" +
 	"\x0eRecoverRequest\x128\n" +
 	"\vassignments\x18\x01 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\tR\x04lost\x12\x16\n" +
@@ -989,7 +1055,7 @@ func file_ring_proto_rawDescGZIP() []byte {
 	return file_ring_proto_rawDescData
 }
 
-var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_ring_proto_goTypes = []any{
 	(*RegisterMemberRequest)(nil),  // 0: ringmaster.RegisterMemberRequest
 	(*GetTableRequest)(nil),        // 1: ringmaster.GetTableRequest
@@ -1003,23 +1069,24 @@ var file_ring_proto_goTypes = []any{
 	(*FinalizeUpgradeRequest)(nil), // 9: ringmaster.FinalizeUpgradeRequest
 	(*AwaitUpgradeRequest)(nil),    // 10: ringmaster.AwaitUpgradeRequest
 	(*RestoreRequest)(nil),         // 11: ringmaster.RestoreRequest
-	(*RecoverRequest)(nil),         // 12: ringmaster.RecoverRequest
-	(*RingEvent)(nil),              // 13: ringmaster.RingEvent
-	(*RingChange)(nil),             // 14: ringmaster.RingChange
-	(*Member)(nil),                 // 15: ringmaster.Member
-	(*Assignment)(nil),             // 16: ringmaster.Assignment
-	(StandingState)(0),             // 17: ringmaster.StandingState
-	(*ApprovedPlan)(nil),           // 18: ringmaster.ApprovedPlan
-	(*Table)(nil),                  // 19: ringmaster.Table
+	(*PauseWorkRequest)(nil),       // 12: ringmaster.PauseWorkRequest
+	(*RecoverRequest)(nil),         // 13: ringmaster.RecoverRequest
+	(*RingEvent)(nil),              // 14: ringmaster.RingEvent
+	(*RingChange)(nil),             // 15: ringmaster.RingChange
+	(*Member)(nil),                 // 16: ringmaster.Member
+	(*Assignment)(nil),             // 17: ringmaster.Assignment
+	(StandingState)(0),             // 18: ringmaster.StandingState
+	(*ApprovedPlan)(nil),           // 19: ringmaster.ApprovedPlan
+	(*Table)(nil),                  // 20: ringmaster.Table
 }
 var file_ring_proto_depIdxs = []int32{
-	15, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
-	16, // 1: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
-	16, // 2: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
-	17, // 3: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
-	18, // 4: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
-	16, // 5: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
-	19, // 6: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
+	16, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
+	17, // 1: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
+	17, // 2: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
+	18, // 3: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
+	19, // 4: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
+	17, // 5: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
+	20, // 6: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
 	7,  // [7:7] is the sub-list for method output_type
 	7,  // [7:7] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
@@ -1033,14 +1100,14 @@ func file_ring_proto_init() {
 		return
 	}
 	file_log_proto_init()
-	file_ring_proto_msgTypes[13].OneofWrappers = []any{}
+	file_ring_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ring_proto_rawDesc), len(file_ring_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

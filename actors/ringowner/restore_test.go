@@ -1,7 +1,10 @@
 package ringowner
 
 import (
+	"strings"
 	"testing"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -77,4 +80,37 @@ func TestRestoreAborted(t *testing.T) {
 	}
 	m.change("Restore", &messages.RestoreRequest{Backup: "b2"})
 	refused("aborting another restore", abort, RejectRestored)
+}
+
+func TestPauseWork(t *testing.T) {
+	old := newMemory(t, &messages.Table{ClusterId: "c", Epoch: 7, PartitionCount: 1, Level: 2, Upgrade: &messages.Upgrade{Finalized: 3}})
+	tasks, begin := &messages.PauseWorkRequest{Classes: []string{"tasks"}}, &messages.RestoreRequest{Backup: "b", Paused: true}
+	for method, request := range map[string]proto.Message{"PauseWork": tasks, "Restore": begin} {
+		if got := old.call(method, encode(t, request)).GetRejection().GetCode(); got != RejectLevel {
+			t.Errorf("%s before every store is marked for level 3: %q", method, got)
+		}
+	}
+	m := newMemory(t, &messages.Table{ClusterId: "c", Epoch: 7, PartitionCount: 1, Level: 3})
+	const all = "timers tasks subscriptions"
+	for i, step := range []struct {
+		method  string
+		request proto.Message
+		want    string
+	}{
+		{"Restore", begin, all},
+		{"Restore", &messages.RestoreRequest{Backup: "b", Abort: true, Done: true}, ""},
+		{"PauseWork", tasks, "tasks"},
+		{"Restore", &messages.RestoreRequest{Backup: "b"}, "tasks"},
+		{"Restore", begin, all},
+		{"Restore", &messages.RestoreRequest{Backup: "b"}, all},
+		{"Restore", &messages.RestoreRequest{Backup: "b", Abort: true, Done: true}, all}, // an operator began this pause
+		{"PauseWork", &messages.PauseWorkRequest{Classes: []string{"tasks"}, Resume: true}, "timers subscriptions"},
+		{"PauseWork", &messages.PauseWorkRequest{Classes: strings.Fields(all), Resume: true}, ""},
+	} {
+		before := proto.CloneOf(m.table())
+		epoch := m.change(step.method, step.request)
+		if got := strings.Join(m.table().GetPausedWork().GetClasses(), " "); got != step.want || (epoch > before.GetEpoch()) == proto.Equal(before, m.table()) {
+			t.Errorf("step %d: %q is paused at epoch %d, want %q", i, got, epoch, step.want)
+		}
+	}
 }

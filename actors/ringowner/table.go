@@ -75,6 +75,7 @@ func Behavior() *actors.Behavior {
 		actors.On(Finalize, finalize),
 		actors.On(AwaitUpgrade, awaitUpgrade),
 		actors.On(Restore, restore),
+		actors.On(PauseWork, pauseWork),
 		actors.On(Recover, recordRecovery),
 		actors.Read(GetTable, getTable),
 		actors.MaxState(tableBytesMax),

@@ -3,6 +3,7 @@ package ringowner
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,18 +23,28 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 	if err := checkFormed(table); err != nil {
 		return nil, err
 	}
+	if err := checkCanPause(table); err != nil && m.GetPaused() {
+		return nil, err
+	}
 	same := table.GetRestoredBackup() == m.GetBackup()
 	switch {
 	case m.GetBackup() == "":
 		return nil, actors.Reject(RejectInvalid, "a restore needs the ID of a backup")
 	case m.GetAbort():
-		return abortRestore(table, m)
+		return abortRestore(tx, m)
 	case table.GetRestoreAborted():
 		return nil, actors.Reject(RejectRestored, "the restore of backup %s is being aborted; run 'ringmaster restore --abort' to complete the abort", table.GetRestoredBackup())
 	case !m.GetDone() && table.GetRestoredBackup() == "":
 		table.Restoring, table.RestoredBackup = tx.Now().UnixNano(), m.GetBackup()
+		pauseForRestore(tx, m)
 		return advance(table), nil
-	case !m.GetDone() && same && table.GetRestoring() != 0, m.GetDone() && same && table.GetRestoring() == 0:
+	case !m.GetDone() && same && table.GetRestoring() != 0:
+		// A repetition can add the pause, but never ends it.
+		if pauseForRestore(tx, m) {
+			advance(table)
+		}
+		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
+	case m.GetDone() && same && table.GetRestoring() == 0:
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	case m.GetDone() && same:
 		table.Restoring = 0
@@ -49,7 +60,8 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 // abortRestore aborts a restore, in two steps if partitions already contain data of the
 // backup. The first step makes it impossible to complete the restore. No client is served
 // before the second one, so the data that the partitions delete was never visible.
-func abortRestore(table *messages.Table, m *messages.RestoreRequest) (*messages.RingChange, error) {
+func abortRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messages.RingChange, error) {
+	table := tx.State
 	inProgress := table.GetRestoring() != 0 && table.GetRestoredBackup() == m.GetBackup()
 	switch {
 	case !inProgress && table.GetRestoredBackup() == "":
@@ -58,6 +70,9 @@ func abortRestore(table *messages.Table, m *messages.RestoreRequest) (*messages.
 		return nil, actors.Reject(RejectRestored, "backup %s is not being restored", m.GetBackup())
 	case m.GetDone():
 		table.Restoring, table.RestoredBackup, table.RestoreAborted = 0, "", false
+		if table.GetPausedWork().GetByRestore() {
+			setPaused(tx, paused.Classes(), false)
+		}
 		return advance(table), nil
 	case table.GetRestoreAborted():
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil

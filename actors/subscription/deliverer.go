@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,7 +29,13 @@ type Environment interface {
 	Steady() time.Duration
 }
 
+// tableSource is an Environment that has the ring's table, in which an operator can pause all
+// subscriptions.
+type tableSource interface{ Table() *messages.Table }
+
 const (
+	// resumeCheck is how often a worker checks whether that pause has ended.
+	resumeCheck = 250 * time.Millisecond
 	// callTimeout limits a call to the cluster. It leaves time for an election.
 	callTimeout = 10 * time.Second
 	// callRetry is the delay after a failed call to the cluster.
@@ -79,6 +86,12 @@ func (d *Deliverer) Cursors(visit func(*messages.SubscriptionCursor)) {
 	}
 }
 
+// allPaused reports whether an operator has paused all subscriptions.
+func (d *Deliverer) allPaused() bool {
+	env, ok := d.env.(tableSource)
+	return ok && paused.Is(env.Table(), paused.Subscriptions)
+}
+
 // worker runs the rounds of one cursor, until it is deleted or has another master.
 type worker struct {
 	*Deliverer
@@ -119,6 +132,8 @@ func (w *worker) load() {
 			delete(w.workers, w.key)
 		case w.cursor.GetSubscription().GetClusterId() != w.env.Route().GetClusterId():
 			w.after(idleWait, w.load) // paused
+		case w.allPaused():
+			w.awaitResume(idleWait)
 		case !Full(w.cursor):
 			w.read(due)
 		case len(due.GetEvents()) > 0:
@@ -127,6 +142,16 @@ func (w *worker) load() {
 			w.after(time.Duration(due.GetWait())+time.Millisecond, w.load)
 		}
 	})
+}
+
+// awaitResume loads the cursor when subscriptions are resumed. It also does so after some time, to
+// notice another master.
+func (w *worker) awaitResume(left time.Duration) {
+	if left <= 0 || !w.allPaused() {
+		w.load()
+		return
+	}
+	w.after(resumeCheck, func() { w.awaitResume(left - resumeCheck) })
 }
 
 // read waits for new events until a queue is due.
@@ -142,7 +167,7 @@ func (w *worker) read(due *messages.DueEvents) {
 	list := &messages.EventList{}
 	w.call(&messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}}, list, func() {
 		// The cursor moves past events of other kinds, too: their expiry would look like a gap.
-		if len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
+		if w.allPaused() || len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
 			w.load()
 			return
 		}

@@ -1,6 +1,7 @@
 package subscription
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -20,6 +21,7 @@ func outbound(partition uint64, e *messages.Event) *messages.OutboundEvent {
 	if row.GetOriginIndex() != 0 {
 		index, number = row.GetOriginIndex(), row.GetOriginNumber()
 	}
+	partition = cmp.Or(row.GetOriginPartition(), partition)
 	return &messages.OutboundEvent{Id: fmt.Sprintf("%d-%d-%d-%x", partition, index, number, row.GetTime()), Event: row}
 }
 

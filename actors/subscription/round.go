@@ -173,7 +173,11 @@ func (r *round) enqueue(l *lane) {
 	r.waiting++
 	r.throttle.enqueue(func() {
 		r.waiting--
-		if !r.interrupted {
+		switch {
+		case r.interrupted:
+		case r.w.allPaused():
+			r.w.env.After(0, r.interrupt) // later, because the throttle is on the stack
+		default:
 			r.post(l)
 		}
 	}, r.begun)

@@ -91,6 +91,12 @@ const HeaderLastEventID = headers.LastEventID
 // TimelinePath is the path of a TimelineView.
 const TimelinePath = admin.TimelinePath
 
+// POST PauseWorkPath and POST ResumeWorkPath pause and resume timers, tasks and subscriptions.
+const (
+	PauseWorkPath  = admin.PauseWorkPath
+	ResumeWorkPath = admin.ResumeWorkPath
+)
+
 // Tracer records traced calls.
 type Tracer = dispatch.Tracer
 

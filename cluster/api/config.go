@@ -75,6 +75,8 @@ type Config struct {
 	Tasks func(ctx context.Context, q TaskQuery) (*TasksView, error)
 	// Finalize ends an upgrade. Nil: the paths of upgrades do not exist.
 	Finalize func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error)
+	// PauseWork pauses or resumes timers, tasks and subscriptions. Nil: its paths do not exist.
+	PauseWork func(ctx context.Context, m *messages.PauseWorkRequest) (*messages.RingChange, error)
 }
 
 // Limits limit the resources that clients can use. Zero means the default.

@@ -33,6 +33,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		maps.Copy(c.Routes, (&autobackup.Service{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
+		c.PauseWork = func(context.Context, *messages.PauseWorkRequest) (*messages.RingChange, error) { return nil, nil }
 		c.Finalize = func(context.Context, *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) { return nil, nil }
 	})
 	served := api.Routes(n.server)

@@ -257,12 +257,16 @@ type OpenState = views.OpenState
 // Values of OpenState.Kind.
 const (
 	OpenRestore     = views.OpenRestore
+	OpenPaused      = views.OpenPaused
 	OpenRecovery    = views.OpenRecovery
 	OpenPlan        = views.OpenPlan
 	OpenDrained     = views.OpenDrained
 	OpenLeaving     = views.OpenLeaving
 	OpenQuarantined = views.OpenQuarantined
 )
+
+// PausedWork is the response of POST /v1/work/pause and POST /v1/work/resume.
+type PausedWork = views.PausedWork
 
 // OpenStates finds the open states in the ring's table and in a node's view of the partitions.
 func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState {

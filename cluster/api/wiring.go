@@ -238,6 +238,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Tickets{Callers: p.callers, Kinds: p.kinds},
 		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
+		&admin.Pause{Engine: cfg.Engine, Change: cfg.PauseWork, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
 		&admin.Tasks{
 			Own: cfg.Tasks, Get: Peers{Transport: cfg.Forward, Secure: cfg.TLS != nil}.Get, Table: cfg.Engine.Table,

@@ -37,6 +37,8 @@ func alertOf(d Definition, c *messages.SubscriptionCursor) (a api.Alert, ok bool
 			Name: "subscription_gone", Message: "is paused because its endpoint answered 410 Gone; its unread events can expire",
 			Fix: fmt.Sprintf("fix the endpoint or set another --url with 'ringmaster subscription update %s', then run '%s'; or delete the subscription", d.Name, resume),
 		}
+	case d.AllPaused:
+		return a, false // the status has the pause as an open state
 	case d.Paused:
 		a = api.Alert{Name: "subscription_paused", Message: "is paused; its unread events can expire", Fix: "run '" + resume + "', or delete the subscription"}
 	case subscription.Full(c):

@@ -272,13 +272,21 @@ func (s *Service) selectEvents(ctx context.Context, r *request, command actors.C
 	}
 	m := &messages.SelectEvents{Id: r.event, Failing: r.event == "failing", Skipped: r.event == "skipped"}
 	one := !m.GetFailing() && !m.GetSkipped()
-	counts, errs := eachPartition(s.engine, func(p uint64) (uint64, error) {
-		if one && p != subscription.PartitionOf(r.event) {
-			return 0, nil
-		}
-		reply, err := command.Call(ctx, caller{s.engine}, ring.CursorKey(p, r.name), m)
-		return reply.GetCount(), err
-	})
+	ask := func(wanted func(p uint64) bool) ([]uint64, []error) {
+		return eachPartition(s.engine, func(p uint64) (uint64, error) {
+			if !wanted(p) {
+				return 0, nil
+			}
+			reply, err := command.Call(ctx, caller{s.engine}, ring.CursorKey(p, r.name), m)
+			return reply.GetCount(), err
+		})
+	}
+	named := subscription.PartitionOf(r.event)
+	counts, errs := ask(func(p uint64) bool { return !one || p == named })
+	if one && named != 0 && s.engine.Table().GetRestoredBackup() != "" && cmp.Or(errs...) == nil && cmp.Or(counts...) == 0 {
+		// The ID may name a partition of a backup that had another number of them.
+		counts, errs = ask(func(p uint64) bool { return p != named })
+	}
 	var v Selected
 	for _, n := range counts {
 		v.Events += n

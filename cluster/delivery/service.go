@@ -67,6 +67,8 @@ type environment struct{ *Service }
 
 func (e environment) Route() *messages.Route { return e.engine.Route() }
 
+func (e environment) Table() *messages.Table { return e.engine.Table() }
+
 func (e environment) Steady() time.Duration { return time.Since(e.started) }
 
 func (e environment) After(d time.Duration, f func()) { time.AfterFunc(d, func() { e.run(f) }) }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,8 +25,8 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 	if hasQuery {
 		address += "?..."
 	}
-	paused := m.GetClusterId() != s.engine.Route().GetClusterId()
-	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: paused, Gone: paused && m.GetGone()}
+	own, all := m.GetClusterId() != s.engine.Route().GetClusterId(), paused.Is(s.engine.Table(), paused.Subscriptions)
+	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: own || all, Gone: own && m.GetGone(), AllPaused: all}
 }
 
 func (s *Service) catalog(ctx context.Context) (*messages.SubscriptionCatalog, error) {

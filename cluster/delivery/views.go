@@ -31,6 +31,8 @@ type Definition struct {
 	Paused bool   `json:"paused"`
 	// Gone means that it is paused because its endpoint answered 410 Gone.
 	Gone bool `json:"gone,omitempty"`
+	// AllPaused means that the cluster has paused all subscriptions. Paused is then set too.
+	AllPaused bool `json:"all_paused,omitempty"`
 	// Secret is set only in the response to the request that generated it.
 	Secret string `json:"secret,omitempty"`
 }

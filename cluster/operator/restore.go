@@ -12,6 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cluster/internal/repartition"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,6 +37,9 @@ type RestoreConfig struct {
 	// actors are restored too. Kinds that the backup's own cluster did not serve need not be listed,
 	// unless an older program made the backup.
 	WithoutKinds []string
+	// Paused pauses all timers, tasks and subscriptions before the first row is restored, until an
+	// operator resumes them. It needs feature level 3.
+	Paused bool
 }
 
 // Defaults of RestoreConfig.
@@ -51,11 +56,20 @@ type Restored struct {
 	// Resumed: the restore continued an interrupted one.
 	Resumed bool
 	Took    time.Duration
+	// Timers, Tasks and Subscriptions count those in the backup.
+	Timers, Tasks, Subscriptions uint64
+	// Paused has the classes of work that are paused in the restored cluster: timers, tasks or
+	// subscriptions.
+	Paused []string
+	// Repartitioned is nil if the cluster has as many partitions as the backup.
+	Repartitioned *Repartitioned
 }
 
+// Repartitioned says what a restore into another number of partitions carries over, and what it can't.
+type Repartitioned = repartition.Report
+
 // Restore restores a backup into a cluster without actors. The cluster may have any number
-// of nodes, but must have as many partitions as the backup. Restore verifies the whole
-// backup first.
+// of nodes and partitions. Restore verifies the whole backup first.
 //
 // The cluster serves no clients until the restore is complete. If it is interrupted, repeat
 // it to continue, or call AbortRestore. If the cluster rejects the backup, Restore aborts
@@ -70,8 +84,11 @@ func (o *Operator) Restore(ctx context.Context, cfg RestoreConfig) (*Restored, e
 	}
 	defer in.Close()
 	r := &restore{o: o, cfg: cfg, in: in, out: &Restored{Manifest: in.Manifest()}}
-	if err := r.check(ctx); err != nil || cfg.Check {
+	if err := r.check(ctx); err != nil {
 		return r.out, err
+	}
+	if cfg.Check {
+		return r.out, r.rehearse(ctx)
 	}
 	if err := r.run(ctx); err != nil {
 		return nil, err
@@ -83,7 +100,8 @@ func (o *Operator) Restore(ctx context.Context, cfg RestoreConfig) (*Restored, e
 // check returns an error if the backup cannot be restored. It changes nothing.
 func (r *restore) check(ctx context.Context) error {
 	m := r.in.Manifest()
-	report, err := backup.Verify(r.in)
+	survey := repartition.NewSurvey(r.in)
+	report, err := backup.Verify(survey)
 	if err != nil {
 		return err
 	}
@@ -97,9 +115,8 @@ func (r *restore) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if have, want := t.status.PartitionCount, int(m.GetTable().GetPartitionCount()); have != want {
-		return fmt.Errorf("the backup has %d partitions and the cluster has %d; create a new cluster with --partitions %d and restore into it", want, have, want)
-	}
+	r.count = t.status.PartitionCount
+	r.out.Timers, r.out.Tasks, r.out.Subscriptions = survey.Work()
 	if t.status.ClusterID == m.GetClusterId() {
 		return errors.New("the backup was made from this cluster; restore it into a new one")
 	}
@@ -114,6 +131,14 @@ func (r *restore) check(ctx context.Context) error {
 			return err
 		}
 	}
+	if r.cfg.Paused {
+		if err := r.checkLevel(ctx, ring.Level3, "--paused needs"); err != nil {
+			return err
+		}
+	}
+	if err := r.planPartitions(ctx, survey); err != nil {
+		return err
+	}
 	return r.checkEmpty(ctx, m)
 }
 
@@ -122,6 +147,9 @@ func (r *restore) checkEmpty(ctx context.Context, m *messages.BackupManifest) er
 	table, err := r.o.table(ctx)
 	if err != nil {
 		return err
+	}
+	if r.out.Paused = table.GetPausedWork().GetClasses(); r.cfg.Paused {
+		r.out.Paused = paused.Classes()
 	}
 	closed := table.GetRestoring() != 0
 	switch other := table.GetRestoredBackup() != m.GetId(); {
@@ -132,7 +160,7 @@ func (r *restore) checkEmpty(ctx context.Context, m *messages.BackupManifest) er
 	case !closed && table.GetRestoredBackup() != "":
 		return fmt.Errorf("the backup %s was already restored into this cluster; to restore it again, create a new cluster", table.GetRestoredBackup())
 	}
-	err = r.eachPartition(ctx, int(m.GetTable().GetPartitionCount()), func(ctx context.Context, p uint64) error {
+	err = r.eachPartition(ctx, r.count, func(ctx context.Context, p uint64) error {
 		state, err := r.send(ctx, p, nil)
 		if err == nil && state.GetHolds() != "" {
 			return fmt.Errorf("the cluster is not empty: partition %d has %s", p, state.GetHolds())
@@ -201,18 +229,18 @@ func neededVersion(m *messages.BackupManifest, written *messages.KindVersion) ui
 func (r *restore) run(ctx context.Context) error {
 	m := r.in.Manifest()
 	change := &messages.RingChange{}
-	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: m.GetId()}, change); err != nil {
+	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: m.GetId(), Paused: r.cfg.Paused}, change); err != nil {
 		return err
 	}
 	r.epoch, r.age = change.GetEpoch(), max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
-	if err := r.eachPartition(ctx, int(m.GetTable().GetPartitionCount()), r.partition); err != nil {
+	if err := r.sendAll(ctx); err != nil {
 		return r.failed(ctx, err)
 	}
 	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: m.GetId(), Done: true}, change); err != nil {
 		return err
 	}
-	return r.awaitService(ctx, int(m.GetTable().GetPartitionCount()))
+	return r.awaitService(ctx, r.count)
 }
 
 // failed handles an error of a partition. If the partition rejected the backup, a retry is
@@ -233,42 +261,4 @@ func (r *restore) failed(ctx context.Context, err error) error {
 		return fmt.Errorf("%w\nthe restore could not be aborted, so the cluster stays closed to clients: %w", err, abortErr)
 	}
 	return fmt.Errorf("%w\nthe restore was aborted, and the cluster serves clients again", err)
-}
-
-// partition restores one partition, from where an earlier restore stopped.
-func (r *restore) partition(ctx context.Context, p uint64) error {
-	if err := r.sendChunks(ctx, p); err != nil {
-		return fmt.Errorf("restore partition %d: %w", p, err)
-	}
-	return nil
-}
-
-func (r *restore) sendChunks(ctx context.Context, p uint64) error {
-	state, err := r.send(ctx, p, nil)
-	if err != nil {
-		return err
-	}
-	progress := state.GetProgress()
-	if progress.GetNext() > 0 {
-		r.mu.Lock()
-		r.out.Resumed = true
-		r.mu.Unlock()
-	}
-	err = r.in.RawChunks(p, func(raw []byte, c *messages.BackupChunk) error {
-		if c.GetNumber() < progress.GetNext() {
-			return ctx.Err()
-		}
-		state, err := r.send(ctx, p, &messages.RestoreStep{
-			Backup: r.in.Manifest().GetId(), Epoch: r.epoch, Number: c.GetNumber(), Chunk: raw, Last: c.GetLast(), Later: r.age, Partition: p,
-		})
-		progress = state.GetProgress()
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if !progress.GetComplete() {
-		return fmt.Errorf("the partition expects chunk %d, which the backup does not have", progress.GetNext())
-	}
-	return nil
 }

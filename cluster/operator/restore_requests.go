@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cluster/internal/repartition"
 	"github.com/ringmaster/ringmaster/internal/sleep"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -21,6 +22,9 @@ type restore struct {
 	cfg RestoreConfig
 	in  *backup.Reader
 	out *Restored
+	// count is the number of the cluster's partitions. plan is nil if the backup has as many.
+	count int
+	plan  *repartition.Plan
 	// epoch is that of the table with the restore, age that of the backup in nanoseconds.
 	epoch uint64
 	age   int64

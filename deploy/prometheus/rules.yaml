@@ -155,12 +155,19 @@ groups:
           summary: 'Runs of the workflow {{ $labels.kind }} have been compensating for an hour: {{ $value }}'
           description: Run 'ringmaster workflow list KIND --status compensating'. Remove the cause of the errors, or skip the compensations.
       - alert: RingmasterTasksWaiting
-        expr: sum by (job, kind, task) (ringmaster_tasks{state="waiting"}) > 0
+        expr: sum by (job, kind, task) (ringmaster_tasks{state="waiting"}) > 0 unless on (job) ringmaster_work_paused{work="tasks"} == 1
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: 'Tasks {{ $labels.kind }}.{{ $labels.task }} that wait to start: {{ $value }}'
           description: Run 'ringmaster tasks'. They arrive faster than they end; raise their concurrency limit or add nodes.
+      - alert: RingmasterWorkPaused
+        expr: max by (job, work) (ringmaster_work_paused) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'All {{ $labels.work }} are paused'
+          description: Run 'ringmaster resume', unless the cluster is a copy that must not act.
       - alert: RingmasterTimersOverdue
         expr: max by (job) (ringmaster_timers_overdue) > 0
         for: 5m
@@ -183,7 +190,7 @@ groups:
           summary: 'Failing actors: {{ $value }}'
           description: Run 'ringmaster status' for their names. The stacks are in the log of their node.
       - alert: RingmasterSubscriptionStopped
-        expr: sum by (job, subscription) (ringmaster_subscription_stopped_partitions) > 0
+        expr: sum by (job, subscription) (ringmaster_subscription_stopped_partitions) > 0 unless on (job) ringmaster_work_paused{work="subscriptions"} == 1
         for: 5m
         labels: { severity: critical }
         annotations:

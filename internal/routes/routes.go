@@ -175,6 +175,8 @@ var table = []Route{
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},
+	{"POST /v1/work/pause", Operate, "pause work", "Pauses the timers, tasks or subscriptions of the cluster."},
+	{"POST /v1/work/resume", Operate, "resume work", "Resumes paused timers, tasks or subscriptions."},
 	{"POST /v1/recover/copy", Operate, "recover replica", "Makes this node's replica the only voter of its group."},
 	{"POST /v1/recover", Operate, "recover", "Records the recovered partitions in the ring's table."},
 

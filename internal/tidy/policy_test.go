@@ -32,7 +32,7 @@ var importRules = []importRule{
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
-	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared"}},
+	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
@@ -49,7 +49,7 @@ var importRules = []importRule{
 	{"actors/replica", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/...", "actors/internal/..."}},
 	{"actors/replica/internal/mode", nil},
 	{"actors/internal/group", nil},
-	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/..."}},
+	{"actors/replica/internal/shared", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/internal/...", "internal/paused"}},
 	{"actors/replica/internal/apply", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/...", "internal/declared"}},
 	{"actors/replica/internal/query", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/..."}},
 	{"actors/replica/internal/failing", []string{"messages", "actors", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/internal/..."}},
@@ -58,8 +58,8 @@ var importRules = []importRule{
 	{"actors/replica/internal/outbox", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/...", "actors/replica/internal/failing"}},
 	{"actors/replica/internal/timers", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/...", "actors/replica/internal/failing"}},
 	{"actors/replica/internal/taskpool", []string{"messages", "actors", "actors/replica/internal/shared", "actors/internal/..."}},
-	{"actors/replica/internal/tasks", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/clock", "actors/replica/internal/failing", "actors/replica/internal/taskpool", "actors/internal/..."}},
-	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/proposal", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared", "internal/builtin"}},
+	{"actors/replica/internal/tasks", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/clock", "actors/replica/internal/failing", "actors/replica/internal/taskpool", "actors/internal/...", "internal/taskid", "internal/paused"}},
+	{"actors/replica/internal/master", []string{"messages", "actors/replica/internal/proposal", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared", "internal/builtin", "internal/paused"}},
 	{"actors/replica/internal/schedules", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "internal/declared"}},
 	{"actors/replica/internal/digest", []string{"messages", "actors"}},
 	{"actors/replica/internal/clock", []string{"messages", "actors/replica/internal/shared", "actors/replica/internal/apply"}},
@@ -68,8 +68,8 @@ var importRules = []importRule{
 	{"actors/replica/internal/pass", []string{"messages", "internal/splice", "actors/replica/rows", "actors/replica/internal/shared", "actors/internal/group"}},
 	{"actors/replica/internal/consensus", []string{"messages", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/raftlog", "actors/replica/internal/pass", "actors/internal/..."}},
 	{"actors/coordinator", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/...", "internal/window", "internal/follow"}},
-	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/...", "internal/english", "internal/ringstore"}},
-	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring"}},
+	{"actors/ringowner", []string{"messages", "actors", "actors/fault", "actors/health", "actors/ring", "actors/internal/...", "internal/english", "internal/ringstore", "internal/paused"}},
+	{"actors/subscription", []string{"messages", "actors", "actors/fault", "actors/ring", "internal/paused"}},
 	{"actors/bootstrap", []string{"messages", "actors", "actors/fault", "actors/ring", "actors/internal/call"}},
 	{"actors/node", []string{"messages", "actors", "actors/..."}},
 
@@ -89,7 +89,8 @@ var importRules = []importRule{
 	{"internal/s3", []string{"internal/sleep"}},
 	{"internal/s3/s3test", nil},
 	// It reaches nodes through their API, as any client does.
-	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep"}},
+	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "cluster/internal/repartition"}},
+	{"cluster/internal/repartition", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "internal/taskid"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.
@@ -114,7 +115,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/headers", nil},
 	{"cluster/api/internal/h2", []string{"internal/bigstack"}},
 	{"cluster/api/internal/unary", nil},
-	{"cluster/api/internal/views", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/client/directory", "internal/english", "internal/declared"}},
+	{"cluster/api/internal/views", []string{"messages", "actors", "actors/ring", "cluster/access", "cluster/client/directory", "internal/english", "internal/declared", "internal/paused"}},
 	{"cluster/api/internal/respond", []string{"messages", "actors", "cluster/api/internal/catalog", "cluster/api/internal/headers", "cluster/api/internal/views", "cluster/client/directory"}},
 	{"cluster/api/internal/parse", []string{"actors", "cluster/api/internal/headers", "cluster/api/internal/respond", "cluster/client/directory"}},
 	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
@@ -126,14 +127,14 @@ var importRules = []importRule{
 	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/index", "cluster/api/internal/catalog", "cluster/api/internal/hub", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/unary", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire", "internal/declared", "internal/descriptors"}},
 	{"cluster/api/internal/batch", []string{"messages", "messages/batchpb", "actors", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/internal/gate"}},
 	{"cluster/api/internal/workflows", []string{"messages", "messages/runpb", "actors", "actors/index", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/follow", "internal/routes", "internal/runlist"}},
-	{"cluster/api/internal/admin", []string{"messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english"}},
+	{"cluster/api/internal/admin", []string{"messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english", "internal/paused"}},
 	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/api/internal/hub", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/wire", "cluster/internal/gate", "internal/builtin"}},
 	{"cluster/api/openapi", []string{"actors", "messages/runpb", "internal/runlist"}},
 	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
 	{"cluster/enroll", []string{"cluster/access", "cluster/api", "cluster/certs", "cluster/gossip", "internal/files"}},
 	// Runs subscriptions. Receivers of their events need only cluster/webhook.
-	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook"}},
+	{"cluster/delivery", []string{"messages", "actors", "actors/ring", "actors/subscription", "cluster/api", "cluster/client/directory", "cluster/webhook", "internal/paused"}},
 	{"cluster/webhook", nil},
 	// The parts of a node, which package cluster connects.
 	{"cluster/internal/autobackup", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/client/directory", "cluster/operator", "cluster/storage", "internal/backupplan", "internal/backupstore", "internal/machine", "internal/ringstore", "internal/sleep"}},
@@ -150,7 +151,7 @@ var importRules = []importRule{
 	{"cluster/internal/history", []string{"messages", "actors/ring", "cluster/access", "cluster/api", "cluster/timeline"}},
 	{"cluster/internal/status", []string{"messages", "actors", "actors/coordinator", "actors/node", "actors/replica", "actors/ring", "actors/ringowner", "actors/supervisor", "cluster/api", "cluster/gossip", "cluster/internal/clock", "cluster/operator", "cluster/storage", "internal/sleep", "internal/machine", "internal/memory"}},
 	{"cluster/internal/backend", []string{"messages", "actors", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "actors/ringowner", "cluster/api", "cluster/internal/status", "cluster/storage", "internal/sleep"}},
-	{"cluster/internal/metrics", []string{"messages", "actors", "actors/node", "actors/workflow", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport", "internal/runlist"}},
+	{"cluster/internal/metrics", []string{"messages", "actors", "actors/node", "actors/workflow", "cluster/api", "cluster/certs", "cluster/gossip", "cluster/internal/certwatch", "cluster/internal/clock", "cluster/internal/history", "cluster/internal/status", "cluster/internal/trust", "cluster/internal/workers", "cluster/storage", "cluster/transport", "internal/runlist", "internal/paused"}},
 	// Changes gossip keys on all members, which it reaches through their API.
 	{"cluster/keyring", []string{"cluster/api", "cluster/gossip", "internal/files"}},
 	// Files for browsers. They use the API over the network.
@@ -212,6 +213,8 @@ var importRules = []importRule{
 	{"internal/builtin", nil},
 	{"internal/buckettypes", nil},
 	{"internal/descriptors", []string{"actors", "internal/buckettypes"}},
+	{"internal/taskid", []string{"messages"}},
+	{"internal/paused", []string{"messages"}},
 	{"internal/english", nil},
 	{"internal/routes", nil},
 	{"internal/sleep", nil},
@@ -224,7 +227,7 @@ var importRules = []importRule{
 	{"cmd/internal/actorcmd", []string{"actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages", "internal/builtin"}},
 	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
-	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term"}},
+	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/paused", "internal/sleep", "internal/english"}},
 	{"cmd/internal/securitycmd", []string{"actors", "actors/ring", "cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/workflowcmd", []string{"actors", "actors/workflow", "cluster/api", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/runs", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/runs", []string{"actors/workflow", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/english"}},

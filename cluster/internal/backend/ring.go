@@ -80,6 +80,11 @@ func (r Ring) Finalize(ctx context.Context, m *messages.FinalizeUpgradeRequest) 
 	return r.change(ctx, ringowner.Finalize.Name(), m)
 }
 
+// PauseWork pauses or resumes timers, tasks and subscriptions.
+func (r Ring) PauseWork(ctx context.Context, m *messages.PauseWorkRequest) (*messages.RingChange, error) {
+	return r.change(ctx, ringowner.PauseWork.Name(), m)
+}
+
 // ringTimeout limits commands to the ring's table whose caller sets no deadline. It is longer
 // than a failover.
 const ringTimeout = 5 * time.Second

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/internal/paused"
 )
 
 // ringCollector exports the state of the ring: figures of the table, which are the same on
@@ -25,7 +26,7 @@ type ringCollector struct {
 	lost, leftover                    *prometheus.Desc
 	masterless, masterChanges         *prometheus.Desc
 	activations, failing              *prometheus.Desc
-	sends, tasks                      *prometheus.Desc
+	sends, tasks, paused              *prometheus.Desc
 }
 
 // metricsTimeout limits the wait for the engine's status. Without it, the metrics that need
@@ -56,6 +57,7 @@ func newRingCollector(cfg *Config) *ringCollector {
 		failing:       desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes."),
 		sends:         desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers."),
 		tasks:         desc("tasks_unfinished", "Tasks of this node's actors that run or wait."),
+		paused:        desc("work_paused", "1 while a class of work (timers, tasks, subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work"),
 	}
 }
 
@@ -64,7 +66,7 @@ func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 	describeBacklog(ch)
 	for _, d := range []*prometheus.Desc{
 		c.epoch, c.level, c.moves, c.memberStates, c.replicas, c.lacking, c.tolerance, c.missing, c.restarts, c.decisions,
-		c.stopped, c.lost, c.leftover,
+		c.stopped, c.lost, c.leftover, c.paused,
 		c.partitions, c.masterless, c.masterChanges, c.activations, c.failing, c.sends, c.tasks,
 	} {
 		ch <- d
@@ -76,6 +78,13 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 	table := c.cfg.Engine.Table()
 	ch <- gaugeOf(c.epoch, float64(table.GetEpoch()))
 	ch <- gaugeOf(c.level, float64(table.GetLevel()))
+	for _, class := range paused.Classes() {
+		value := 0.0
+		if paused.Is(table, class) {
+			value = 1
+		}
+		ch <- gaugeOf(c.paused, value, class)
+	}
 	moves := 0
 	for _, a := range table.GetAssignments() {
 		if len(a.GetTarget()) > 0 {

@@ -137,6 +137,9 @@ func changesSubscription(env *cli.Env, done string, body func() (any, error), c 
 		}
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			d, err := nodeapi.Send[delivery.Definition](ctx, client, http.MethodPost, subscriptionPath(c, args[0]), string(text))
+			if d.AllPaused {
+				env.Say("all subscriptions are paused; none delivers before 'ringmaster resume subscriptions'")
+			}
 			if d.Secret != "" && v.Out.Format == "name" {
 				env.Say("its secret, shown only once, is %s", d.Secret)
 			}

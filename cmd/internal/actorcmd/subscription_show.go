@@ -70,6 +70,10 @@ func subscriptionsText(p *term.Page, list ...*delivery.Status) {
 			if s.Gone {
 				p.Linef("the endpoint of %s answered 410 Gone; fix it, or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
 			}
+			if s.AllPaused {
+				p.Linef("%s is paused with all subscriptions, and its events can expire; run 'ringmaster resume subscriptions'", s.Name)
+				break
+			}
 			p.Linef("%s is paused, and its events can expire; run 'ringmaster subscription resume %[1]s'", s.Name)
 		case delivery.StateStalled:
 			p.Linef("%s has full queues, and newer events can expire; check its endpoint", s.Name)

@@ -3,12 +3,10 @@ package operatecmd
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
@@ -16,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Restore returns the command 'restore'.
@@ -28,14 +25,17 @@ func Restore(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore LOCATION",
 		Short: "Restore a backup into a new cluster",
-		Long: `Restores a backup into an empty cluster with any number of nodes and as many
-partitions as the backup (ringmaster node --partitions N). The backup is
-verified first; a cluster that has data is rejected.
+		Long: `Restores a backup into an empty cluster with any number of nodes and
+partitions. The backup is verified first; a cluster that has data is rejected.
+
+The backup's timers and tasks run as soon as the restore is complete. For a
+copy of production, pass --paused: no timer fires, no task starts and no
+subscription posts until 'ringmaster resume'.
 
 The cluster serves no clients until the restore is complete. If the command is
 interrupted, run it again to finish, or run it with --abort to delete the
 restored data and reopen the cluster.`,
-		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n  ringmaster restore --abort",
+		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n  ringmaster restore monday.tar --paused\n  ringmaster restore --abort",
 		Args: func(c *cobra.Command, args []string) error {
 			if abort {
 				return cli.Between(0, 0, "no arguments with --abort")(c, args)
@@ -61,6 +61,8 @@ restored data and reopen the cluster.`,
 	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")
 	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks lost partitions; they start empty")
 	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
+	f.BoolVar(&cfg.Paused, "paused", false, "pause timers, tasks and subscriptions until 'ringmaster resume'")
+	settings.OnlyGiven(f, "paused")
 	settings.OnlyGiven(f, "abort")
 	settings.OnlyGiven(f, "partial")
 	c.MarkFlagsMutuallyExclusive("abort", "dry-run")
@@ -91,7 +93,8 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	if len(m.GetLost()) > 0 {
 		p.Linef("the backup has no actors of the lost %s", ring.Ranges(m.GetLost()))
 	}
-	restoredSubscriptionsText(p, m)
+	repartitionedText(p, done.Repartitioned)
+	restoredWorkText(p, done, cfg.Check)
 	return env.Write(p)
 }
 
@@ -116,11 +119,4 @@ func abortRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote) error {
 		p.Linef("no restore to abort; nothing changed")
 	}
 	return env.Write(p)
-}
-
-// restoredSubscriptionsText adds a reminder if a restored backup may have subscriptions.
-func restoredSubscriptionsText(p *term.Page, m *messages.BackupManifest) {
-	if slices.ContainsFunc(m.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == actors.SubscriptionKind }) {
-		p.Linef("restored subscriptions start paused; see 'ringmaster subscription list'")
-	}
 }

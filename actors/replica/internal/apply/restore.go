@@ -165,7 +165,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 			}
 		case *messages.SessionRow:
 			c.lastSession = nil
-			c.sessions[parsed.Client] = restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index)
+			c.sessions[parsed.Client] = c.mergeSession(restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index))
 		case *messages.Work:
 			c.tasks[v.GetId()] = taskRow{row: v}
 		case *messages.EventRow:
@@ -203,6 +203,34 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 		a.Index = index
 	}
 	return s
+}
+
+// mergeSession returns the session to store. If a restore merges partitions, it may have brought one
+// with the same name before.
+//
+// An idempotency key belongs to one actor, so its newest use counts. Numbered requests of two
+// partitions can't be told apart: all their numbers count as confirmed, so that no retry runs.
+func (c *changes) mergeSession(s *Session) *Session {
+	other := c.sessions[s.Client]
+	if other == nil {
+		other = c.pt.StoredSession(s.Client)
+	}
+	switch {
+	case other == nil:
+		return s
+	case s.Answers.Get(0) != nil || other.Answers.Get(0) != nil:
+		if other.Touched > s.Touched {
+			return other
+		}
+		return s
+	}
+	closed := &Session{Client: s.Client, Touched: max(s.Touched, other.Touched), LowWater: max(s.LowWater, other.LowWater)}
+	for _, part := range []*Session{s, other} {
+		for number := range part.Answers.All {
+			closed.LowWater = max(closed.LowWater, number+1)
+		}
+	}
+	return closed
 }
 
 // restoreApplied copies the applied row of the backup, except the log's own numbers.

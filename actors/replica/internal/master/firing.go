@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,18 +27,29 @@ type firing struct {
 	queue    *timers.Queue
 
 	declarations *declarations
+	// pausedAt is the newest tick at which timers were paused.
+	pausedAt uint64
 }
 
 // ticked starts declared schedules, and queues the timers that are due.
 func (f *firing) ticked(now int64) {
 	f.declarations.ticked()
+	if f.paused() {
+		f.pausedAt = f.env.Tick
+		return
+	}
 	if err := f.queue.Tick(now); err != nil {
 		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
 	}
 }
 
+func (f *firing) paused() bool { return f.env.Paused(paused.Timers) }
+
 // fireReady fires the timers that have their slots.
 func (f *firing) fireReady() {
+	if f.paused() {
+		return
+	}
 	for _, d := range f.queue.TakeReady() {
 		f.fire(d)
 	}

@@ -61,7 +61,7 @@ func (m *Master) backlog() *messages.Backlog {
 	}
 	old := m.env.Tick - min(m.env.Tick, uint64(overdueAfter/m.env.Cfg.Limits.Tick))
 	for d := range m.firing.queue.AllDue() {
-		if d.Since < old {
+		if max(d.Since, m.firing.pausedAt) < old {
 			b.OverdueTimers++
 			overdue[d.Actor.Kind] = true
 		}
@@ -110,5 +110,5 @@ func (m *Master) Idle() bool {
 	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed) > 0:
 		return false
 	}
-	return m.firing.queue.IdleFor(idleWindow, m.clock.Now) && m.outbox.Idle()
+	return (m.firing.paused() || m.firing.queue.IdleFor(idleWindow, m.clock.Now)) && m.outbox.Idle()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -125,6 +126,10 @@ func (e *Env) Post(m any) { e.Cfg.System.Root.Send(e.PID, m) }
 // Every reports whether a periodic job is due in this tick. Each group has its own ticks for such
 // jobs, so that they don't all run at once and block the loop.
 func (e *Env) Every(ticks uint64) bool { return (e.Tick+e.Group.First())%ticks == 0 }
+
+// Paused reports whether an operator has paused a class of work; see package paused. The system
+// partition is never paused.
+func (e *Env) Paused(class string) bool { return e.Group != 0 && paused.Is(e.Table(), class) }
 
 // PartitionOf returns the number of a request's partition. The default is the group's first.
 func (e *Env) PartitionOf(req *call.Request) uint64 { return max(req.Partition, e.Group.First()) }

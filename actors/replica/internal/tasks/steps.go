@@ -2,6 +2,8 @@ package tasks
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -9,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,6 +30,17 @@ type Step struct {
 func (tb *Table) wake(t *task) {
 	tb.ready = append(tb.ready, t)
 	tb.Env.Wake()
+}
+
+// wakeHeld looks at all tasks again once an operator has resumed them.
+func (tb *Table) wakeHeld() {
+	if !tb.held || tb.Env.Paused(paused.Tasks) {
+		return
+	}
+	tb.held = false
+	for _, t := range slices.SortedFunc(maps.Values(tb.open), compareTasks) {
+		tb.wake(t)
+	}
 }
 
 // Advance passes the steps that tasks can take now to take. The master calls it only while it may
@@ -67,6 +81,11 @@ func (tb *Table) next(t *task) *Step {
 	if t.retrying {
 		tb.pause(t)
 		tb.Failing.After(uint64(min(wait, backoffCheck)/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
+		return nil
+	}
+	if tb.Env.Paused(paused.Tasks) {
+		tb.Pool.Release(t.slot)
+		t.slot, tb.held = nil, true
 		return nil
 	}
 	method, refusal := tb.method(t)

@@ -15,6 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/taskid"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -47,7 +49,9 @@ type Table struct {
 	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
 	polledAt int64
-	closed   bool
+	// held is set if a task was not started because tasks are paused.
+	held   bool
+	closed bool
 }
 
 // taskID identifies a task in a cluster.
@@ -101,6 +105,10 @@ func (t *task) actor() actors.ActorID {
 func (t *task) state() *messages.TaskState { return t.row.GetState() }
 
 func (t *task) label() taskLabel { return taskLabel{t.actor(), t.row.GetName(), t.row.GetLabel()} }
+
+func compareTasks(a, b *task) int {
+	return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
+}
 
 // New returns an empty table. A master calls Load, Recall and Start before it runs turns.
 func New(cfg Config) *Table {
@@ -173,9 +181,7 @@ func (tb *Table) Close() {
 			tb.Pool.Release(t.slot)
 		}
 	}
-	slices.SortFunc(holders, func(a, b *task) int {
-		return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
-	})
+	slices.SortFunc(holders, compareTasks)
 	for _, t := range holders {
 		tb.Pool.Release(t.slot)
 	}
@@ -187,7 +193,7 @@ func (tb *Table) Close() {
 }
 
 func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {
-	t := &task{pt: pt, row: row, uid: attempt.ID(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+	t := &task{pt: pt, row: row, uid: taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
 	if tb.open[t.id()] = t; row.GetLabel() != "" {
 		tb.labeled[t.label()] = t
 	}
@@ -233,11 +239,11 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work
 	tb.lastID[pt.Number]++
 	w.Id = tb.lastID[pt.Number]
 	if tb.Env.WritesLevel3() && w.GetUid() == "" { // a workflow's task has the ID of its step
-		w.Uid = attempt.NewID(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
+		w.Uid = taskid.New(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
 	}
 	t := tb.add(pt, apply.TaskOf(id, w))
 	t.busy = true
-	if method, _ := tb.method(t); method == nil || !tb.reserve(t, method) {
+	if method, _ := tb.method(t); method == nil || tb.Env.Paused(paused.Tasks) || !tb.reserve(t, method) {
 		return
 	}
 	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}

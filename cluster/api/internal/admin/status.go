@@ -173,6 +173,13 @@ func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) 
 	if status != nil && status.Cluster != nil {
 		fmt.Fprintf(&text, "cluster: %s, failure tolerance: %s\n", status.Cluster.Word, status.Cluster.FailureTolerance)
 	}
+	if status != nil {
+		for _, s := range status.OpenStates {
+			if s.Kind == views.OpenPaused {
+				fmt.Fprintf(&text, "%s; run '%s'\n", s.Text, s.EndedBy[0])
+			}
+		}
+	}
 	code := http.StatusOK
 	if len(reasons) > 0 {
 		code = http.StatusServiceUnavailable

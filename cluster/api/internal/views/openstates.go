@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,11 +23,14 @@ type OpenState struct {
 	Since time.Time `json:"since,omitzero"`
 	// EndedBy are the commands that end it; one of them is enough.
 	EndedBy []string `json:"ended_by"`
+	// Work has the paused classes, for OpenPaused: timers, tasks or subscriptions.
+	Work []string `json:"work,omitempty"`
 }
 
 // Values of OpenState.Kind.
 const (
 	OpenRestore     = "restore"
+	OpenPaused      = "paused"
 	OpenRecovery    = "recovery"
 	OpenPlan        = "plan"
 	OpenDrained     = StandingDrained
@@ -47,6 +51,12 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 			s.Text, s.EndedBy = "the cluster is closed to clients: a restore is being aborted", s.EndedBy[1:]
 		}
 		states = append(states, s)
+	}
+	if p := table.GetPausedWork(); p != nil {
+		states = append(states, OpenState{
+			Kind: OpenPaused, Since: TimeOf(p.GetSince()), EndedBy: []string{"ringmaster resume"},
+			Text: paused.List(p.GetClasses()) + " are paused", Work: p.GetClasses(),
+		})
 	}
 	recovered := 0
 	for i := range partitions {
@@ -82,4 +92,12 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 		states = append(states, open)
 	}
 	return states
+}
+
+// PausedWork is the response of POST /v1/work/pause and POST /v1/work/resume.
+type PausedWork struct {
+	// Paused has the classes that are paused now: timers, tasks or subscriptions.
+	Paused []string `json:"paused"`
+	// Epoch is that of the ring's table. A node follows the change once it has this epoch.
+	Epoch uint64 `json:"epoch"`
 }

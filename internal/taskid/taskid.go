@@ -1,4 +1,5 @@
-package attempt
+// Package taskid derives the public IDs of tasks, which other systems keep as idempotency keys.
+package taskid
 
 import (
 	"crypto/sha256"
@@ -8,15 +9,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// NewID returns the public ID to store in the task with this number in its partition. A restore makes
+// New returns the public ID to store in the task with this number in its partition. A restore makes
 // the partition use numbers again, so the ID includes the time of the turn.
-func NewID(cluster string, partition, number uint64, now int64) string {
+func New(cluster string, partition, number uint64, now int64) string {
 	return uuidOf(fmt.Appendf(nil, "%q %d %d %d", cluster, partition, number, now))
 }
 
-// ID returns the public ID of a task's row. For a task that was started before IDs were stored, it
+// Of returns the public ID of a task's row. For a task that was started before IDs were stored, it
 // derives one, which changes if the task is restored into another cluster.
-func ID(cluster string, partition uint64, w *messages.Work) string {
+func Of(cluster string, partition uint64, w *messages.Work) string {
 	if w.GetUid() != "" {
 		return w.GetUid()
 	}

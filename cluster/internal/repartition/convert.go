@@ -1,0 +1,232 @@
+package repartition
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// rules has the conversion of each type of row, by rows.Parsed.Sort.
+var rules = map[string]func(*conversion, *messages.Row, *rows.Parsed) error{
+	"actor":       (*conversion).actor,
+	"bucket":      (*conversion).bucket,
+	"timer":       (*conversion).move,
+	"due":         (*conversion).move,
+	"index":       func(*conversion, *messages.Row, *rows.Parsed) error { return nil }, // see target.finish
+	"index entry": (*conversion).indexEntry,
+	"session":     (*conversion).session,
+	"send":        (*conversion).send,
+	"work":        (*conversion).task,
+	"event":       (*conversion).event,
+}
+
+// conversion converts one part.
+type conversion struct {
+	survey   *Survey
+	from, to uint64
+	sources  span
+	// targets has the new partitions from first on.
+	targets []*target
+	first   uint64
+	report  Report
+
+	// old is the partition that is being read, near are the targets that overlap it, and events counts
+	// its events so far.
+	old    uint64
+	near   []*target
+	events uint64
+	// round selects the events to convert; see eventRound.
+	round int
+	// queues has the new place of each queue of its cursors.
+	queues map[queueID]movedQueue
+}
+
+func newConversion(p *Plan, sources, targets span, emit func(*messages.BackupChunk) error) *conversion {
+	c := &conversion{survey: p.survey, from: p.from, to: p.to, sources: sources, first: targets.first}
+	// The targets of one source fill their chunks at the same time.
+	chunkBytes := min(max(bufferBytes/int(p.to/p.from+1), chunkBytesMin), chunkBytesMax)
+	for q := targets.first; q <= targets.last; q++ {
+		t := newTarget(q, p.sourcesOf(q), chunkBytes, emit)
+		var unfinished uint64
+		t.indexes, unfinished = p.indexesOf(q)
+		c.report.RebuiltIndexes += unfinished
+		for _, sub := range p.survey.subscriptions() {
+			t.cursors = append(t.cursors, newCursor(sub, p.sourcesOf(q)))
+		}
+		c.targets = append(c.targets, t)
+	}
+	return c
+}
+
+func (c *conversion) run() error {
+	for more := true; more; c.round++ {
+		more = false
+		for old := c.sources.first; old <= c.sources.last; old++ {
+			last := c.lastRound(c.survey.sources[old])
+			if more = more || last > c.round; last < c.round {
+				continue
+			}
+			if err := c.read(old); err != nil {
+				return err
+			}
+		}
+	}
+	for _, t := range c.targets {
+		c.report.ExcessEvents += t.events - min(t.events, eventsKept)
+		if err := t.finish(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read converts the rows of an old partition that belong to the current round.
+func (c *conversion) read(old uint64) error {
+	near, notes := overlapping(old, c.from, c.to), c.survey.sources[old]
+	c.old, c.events, c.near = old, 0, c.targets[near.first-c.first:near.last-c.first+1]
+	if c.round == 0 {
+		c.near[0].applied.Turns += notes.applied.GetTurns()
+		if err := c.moveCursors(notes); err != nil {
+			return err
+		}
+	}
+	err := c.survey.Source.Chunks(old, func(chunk *messages.BackupChunk) error {
+		for _, row := range chunk.GetRows() {
+			p, err := rows.Parse(row)
+			if err == nil && (c.round == 0 || p.Sort == "event") {
+				err = rules[p.Sort](c, row, p)
+			}
+			if err != nil {
+				return err
+			}
+			if c.round > 0 && c.events == notes.events {
+				return rows.ErrStop
+			}
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, rows.ErrStop) {
+		return err
+	}
+	if c.sources.len() == 1 {
+		return nil
+	}
+	// Only the targets of one source may have a buffer at a time.
+	for _, t := range c.near {
+		if err := t.flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// targetOf returns the new partition of an actor of the old one.
+func (c *conversion) targetOf(kind, key string) (*target, error) {
+	i := ring.Partition(kind, key, uint32(c.to)) - c.near[0].partition
+	if i >= uint64(len(c.near)) {
+		return nil, fmt.Errorf("partition %d of the backup has a row of %s/%s, which belongs to another one", c.old, kind, key)
+	}
+	return c.near[i], nil
+}
+
+// move passes a row on unchanged.
+func (c *conversion) move(row *messages.Row, p *rows.Parsed) error {
+	t, err := c.targetOf(p.Kind, p.Key)
+	if err != nil {
+		return err
+	}
+	return t.add(row)
+}
+
+func (c *conversion) actor(row *messages.Row, p *rows.Parsed) error {
+	if p.Kind == actors.SubscriptionKind {
+		return c.catalog(p)
+	}
+	t, err := c.targetOf(p.Kind, p.Key)
+	if err != nil {
+		return err
+	}
+	t.actors[p.Kind]++
+	return t.add(row)
+}
+
+func (c *conversion) bucket(row *messages.Row, p *rows.Parsed) error {
+	if p.Kind == actors.SubscriptionKind {
+		return c.cursorEntry(row, p)
+	}
+	return c.move(row, p)
+}
+
+func (c *conversion) indexEntry(row *messages.Row, p *rows.Parsed) error {
+	t, err := c.targetOf(p.Kind, p.Key)
+	if err != nil || t.indexes[indexID{p.Kind, p.Number}] == nil {
+		return err
+	}
+	return t.add(row)
+}
+
+func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
+	if p.Stream {
+		return nil
+	}
+	s, _ := p.Value.(*messages.SessionRow)
+	c.report.Sessions++
+	for _, t := range c.near {
+		c.report.SessionRows++
+		if c.sources.len() > 1 && !answered(s, 0) { // not an idempotency key
+			if t.sessions[p.Client] {
+				c.report.ClosedSessions++
+			}
+			t.sessions[p.Client] = true
+		}
+		if err := t.add(row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func answered(s *messages.SessionRow, sequence uint64) bool {
+	return slices.ContainsFunc(s.GetAnswers(), func(a *messages.Answer) bool { return a.GetSequence() == sequence })
+}
+
+// send numbers an undelivered send in its new stream. The sends between two actors were in one stream,
+// and its rows are sorted by number, so their order stays.
+func (c *conversion) send(_ *messages.Row, p *rows.Parsed) error {
+	s, _ := p.Value.(*messages.Send)
+	if s.GetKind() == actors.SubscriptionKind {
+		return nil // the new cursors have the catalog's definitions
+	}
+	if stream := c.survey.sources[p.Partition].streams[c.old]; p.Number < stream.GetLowWater() || answered(stream, p.Number) {
+		return nil // only its confirmation is missing
+	}
+	t, err := c.targetOf(s.GetFromKind(), s.GetFromKey())
+	if err != nil {
+		return err
+	}
+	c.report.Sends++
+	s.Partition = ring.Partition(s.GetKind(), s.GetKey(), uint32(c.to))
+	t.sends[s.GetPartition()]++
+	s.Sequence = t.sends[s.GetPartition()]
+	return t.put(rows.SendKey(0, s.GetPartition(), s.GetSequence()), s)
+}
+
+// task stores the public ID in the row, because a task of an older program derives it from its cluster,
+// partition and number.
+func (c *conversion) task(_ *messages.Row, p *rows.Parsed) error {
+	t, err := c.targetOf(p.Kind, p.Key)
+	if err != nil {
+		return err
+	}
+	w, _ := p.Value.(*messages.Work)
+	w.Uid = taskid.Of(c.survey.Manifest().GetClusterId(), c.old, w)
+	t.applied.LastWork++
+	w.Id = t.applied.GetLastWork()
+	return t.put(rows.WorkKey(0, w.GetId()), w)
+}

@@ -1,0 +1,68 @@
+package operatecmd
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/paused"
+)
+
+// repartitionedText says what a restore into another number of partitions carries over, and what it can't.
+func repartitionedText(p *term.Page, r *operator.Repartitioned) {
+	if r == nil {
+		return
+	}
+	p.Linef("from %s to %d, with %s and %s in %s", english.Count(r.From, "partition"), r.To,
+		english.Count(r.Sends, "undelivered send"), english.Count(r.Sessions, "request record"), english.Count(r.SessionRows, "row"))
+	exact := true
+	for _, loss := range []struct {
+		count uint64
+		what  string
+	}{
+		{r.RebuiltIndexes, "unfinished index builds that start again"},
+		{r.RepeatedEvents, "events that subscriptions deliver again, with the same IDs"},
+		{r.ExcessEvents, "events that are deleted, over the default limit of a partition"},
+		{r.ClosedSessions, "client sessions whose retries fail as expired"},
+	} {
+		if loss.count > 0 {
+			p.Linef("  %s: %s", loss.what, term.Thousands(int64(loss.count)))
+			exact = false
+		}
+	}
+	if exact {
+		p.Linef("  nothing is lost or repeated")
+	}
+}
+
+// restoredWorkText says what the restored cluster does by itself.
+func restoredWorkText(p *term.Page, done *operator.Restored, dryRun bool) {
+	var running, held []string
+	for _, work := range []struct {
+		class, noun string
+		count       uint64
+	}{{paused.Timers, "timer", done.Timers}, {paused.Tasks, "task", done.Tasks}, {paused.Subscriptions, "subscription", done.Subscriptions}} {
+		switch text := english.Count(work.count, work.noun); {
+		case slices.Contains(done.Paused, work.class):
+			held = append(held, text)
+		case work.class != paused.Subscriptions:
+			running = append(running, text)
+		}
+	}
+	switch {
+	case len(running) == 0:
+	case done.Timers+done.Tasks == 0:
+		p.Linef("the backup has no timers or tasks")
+	case dryRun:
+		p.Linef("%s will run; to keep them from it, pass --paused", paused.List(running))
+	default:
+		p.Linef("%s will run; to stop them, run 'ringmaster pause'", paused.List(running))
+	}
+	if len(held) > 0 {
+		p.Linef("paused until 'ringmaster resume': %s, and all new ones", paused.List(held))
+	}
+	if done.Subscriptions > 0 {
+		p.Linef("restored subscriptions start paused (%d); see 'ringmaster subscription list'", done.Subscriptions)
+	}
+}
