@@ -103,17 +103,19 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		}
 	}
 	env := a.Env
+	actor := actorcmd.Actor(env)
+	actor.AddCommand(operatecmd.RestoreActors(env))
 	add(groupRun, a.devCommand(), a.nodeCommand())
 	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env),
 		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
-		actorcmd.Kinds(env), actorcmd.Actors(env), actorcmd.Actor(env), actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
+		actorcmd.Kinds(env), actorcmd.Actors(env), actor, actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), benchCommand(env))
 	backup := operatecmd.Backup(env)
 	backup.AddCommand(schedulecmd.Command(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),
 		operatecmd.Pause(env), operatecmd.Resume(env),
-		operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
+		operatecmd.Export(env), operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
 	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))
 	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))

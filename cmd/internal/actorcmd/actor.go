@@ -25,7 +25,7 @@ import (
 func Actor(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "actor",
-		Short:   "Inspect or delete an actor",
+		Short:   "Inspect, delete or restore an actor",
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor history counter/alice\n  ringmaster actor delete counter/alice --yes",
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },

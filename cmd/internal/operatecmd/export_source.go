@@ -1,0 +1,104 @@
+package operatecmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// checkUserKind rejects invalid names and the cluster's own kinds, whose states have its secrets.
+func checkUserKind(kind string) error {
+	if err := actors.ValidateKind(kind); err != nil {
+		return err
+	}
+	if actors.ReservedKind(kind) {
+		return exit.Errorf(exit.Usage, "the kind %s belongs to the cluster itself; only 'ringmaster backup' and 'ringmaster restore' copy it", kind)
+	}
+	return nil
+}
+
+// checkBackupHas rejects a kind that the backup's cluster did not know.
+func checkBackupHas(m *messages.BackupManifest, kind string) error {
+	var kinds []string
+	for _, k := range slices.Concat(m.GetKinds(), m.GetServed()) {
+		if name := k.GetKind(); name == kind {
+			return nil
+		} else if actors.ValidateKind(name) == nil && !actors.ReservedKind(name) && !slices.Contains(kinds, name) {
+			kinds = append(kinds, name)
+		}
+	}
+	slices.Sort(kinds)
+	return exit.Errorf(exit.NotFound, "the backup has no kind %s; it has [%s]", kind, strings.Join(kinds, ", "))
+}
+
+// checkLost rejects a source without some partitions, unless partial is set.
+func checkLost(env *cli.Env, lost []uint64, partial bool) error {
+	switch {
+	case len(lost) == 0:
+	case !partial:
+		return exit.Errorf(exit.Check, "the actors of the lost %s are missing; add --partial to continue without them", ring.Ranges(lost))
+	default:
+		env.Say("warning: the actors of the lost %s are missing", ring.Ranges(lost))
+	}
+	return nil
+}
+
+// copyBackup reads the partitions of a backup that can have the actors of a copy.
+func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *kindcopy.Copy, id actors.ActorID) error {
+	count := from.Manifest().GetTable().GetPartitionCount()
+	first, last := uint64(1), uint64(count)
+	if id.Key != "" {
+		first = ring.Partition(id.Kind, id.Key, count)
+		last = first
+	}
+	defer showReading(env, to).Clear()
+	return backupflag.Explain(to.AddBackup(ctx, from, first, last))
+}
+
+func showReading(env *cli.Env, data *kindcopy.Copy) *term.Progress {
+	progress := env.Progress()
+	data.Progress = func(t kindcopy.Totals) { progress.Update("read " + totalsText(t.Actors, t.Entries)) }
+	return progress
+}
+
+func totalsText(actorCount, entries int) string {
+	if entries == 0 {
+		return term.Quantity(actorCount, "actor")
+	}
+	return term.Quantity(actorCount, "actor") + " and " + entriesText(entries)
+}
+
+func entriesText(n int) string {
+	if n == 1 {
+		return "1 bucket entry"
+	}
+	return fmt.Sprintf("%d bucket entries", n)
+}
+
+// workText lists the unfinished work of the actors; "" if there is none.
+func workText(t kindcopy.Totals) string {
+	var list []string
+	for i, n := range []int{t.Timers, t.Tasks, t.Sends} {
+		if n > 0 {
+			list = append(list, english.Count(n, []string{"timer", "unfinished task", "undelivered send"}[i]))
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+func backupTimeText(m *messages.BackupManifest) string {
+	return time.Unix(0, m.GetTime()).UTC().Format(time.RFC3339)
+}

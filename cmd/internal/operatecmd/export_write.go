@@ -1,0 +1,106 @@
+package operatecmd
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
+	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// exportWriter writes the lines of an export, and counts them.
+type exportWriter struct {
+	types    *actordata.Types
+	progress *term.Progress
+	line     []byte
+	// older and newer count the actors with another version than the types, and binary the lines that
+	// needed base64.
+	actors, entries, older, newer, binary int
+}
+
+// byteOrderMark makes spreadsheets read a file as UTF-8.
+const byteOrderMark = "\ufeff"
+
+func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, data *kindcopy.Copy) error {
+	if format != "csv" {
+		return w.each(ctx, data, func(a kindcopy.Actor) error { return w.writeLines(ctx, out, a) })
+	}
+	header, rows := w.types.CSVHeader(), csv.NewWriter(out)
+	table, err := w.types.CSV(header)
+	if err != nil {
+		return err
+	}
+	rows.UseCRLF = true
+	if _, err := io.WriteString(out, byteOrderMark); err != nil {
+		return err
+	}
+	if err := rows.Write(header); err != nil {
+		return err
+	}
+	err = w.each(ctx, data, func(a kindcopy.Actor) error {
+		row, binary := table.Row(a.Actor)
+		if binary {
+			w.binary++
+		}
+		return rows.Write(row)
+	})
+	if rows.Flush(); err != nil {
+		return err
+	}
+	return rows.Error()
+}
+
+func (w *exportWriter) each(ctx context.Context, data *kindcopy.Copy, write func(kindcopy.Actor) error) error {
+	for a, err := range data.Actors() {
+		if err != nil {
+			return err
+		}
+		switch {
+		case a.Version == 0: // it has only buckets
+			a.Version = w.types.Version
+		case a.Version < w.types.Version:
+			w.older++
+		case a.Version > w.types.Version:
+			w.newer++
+		}
+		if err := write(a); err != nil {
+			return err
+		}
+		if w.actors++; w.actors%256 == 0 {
+			w.progress.Update(fmt.Sprintf("wrote %s of %s actors", term.Thousands(int64(w.actors)), term.Thousands(int64(data.Totals().Actors))))
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+func (w *exportWriter) writeLines(ctx context.Context, out io.Writer, a kindcopy.Actor) error {
+	put := func(line []byte, binary bool) error {
+		if w.line = line; binary {
+			w.binary++
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		_, err := out.Write(line)
+		return err
+	}
+	if err := put(w.types.AppendActor(w.line[:0], a.Actor)); err != nil {
+		return err
+	}
+	for e, err := range a.Buckets {
+		if err == nil {
+			err = put(w.types.AppendEntry(w.line[:0], a.Key, e))
+		}
+		if err != nil {
+			return err
+		}
+		w.entries++
+	}
+	return nil
+}
