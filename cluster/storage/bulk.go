@@ -28,11 +28,14 @@ type bulk struct {
 
 // NewBulk starts a large write that bypasses the write-ahead log.
 func (s *Store) NewBulk() rows.Bulk {
-	// Pebble removes files with such names when it opens the store.
-	name := fmt.Sprintf("temporary.%06d.dbtmp", s.engine.bulkNumber.Add(1))
-	b := &bulk{store: s, path: s.engine.opts.FS.PathJoin(s.engine.cfg.Dir, name), idle: make(chan struct{})}
+	b := &bulk{store: s, path: s.engine.temporaryPath(), idle: make(chan struct{})}
 	close(b.idle)
 	return b
+}
+
+// temporaryPath returns a new name of the kind that Pebble removes when it opens the store.
+func (e *Engine) temporaryPath() string {
+	return e.opts.FS.PathJoin(e.cfg.Dir, fmt.Sprintf("temporary.%06d.dbtmp", e.bulkNumber.Add(1)))
 }
 
 // then runs a step in the background, after the earlier ones.

@@ -29,6 +29,8 @@
 // From format 3 on, large values are in files of their own, and their rows have pointers; see
 // internal/valuelog.
 //
+// Deleted rows stay in the files until their space is needed. Purge removes them at once.
+//
 // An Engine is the same store without the queue and without its own goroutines: the
 // caller commits, and decides when to sync. Simulations use it.
 //

@@ -74,6 +74,14 @@ func (r *logRecycler) sizes() (spare, reused uint64) {
 	return r.spareBytes, r.reusedBytes
 }
 
+// forget prevents the reuse of all existing logs: the end of a reused one keeps its old records.
+func (r *logRecycler) forget() {
+	r.mu.Lock()
+	clear(r.own)
+	r.mu.Unlock()
+	r.trim(0)
+}
+
 // trim removes the spare if it is larger than limit.
 func (r *logRecycler) trim(limit uint64) {
 	r.mu.Lock()

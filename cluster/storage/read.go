@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -186,6 +187,13 @@ func (vs *views) remove(v *view) bool {
 	_, found := vs.open[v]
 	delete(vs.open, v)
 	return found
+}
+
+// list returns the open views.
+func (vs *views) list() []*view {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	return slices.Collect(maps.Keys(vs.open))
 }
 
 // closeAll is called when the store is no longer in use.

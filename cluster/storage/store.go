@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
@@ -16,6 +17,7 @@ type Store struct {
 	space  spaceWatch
 	// stopCollecting ends the collection of value files, and waits for that.
 	stopCollecting func()
+	purges         purges
 
 	// slots limits how many groups wait for the disk. free has groups for reuse. applied
 	// passes groups from the writer to the waiter, in order.
@@ -65,6 +67,7 @@ func Open(cfg Config) (*Store, error) {
 		s.free <- &group{batch: engine.newBatch()}
 	}
 	s.space.start(engine)
+	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background())
 	s.stopCollecting = engine.collectValues()
 	s.workers.Add(2)
 	go s.write()
@@ -207,6 +210,7 @@ func (s *Store) shutDown() error {
 	s.queue.wake.Broadcast()
 	s.queue.mu.Unlock()
 	s.workers.Wait()
+	s.purges.stop()
 	s.stopCollecting()
 	s.space.stop()
 	return s.engine.Close()

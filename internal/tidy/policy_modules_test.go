@@ -58,7 +58,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/cockroachdb/pebble/v2",
-		[]string{"cluster/storage", "cluster/storage/internal/valuelog"},
+		[]string{"cluster/storage", "cluster/storage/internal/valuelog", "cluster/internal/remains"},
 		[]string{"cluster/storage", "cluster/sim", "cluster"},
 		"logs and rows on disk, with a test disk that loses unsynced data",
 	},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ type Host interface {
 
 // Collector returns the space of overwritten and deleted values.
 type Collector struct {
+	// Mutex is held while files are emptied, which changes rows without the writer's lock.
+	sync.Mutex
 	log    *Log
 	writer *Writer
 	host   Host
@@ -91,6 +94,8 @@ func (c *Collector) Run(ctx context.Context) error {
 // Sweep empties files, those with the least live data first, until the rest is within the
 // tolerance. It returns how long it took to find them.
 func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
+	c.Lock()
+	defer c.Unlock()
 	appended := c.writer.appended.Load()
 	busy := appended-c.seen >= busyBytes && c.host.HasRoom(c.log.Bytes())
 	allowed, spares := tolerance{5, c.writer.FileBytes / 4}, 0

@@ -57,6 +57,9 @@ type files struct {
 	readers map[Pin]int
 	// spares are files without values or readers. Overwriting one is cheaper than growing a new one.
 	spares []*file
+	// purged is the newest file that a purge has seen. None up to it is reused, because its end would
+	// keep the old values.
+	purged uint64
 }
 
 // sparesMax covers what the collector frees at a time in a small store.
@@ -170,9 +173,15 @@ func (s *files) release(spares int) (remains bool, err error) {
 			s.spares = append(s.spares, f)
 		}
 	}
-	spares = min(spares, len(s.spares))
-	unused := slices.Clone(s.spares[spares:])
-	s.spares = s.spares[:spares]
+	var unused []*file
+	s.spares = slices.DeleteFunc(s.spares, func(f *file) bool {
+		if f.number > s.purged && spares > 0 {
+			spares--
+			return false
+		}
+		unused = append(unused, f)
+		return true
+	})
 	s.mu.Unlock()
 	for _, f := range unused {
 		_ = s.fs.Remove(s.path(f.number)) // or else the next start removes it

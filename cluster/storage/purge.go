@@ -1,0 +1,194 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+)
+
+// Purge removes what the finished writes have deleted or overwritten in a scope from all files of the
+// store, keys included, and then calls done. It returns at once, and never calls done if the store
+// fails or closes first. The rows do not change, so a crash at any point loses nothing.
+//
+// It waits for the snapshots that are open, and for disk space. It rests for as long as it works.
+func (s *Store) Purge(scope rows.Scope, done func()) {
+	p := &s.purges
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ctx.Err() != nil {
+		return
+	}
+	p.running.Go(func() {
+		p.turn.Lock()
+		defer p.turn.Unlock()
+		for e := s.engine; p.ctx.Err() == nil && e.Err() == nil; {
+			began := time.Now()
+			err := (&purge{engine: e, scope: scope}).run(p.ctx)
+			if err == nil {
+				e.cfg.Logger.Info("removed erased data from the files", "partitions", len(scope.Partitions), "took", time.Since(began))
+				done()
+				return
+			}
+			if p.ctx.Err() == nil && e.Err() == nil {
+				e.cfg.Logger.Error("cannot remove erased data from the files; trying again", "error", err)
+				_ = sleep.For(p.ctx, purgeRetry)
+			}
+		}
+	})
+}
+
+// purges are the calls of Purge that have not ended. turn lets them run one at a time.
+type purges struct {
+	mu, turn sync.Mutex
+	ctx      context.Context
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
+}
+
+func (p *purges) stop() {
+	p.mu.Lock()
+	p.cancel()
+	p.mu.Unlock()
+	p.running.Wait()
+}
+
+const (
+	// purgePoll is how often a purge looks for the end of a snapshot or a file.
+	purgePoll = 20 * time.Millisecond
+	// purgeRetry is the pause after an error that has not ended the store.
+	purgeRetry = 10 * time.Second
+)
+
+// purge is one run of Store.Purge. Each step leaves deleted data only in files that a later step removes.
+type purge struct {
+	engine *Engine
+	scope  rows.Scope
+	// rested is the end of the last pause.
+	rested time.Time
+}
+
+func (p *purge) run(ctx context.Context) (err error) {
+	e := p.engine
+	defer e.failure.guard(&err)
+	p.rested = time.Now()
+	// Values come first: the rows that list a file's keys are deleted with it.
+	doomed, err := e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, func() error { return p.rest(ctx) })
+	if err != nil {
+		if ctx.Err() == nil {
+			return e.failure.fail("purge value files", err)
+		}
+		return err
+	}
+	for again := true; again; {
+		if again, err = p.purgeTables(ctx); err != nil {
+			return err
+		}
+	}
+	if err := p.replaceLogs(ctx, doomed); err != nil {
+		return err
+	}
+	if err := p.replaceManifest(ctx); err != nil {
+		return err
+	}
+	// After a failure, Pebble's files are in memory, and its success means nothing.
+	return cmp.Or(p.syncDirectory(), e.Err())
+}
+
+// rest pauses for as long as the work since the last pause took.
+func (p *purge) rest(ctx context.Context) error {
+	err := sleep.For(ctx, max(time.Since(p.rested), purgePoll))
+	p.rested = time.Now()
+	return cmp.Or(err, p.engine.Err())
+}
+
+// await returns once a condition holds.
+func (p *purge) await(ctx context.Context, holds func() (bool, error)) error {
+	for {
+		ok, err := holds()
+		if p.rested = time.Now(); ok || err != nil {
+			return err
+		}
+		if err := p.rest(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// flush writes the memtables to tables, and starts a new write-ahead log.
+func (p *purge) flush(ctx context.Context) error {
+	flushed, err := p.engine.db.AsyncFlush()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-flushed:
+		return p.engine.Err()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// replaceLogs makes all write-ahead logs obsolete. It then waits until they are deleted, together with
+// some value files, the replaced tables and the unfinished ones.
+func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
+	e := p.engine
+	e.logs.forget()
+	if err := p.flush(ctx); err != nil {
+		return err
+	}
+	names, err := e.failure.fs.List(e.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	var newest uint64
+	for _, name := range names {
+		if number, isLog := logNumber(name); isLog {
+			newest = max(newest, number)
+		}
+	}
+	for _, name := range names {
+		if number, isLog := logNumber(name); isLog && number < newest || strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".dbtmp") {
+			doomed = append(doomed, name)
+		}
+	}
+	return p.await(ctx, func() (bool, error) {
+		e.logs.forget() // a log that filled up during the flush must not stay as the spare
+		levels, err := e.db.SSTables()
+		if err = errors.Join(err, e.values.collector.Release()); err != nil {
+			return false, err
+		}
+		live := map[string]bool{}
+		for _, table := range slices.Concat(levels...) {
+			live[tableName(table)] = true
+		}
+		doomed = slices.DeleteFunc(doomed, func(name string) bool {
+			if live[name] {
+				return true
+			}
+			_, err := e.failure.fs.Stat(e.failure.fs.PathJoin(e.cfg.Dir, name))
+			return errors.Is(err, fs.ErrNotExist)
+		})
+		return len(doomed) == 0, nil
+	})
+}
+
+func tableName(t pebble.SSTableInfo) string { return t.BackingSSTNum.String() + ".sst" }
+
+// syncDirectory makes the deletions of files durable.
+func (p *purge) syncDirectory() error {
+	dir, err := p.engine.opts.FS.OpenDir(p.engine.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(errors.Join(dir.Sync(), dir.Close()), p.engine.Err())
+}
