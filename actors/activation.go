@@ -59,6 +59,8 @@ type Activation struct {
 	checkTaskUpgrade func() *Error
 	// canceled are the tasks that turns have canceled since the last call of Taken.
 	canceled []CanceledTask
+	// erased is set if one of those turns has erased the actor, which cancels all its tasks.
+	erased bool
 	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
 	// caller and claims are those of the turn in progress. callerRead is set once it has read them.
@@ -135,7 +137,7 @@ func (a *Activation) Command(in Input) (Effects, error) {
 	if err := a.check(in.Method, false); err != nil {
 		return Effects{}, err
 	}
-	if in.Task != nil && slices.Contains(a.canceled, CanceledTask{in.Task.Name, in.Task.Label}) {
+	if in.Task != nil && (a.erased || slices.Contains(a.canceled, CanceledTask{in.Task.Name, in.Task.Label})) {
 		return Effects{Stale: true}, nil
 	}
 	effects, err := a.run(in)

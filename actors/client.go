@@ -349,7 +349,7 @@ func OutcomeError(o *messages.OutcomeOf) error {
 		if !o.GetReplyDropped() {
 			return nil
 		}
-		return &Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Committed: true, Message: "the command took effect; its reply was too large to be kept: read the actor"}
+		return &Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Committed: true, Message: "the command took effect; its reply was too large to be kept, or was erased: read the actor"}
 	case messages.OutcomeState_OUTCOME_STATE_REJECTED:
 		return &Error{Code: messages.Code_CODE_REJECTED, Rejection: o.GetRejection()}
 	case messages.OutcomeState_OUTCOME_STATE_FENCED:

@@ -87,7 +87,7 @@
 //     turn, at least once, and its result comes back as a command. [DoWith] gives it retries and
 //     a timeout.
 //   - [Tx.Emit] publishes an event to watchers.
-//   - [Tx.Delete] deletes the actor.
+//   - [Tx.Delete] deletes the actor. [Tx.Erase] also removes its data from all files.
 //
 // These methods return no errors. If an effect is impossible, such as a send to an invalid key,
 // the handler ends at once and the turn fails with an error that gives the reason. Options of

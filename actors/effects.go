@@ -73,6 +73,8 @@ type Effects struct {
 	// Deleted is set if the turn deleted the actor, with its state, buckets and timers. The other
 	// effects precede the deletion.
 	Deleted bool
+	// Erased is set, together with Deleted, if the turn erased the actor; see [Tx.Erase].
+	Erased bool
 	// Stale is set if nothing ran, because the timer or task in Input was canceled or replaced.
 	Stale bool
 	State []byte

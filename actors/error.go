@@ -48,7 +48,7 @@ type Error struct {
 	// Request identifies the call, with CodeOutcomeUnknown, for [Command.Outcome].
 	Request *Request
 	// Committed means, with CodeOutcomeUnknown, that the command took effect, but its reply was
-	// too large to store for a retry, or cannot be decoded. Don't repeat it as a new request.
+	// too large to store for a retry, was erased, or cannot be decoded. Don't repeat it as a new request.
 	Committed bool
 	// Err is the cause, for errors.Is and errors.As. It is not sent to other processes.
 	Err error

@@ -49,6 +49,8 @@ type pendingEffects struct {
 	// bytes is the size of all effects, for MaxEffects.
 	bytes   int
 	deleted bool
+	// erased is set, together with deleted, by Erase.
+	erased bool
 	// err is the first impossible effect. It fails the turn, whatever the handler returns.
 	err error
 	// refused equals err if the engine refused the effect. The caller then gets its code.
@@ -103,6 +105,9 @@ func (t *turn) checkEffects(m *Method) error {
 	if p.err != nil {
 		return failed(p.err, "%s of %s: %v", m.Name, a.id, p.err)
 	}
+	if p.erased && len(p.events)+len(p.tasks) > 0 {
+		return failed(nil, "%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, which would keep the actor's key; send to another actor that does", m.Name, a.id)
+	}
 	if n, limit := t.timerCount(), a.behavior.timersMax; n > limit && p.moreTimers > 0 && !p.deleted {
 		return failed(nil, "%s of %s: the actor would have %d timers, more than the %d that actors.MaxTimers allows", m.Name, a.id, n, limit)
 	}
@@ -114,6 +119,7 @@ func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 	e.Sends, e.Events, e.Works, e.Canceled = p.sends, p.events, p.tasks, p.canceled
 	e.Spans, a.canceled = p.spans, append(a.canceled, p.canceled...)
 	if p.deleted {
+		e.Erased, a.erased = p.erased, a.erased || p.erased
 		return
 	}
 	e.Timers = a.changeTimers(p.timers)
@@ -208,7 +214,7 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 // later request is about a task that they canceled. The activation need not keep either.
 func (a *Activation) Taken() {
 	a.dropRecent()
-	a.cleared, a.canceled = false, nil
+	a.cleared, a.canceled, a.erased = false, nil, false
 }
 
 // recentKept is the size above which the map of recent writes is replaced: clearing a map does not

@@ -95,8 +95,8 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 
 		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
 		DiskFull:    func() bool { return p.store.Space().Full },
-		MemoryShare: p.memory.Share,
-		RejoinWait:  p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
+		MemoryShare: p.memory.Share, Purge: p.store.Purge,
+		RejoinWait: p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
 
 		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },

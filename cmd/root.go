@@ -109,6 +109,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env),
 		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
 		actorcmd.Kinds(env), actorcmd.Actors(env), actor, actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
+		actorcmd.Erasures(env),
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), benchCommand(env))
 	backup := operatecmd.Backup(env)

@@ -362,7 +362,9 @@ type Entry struct {
 	Leap int64 `protobuf:"varint,6,opt,name=leap,proto3" json:"leap,omitempty"`
 	// The log splits after this entry, which has no other effects: each of these partitions
 	// becomes the first of a new group. Sorted. Written from level 2 on.
-	Split         []uint64 `protobuf:"varint,7,rep,packed,name=split,proto3" json:"split,omitempty"`
+	Split []uint64 `protobuf:"varint,7,rep,packed,name=split,proto3" json:"split,omitempty"`
+	// The answers to the turns are stored with Answer.actor. Set from level 3 on.
+	TagsAnswers   bool `protobuf:"varint,130,opt,name=tags_answers,json=tagsAnswers,proto3" json:"tags_answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +453,13 @@ func (x *Entry) GetSplit() []uint64 {
 		return x.Split
 	}
 	return nil
+}
+
+func (x *Entry) GetTagsAnswers() bool {
+	if x != nil {
+		return x.TagsAnswers
+	}
+	return false
 }
 
 // RestoreStep adds the next rows of a backup to a partition. The first step closes the
@@ -775,6 +784,9 @@ type Turn struct {
 	Offset uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
+	// The turn, which deletes its actor, also erases the actor's events and stored answers. It is the
+	// actor's last turn in its entry. Written from level 3 on.
+	Erasure       *Erasure `protobuf:"bytes,130,opt,name=erasure,proto3" json:"erasure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -963,6 +975,304 @@ func (x *Turn) GetCanceledTasks() []uint64 {
 	return nil
 }
 
+func (x *Turn) GetErasure() *Erasure {
+	if x != nil {
+		return x.Erasure
+	}
+	return nil
+}
+
+// Erasure is what a turn that erases its actor adds to a deletion.
+type Erasure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The actor's newest undelivered send to each partition.
+	Sends         []*ErasedSend `protobuf:"bytes,1,rep,name=sends,proto3" json:"sends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Erasure) Reset() {
+	*x = Erasure{}
+	mi := &file_log_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Erasure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Erasure) ProtoMessage() {}
+
+func (x *Erasure) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
+func (*Erasure) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Erasure) GetSends() []*ErasedSend {
+	if x != nil {
+		return x.Sends
+	}
+	return nil
+}
+
+// ErasedSend is a send of an erased actor. It is still delivered, and its row stays until then.
+type ErasedSend struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Sequence  uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// In Erasures: when the oldest erasure that waits for it was made.
+	Since         int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErasedSend) Reset() {
+	*x = ErasedSend{}
+	mi := &file_log_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasedSend) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasedSend) ProtoMessage() {}
+
+func (x *ErasedSend) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasedSend.ProtoReflect.Descriptor instead.
+func (*ErasedSend) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ErasedSend) GetPartition() uint64 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *ErasedSend) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *ErasedSend) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+// Erasures summarizes the erasures of a partition, without naming their actors.
+type Erasures struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When data was last erased: by a turn, or by the delivery of an ErasedSend. It is the time of the
+	// entry, and grows with each such entry.
+	Newest int64 `protobuf:"varint,1,opt,name=newest,proto3" json:"newest,omitempty"`
+	// That entry.
+	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// The sends that are not delivered yet, at most one for each partition.
+	Sends         []*ErasedSend `protobuf:"bytes,3,rep,name=sends,proto3" json:"sends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Erasures) Reset() {
+	*x = Erasures{}
+	mi := &file_log_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Erasures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Erasures) ProtoMessage() {}
+
+func (x *Erasures) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Erasures.ProtoReflect.Descriptor instead.
+func (*Erasures) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Erasures) GetNewest() int64 {
+	if x != nil {
+		return x.Newest
+	}
+	return 0
+}
+
+func (x *Erasures) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Erasures) GetSends() []*ErasedSend {
+	if x != nil {
+		return x.Sends
+	}
+	return nil
+}
+
+// Purges is how far a node has removed erased data from its files.
+type Purges struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The partitions in which the node knows of an erasure, sorted.
+	Partitions    []*PartitionPurge `protobuf:"bytes,1,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Purges) Reset() {
+	*x = Purges{}
+	mi := &file_log_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Purges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Purges) ProtoMessage() {}
+
+func (x *Purges) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Purges.ProtoReflect.Descriptor instead.
+func (*Purges) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Purges) GetPartitions() []*PartitionPurge {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+// PartitionPurge is that progress for one partition.
+type PartitionPurge struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	// Erasures.newest of the node's replica; 0: there is none.
+	Erased int64 `protobuf:"varint,2,opt,name=erased,proto3" json:"erased,omitempty"`
+	// The node's files have nothing that was erased up to this value of Erasures.newest.
+	Purged int64 `protobuf:"varint,3,opt,name=purged,proto3" json:"purged,omitempty"`
+	// Since when the node knows of a later erasure, by its own clock; 0: it knows of none.
+	Since         int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartitionPurge) Reset() {
+	*x = PartitionPurge{}
+	mi := &file_log_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionPurge) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionPurge) ProtoMessage() {}
+
+func (x *PartitionPurge) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionPurge.ProtoReflect.Descriptor instead.
+func (*PartitionPurge) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PartitionPurge) GetPartition() uint64 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *PartitionPurge) GetErased() int64 {
+	if x != nil {
+		return x.Erased
+	}
+	return 0
+}
+
+func (x *PartitionPurge) GetPurged() int64 {
+	if x != nil {
+		return x.Purged
+	}
+	return 0
+}
+
+func (x *PartitionPurge) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 // Cause is why a turn ran without a client's request.
 type Cause struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -980,7 +1290,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1302,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1315,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{8}
+	return file_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Cause) GetCause() isCause_Cause {
@@ -1131,7 +1441,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1453,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1466,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{9}
+	return file_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Delivery) GetSource() uint64 {
@@ -1248,7 +1558,7 @@ type Compensation struct {
 
 func (x *Compensation) Reset() {
 	*x = Compensation{}
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1260,7 +1570,7 @@ func (x *Compensation) String() string {
 func (*Compensation) ProtoMessage() {}
 
 func (x *Compensation) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1583,7 @@ func (x *Compensation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Compensation.ProtoReflect.Descriptor instead.
 func (*Compensation) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{10}
+	return file_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Compensation) GetMethod() string {
@@ -1305,7 +1615,7 @@ type Fired struct {
 
 func (x *Fired) Reset() {
 	*x = Fired{}
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1627,7 @@ func (x *Fired) String() string {
 func (*Fired) ProtoMessage() {}
 
 func (x *Fired) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1640,7 @@ func (x *Fired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fired.ProtoReflect.Descriptor instead.
 func (*Fired) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{11}
+	return file_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Fired) GetName() string {
@@ -1368,7 +1678,7 @@ type WorkDone struct {
 
 func (x *WorkDone) Reset() {
 	*x = WorkDone{}
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1690,7 @@ func (x *WorkDone) String() string {
 func (*WorkDone) ProtoMessage() {}
 
 func (x *WorkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1703,7 @@ func (x *WorkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkDone.ProtoReflect.Descriptor instead.
 func (*WorkDone) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{12}
+	return file_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WorkDone) GetId() uint64 {
@@ -1432,7 +1742,7 @@ type TaskReport struct {
 
 func (x *TaskReport) Reset() {
 	*x = TaskReport{}
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1754,7 @@ func (x *TaskReport) String() string {
 func (*TaskReport) ProtoMessage() {}
 
 func (x *TaskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1767,7 @@ func (x *TaskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskReport.ProtoReflect.Descriptor instead.
 func (*TaskReport) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{13}
+	return file_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TaskReport) GetId() uint64 {
@@ -1503,7 +1813,7 @@ type TaskUpdate struct {
 
 func (x *TaskUpdate) Reset() {
 	*x = TaskUpdate{}
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1825,7 @@ func (x *TaskUpdate) String() string {
 func (*TaskUpdate) ProtoMessage() {}
 
 func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1838,7 @@ func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskUpdate.ProtoReflect.Descriptor instead.
 func (*TaskUpdate) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{14}
+	return file_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TaskUpdate) GetId() uint64 {
@@ -1599,7 +1909,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1921,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1934,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{15}
+	return file_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TaskState) GetAttempt() uint32 {
@@ -1697,7 +2007,7 @@ type BucketWrite struct {
 
 func (x *BucketWrite) Reset() {
 	*x = BucketWrite{}
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1709,7 +2019,7 @@ func (x *BucketWrite) String() string {
 func (*BucketWrite) ProtoMessage() {}
 
 func (x *BucketWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1722,7 +2032,7 @@ func (x *BucketWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketWrite.ProtoReflect.Descriptor instead.
 func (*BucketWrite) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{16}
+	return file_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BucketWrite) GetBucket() string {
@@ -1783,7 +2093,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +2105,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +2118,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{17}
+	return file_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Send) GetPartition() uint64 {
@@ -1918,7 +2228,7 @@ type TimerChange struct {
 
 func (x *TimerChange) Reset() {
 	*x = TimerChange{}
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2240,7 @@ func (x *TimerChange) String() string {
 func (*TimerChange) ProtoMessage() {}
 
 func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2253,7 @@ func (x *TimerChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
 func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{18}
+	return file_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TimerChange) GetName() string {
@@ -1995,7 +2305,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2317,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2330,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{19}
+	return file_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Timer) GetDue() int64 {
@@ -2091,7 +2401,7 @@ type Emitted struct {
 
 func (x *Emitted) Reset() {
 	*x = Emitted{}
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2413,7 @@ func (x *Emitted) String() string {
 func (*Emitted) ProtoMessage() {}
 
 func (x *Emitted) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2426,7 @@ func (x *Emitted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emitted.ProtoReflect.Descriptor instead.
 func (*Emitted) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{20}
+	return file_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Emitted) GetType() string {
@@ -2163,7 +2473,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2485,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2498,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{21}
+	return file_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Work) GetId() uint64 {
@@ -2276,7 +2586,7 @@ func (x *Work) GetState() *TaskState {
 }
 
 // EventRow is a stored event. Its position is the log index of its entry and its number
-// within it.
+// within it. An erased event has no kind, key, type or payload.
 type EventRow struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Kind    string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -2301,7 +2611,7 @@ type EventRow struct {
 
 func (x *EventRow) Reset() {
 	*x = EventRow{}
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2623,7 @@ func (x *EventRow) String() string {
 func (*EventRow) ProtoMessage() {}
 
 func (x *EventRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2636,7 @@ func (x *EventRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRow.ProtoReflect.Descriptor instead.
 func (*EventRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{22}
+	return file_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EventRow) GetKind() string {
@@ -2408,7 +2718,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2730,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2743,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{23}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Delivered) GetPartition() uint64 {
@@ -2479,7 +2789,7 @@ type StateChange struct {
 
 func (x *StateChange) Reset() {
 	*x = StateChange{}
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2801,7 @@ func (x *StateChange) String() string {
 func (*StateChange) ProtoMessage() {}
 
 func (x *StateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2814,7 @@ func (x *StateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateChange.ProtoReflect.Descriptor instead.
 func (*StateChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{24}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StateChange) GetChange() isStateChange_Change {
@@ -2579,7 +2889,7 @@ type StateDelta struct {
 
 func (x *StateDelta) Reset() {
 	*x = StateDelta{}
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2901,7 @@ func (x *StateDelta) String() string {
 func (*StateDelta) ProtoMessage() {}
 
 func (x *StateDelta) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2914,7 @@ func (x *StateDelta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDelta.ProtoReflect.Descriptor instead.
 func (*StateDelta) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{25}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StateDelta) GetPrefix() uint64 {
@@ -2641,7 +2951,7 @@ type ActorRow struct {
 
 func (x *ActorRow) Reset() {
 	*x = ActorRow{}
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2963,7 @@ func (x *ActorRow) String() string {
 func (*ActorRow) ProtoMessage() {}
 
 func (x *ActorRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2976,7 @@ func (x *ActorRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorRow.ProtoReflect.Descriptor instead.
 func (*ActorRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{26}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ActorRow) GetState() []byte {
@@ -2704,7 +3014,7 @@ type SessionRow struct {
 
 func (x *SessionRow) Reset() {
 	*x = SessionRow{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +3026,7 @@ func (x *SessionRow) String() string {
 func (*SessionRow) ProtoMessage() {}
 
 func (x *SessionRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +3039,7 @@ func (x *SessionRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRow.ProtoReflect.Descriptor instead.
 func (*SessionRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SessionRow) GetTouched() int64 {
@@ -2770,14 +3080,19 @@ type Answer struct {
 	Content uint64 `protobuf:"varint,8,opt,name=content,proto3" json:"content,omitempty"`
 	// The command that used an idempotency key; "delete" for a deletion. Empty for numbered
 	// requests, for fences, and in rows that an earlier release wrote.
-	Method        string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
+	Method string `protobuf:"bytes,70,opt,name=method,proto3" json:"method,omitempty"`
+	// A short hash of the actor, by which an erasure finds the answer; 0: the actor is unknown, and
+	// 1: the answer has nothing to erase. Written from level 3 on, as is erased.
+	Actor uint32 `protobuf:"fixed32,130,opt,name=actor,proto3" json:"actor,omitempty"`
+	// An erasure has removed the reply, the rejection's message and the digests.
+	Erased        bool `protobuf:"varint,131,opt,name=erased,proto3" json:"erased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +3104,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +3117,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Answer) GetSequence() uint64 {
@@ -2868,6 +3183,20 @@ func (x *Answer) GetMethod() string {
 	return ""
 }
 
+func (x *Answer) GetActor() uint32 {
+	if x != nil {
+		return x.Actor
+	}
+	return 0
+}
+
+func (x *Answer) GetErased() bool {
+	if x != nil {
+		return x.Erased
+	}
+	return false
+}
+
 // AppliedRow names the last entry that the rows of a group include. It is written in the same
 // batch as the rows.
 type AppliedRow struct {
@@ -2909,17 +3238,19 @@ type AppliedRow struct {
 	// The highest value of time without leaps: the time that masters measured.
 	Measured int64 `protobuf:"varint,21,opt,name=measured,proto3" json:"measured,omitempty"`
 	// One encoded AppliedRow for each further partition of the group. It has only the fields
-	// that differ between partitions: turns, tasks, sends, events and restore.
+	// that differ between partitions: turns, tasks, sends, events, erasures and restore.
 	Others [][]byte `protobuf:"bytes,22,rep,name=others,proto3" json:"others,omitempty"`
 	// The entries of this log that split it.
-	Splits        []*LogSplit `protobuf:"bytes,23,rep,name=splits,proto3" json:"splits,omitempty"`
+	Splits []*LogSplit `protobuf:"bytes,23,rep,name=splits,proto3" json:"splits,omitempty"`
+	// Absent if the partition has erased no actor. Written from level 3 on.
+	Erasures      *Erasures `protobuf:"bytes,130,opt,name=erasures,proto3" json:"erasures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AppliedRow) Reset() {
 	*x = AppliedRow{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3262,7 @@ func (x *AppliedRow) String() string {
 func (*AppliedRow) ProtoMessage() {}
 
 func (x *AppliedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3275,7 @@ func (x *AppliedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRow.ProtoReflect.Descriptor instead.
 func (*AppliedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AppliedRow) GetIndex() uint64 {
@@ -3108,6 +3439,13 @@ func (x *AppliedRow) GetSplits() []*LogSplit {
 	return nil
 }
 
+func (x *AppliedRow) GetErasures() *Erasures {
+	if x != nil {
+		return x.Erasures
+	}
+	return nil
+}
+
 // LogSplit is an entry after which some partitions continue in other logs.
 type LogSplit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3122,7 +3460,7 @@ type LogSplit struct {
 
 func (x *LogSplit) Reset() {
 	*x = LogSplit{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3134,7 +3472,7 @@ func (x *LogSplit) String() string {
 func (*LogSplit) ProtoMessage() {}
 
 func (x *LogSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3147,7 +3485,7 @@ func (x *LogSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
 func (*LogSplit) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LogSplit) GetIndex() uint64 {
@@ -3189,7 +3527,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3539,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3552,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -3244,7 +3582,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3594,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3607,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -3306,7 +3644,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3656,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3669,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -3363,7 +3701,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3713,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3726,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -3440,7 +3778,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3790,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3803,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -3535,7 +3873,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3547,7 +3885,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3560,7 +3898,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -3583,7 +3921,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3595,7 +3933,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3608,7 +3946,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -3636,7 +3974,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +3986,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +3999,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -3703,7 +4041,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +4053,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +4066,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -3798,7 +4136,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3810,7 +4148,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3823,7 +4161,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -3850,7 +4188,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +4200,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +4213,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -3928,7 +4266,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4278,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4291,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -4029,7 +4367,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4041,7 +4379,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4054,7 +4392,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Table) GetClusterId() string {
@@ -4191,7 +4529,7 @@ type PausedWork struct {
 
 func (x *PausedWork) Reset() {
 	*x = PausedWork{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4203,7 +4541,7 @@ func (x *PausedWork) String() string {
 func (*PausedWork) ProtoMessage() {}
 
 func (x *PausedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4216,7 +4554,7 @@ func (x *PausedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
 func (*PausedWork) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PausedWork) GetClasses() []string {
@@ -4257,7 +4595,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4607,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4620,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -4324,7 +4662,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4674,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4687,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -4400,7 +4738,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4750,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4763,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{47}
+	return file_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -4469,7 +4807,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +4819,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +4832,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{48}
+	return file_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -4549,7 +4887,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4561,7 +4899,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4574,7 +4912,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Member) GetNodeId() string {
@@ -4693,7 +5031,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4705,7 +5043,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4718,7 +5056,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{50}
+	return file_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -4788,7 +5126,7 @@ const file_log_proto_rawDesc = "" +
 	"\x04hops\x18\x05 \x01(\rR\x04hops\"9\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\x9c\x02\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"\xc0\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
@@ -4797,7 +5135,8 @@ const file_log_proto_rawDesc = "" +
 	"\tdelivered\x18\x04 \x03(\v2\x15.ringmaster.DeliveredR\tdelivered\x121\n" +
 	"\arestore\x18\x05 \x01(\v2\x17.ringmaster.RestoreStepR\arestore\x12\x12\n" +
 	"\x04leap\x18\x06 \x01(\x03R\x04leap\x12\x14\n" +
-	"\x05split\x18\a \x03(\x04R\x05split\"\xcb\x01\n" +
+	"\x05split\x18\a \x03(\x04R\x05split\x12\"\n" +
+	"\ftags_answers\x18\x82\x01 \x01(\bR\vtagsAnswers\"\xcb\x01\n" +
 	"\vRestoreStep\x12\x16\n" +
 	"\x06backup\x18\x01 \x01(\tR\x06backup\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -4819,7 +5158,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\x86\x06\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xb6\x06\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -4843,8 +5182,29 @@ const file_log_proto_rawDesc = "" +
 	"durationUs\x12\x16\n" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
 	"\x06offset\x18\x1f \x01(\rR\x06offset\x12%\n" +
-	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasksJ\x04\b\n" +
-	"\x10\x14\"\xff\x01\n" +
+	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12.\n" +
+	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasureJ\x04\b\n" +
+	"\x10\x14\"7\n" +
+	"\aErasure\x12,\n" +
+	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\\\n" +
+	"\n" +
+	"ErasedSend\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\"f\n" +
+	"\bErasures\x12\x16\n" +
+	"\x06newest\x18\x01 \x01(\x03R\x06newest\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12,\n" +
+	"\x05sends\x18\x03 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"D\n" +
+	"\x06Purges\x12:\n" +
+	"\n" +
+	"partitions\x18\x01 \x03(\v2\x1a.ringmaster.PartitionPurgeR\n" +
+	"partitions\"t\n" +
+	"\x0ePartitionPurge\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
+	"\x06erased\x18\x02 \x01(\x03R\x06erased\x12\x16\n" +
+	"\x06purged\x18\x03 \x01(\x03R\x06purged\x12\x14\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\"\xff\x01\n" +
 	"\x05Cause\x122\n" +
 	"\bdelivery\x18\x01 \x01(\v2\x14.ringmaster.DeliveryH\x00R\bdelivery\x12)\n" +
 	"\x05fired\x18\x02 \x01(\v2\x11.ringmaster.FiredH\x00R\x05fired\x12*\n" +
@@ -4993,7 +5353,7 @@ const file_log_proto_rawDesc = "" +
 	"SessionRow\x12\x18\n" +
 	"\atouched\x18\x01 \x01(\x03R\atouched\x12\x1b\n" +
 	"\tlow_water\x18\x02 \x01(\x04R\blowWater\x12,\n" +
-	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\x8c\x02\n" +
+	"\aanswers\x18\x03 \x03(\v2\x12.ringmaster.AnswerR\aanswers\"\xbc\x02\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x123\n" +
@@ -5003,7 +5363,9 @@ const file_log_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x06 \x01(\bR\freplyDropped\x12\x16\n" +
 	"\x06fenced\x18\a \x01(\bR\x06fenced\x12\x18\n" +
 	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\x93\x06\n" +
+	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
+	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xc6\x06\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -5034,7 +5396,8 @@ const file_log_proto_rawDesc = "" +
 	"\x05leaps\x18\x14 \x01(\x03R\x05leaps\x12\x1a\n" +
 	"\bmeasured\x18\x15 \x01(\x03R\bmeasured\x12\x16\n" +
 	"\x06others\x18\x16 \x03(\fR\x06others\x12,\n" +
-	"\x06splits\x18\x17 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\"^\n" +
+	"\x06splits\x18\x17 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\x121\n" +
+	"\berasures\x18\x82\x01 \x01(\v2\x14.ringmaster.ErasuresR\berasures\"^\n" +
 	"\bLogSplit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
@@ -5199,7 +5562,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -5211,116 +5574,126 @@ var file_log_proto_goTypes = []any{
 	(*RestoreProgress)(nil), // 7: ringmaster.RestoreProgress
 	(*RestoredEvents)(nil),  // 8: ringmaster.RestoredEvents
 	(*Turn)(nil),            // 9: ringmaster.Turn
-	(*Cause)(nil),           // 10: ringmaster.Cause
-	(*Delivery)(nil),        // 11: ringmaster.Delivery
-	(*Compensation)(nil),    // 12: ringmaster.Compensation
-	(*Fired)(nil),           // 13: ringmaster.Fired
-	(*WorkDone)(nil),        // 14: ringmaster.WorkDone
-	(*TaskReport)(nil),      // 15: ringmaster.TaskReport
-	(*TaskUpdate)(nil),      // 16: ringmaster.TaskUpdate
-	(*TaskState)(nil),       // 17: ringmaster.TaskState
-	(*BucketWrite)(nil),     // 18: ringmaster.BucketWrite
-	(*Send)(nil),            // 19: ringmaster.Send
-	(*TimerChange)(nil),     // 20: ringmaster.TimerChange
-	(*Timer)(nil),           // 21: ringmaster.Timer
-	(*Emitted)(nil),         // 22: ringmaster.Emitted
-	(*Work)(nil),            // 23: ringmaster.Work
-	(*EventRow)(nil),        // 24: ringmaster.EventRow
-	(*Delivered)(nil),       // 25: ringmaster.Delivered
-	(*StateChange)(nil),     // 26: ringmaster.StateChange
-	(*StateDelta)(nil),      // 27: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 28: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 29: ringmaster.SessionRow
-	(*Answer)(nil),          // 30: ringmaster.Answer
-	(*AppliedRow)(nil),      // 31: ringmaster.AppliedRow
-	(*LogSplit)(nil),        // 32: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 33: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 34: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 35: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 36: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 37: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 38: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 39: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 40: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 41: ringmaster.Identity
-	(*Acquaintances)(nil),   // 42: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 43: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 44: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 45: ringmaster.Table
-	(*PausedWork)(nil),      // 46: ringmaster.PausedWork
-	(*Upgrade)(nil),         // 47: ringmaster.Upgrade
-	(*Standing)(nil),        // 48: ringmaster.Standing
-	(*FormerMember)(nil),    // 49: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 50: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 51: ringmaster.Member
-	(*Assignment)(nil),      // 52: ringmaster.Assignment
-	(*IndexChange)(nil),     // 53: ringmaster.IndexChange
+	(*Erasure)(nil),         // 10: ringmaster.Erasure
+	(*ErasedSend)(nil),      // 11: ringmaster.ErasedSend
+	(*Erasures)(nil),        // 12: ringmaster.Erasures
+	(*Purges)(nil),          // 13: ringmaster.Purges
+	(*PartitionPurge)(nil),  // 14: ringmaster.PartitionPurge
+	(*Cause)(nil),           // 15: ringmaster.Cause
+	(*Delivery)(nil),        // 16: ringmaster.Delivery
+	(*Compensation)(nil),    // 17: ringmaster.Compensation
+	(*Fired)(nil),           // 18: ringmaster.Fired
+	(*WorkDone)(nil),        // 19: ringmaster.WorkDone
+	(*TaskReport)(nil),      // 20: ringmaster.TaskReport
+	(*TaskUpdate)(nil),      // 21: ringmaster.TaskUpdate
+	(*TaskState)(nil),       // 22: ringmaster.TaskState
+	(*BucketWrite)(nil),     // 23: ringmaster.BucketWrite
+	(*Send)(nil),            // 24: ringmaster.Send
+	(*TimerChange)(nil),     // 25: ringmaster.TimerChange
+	(*Timer)(nil),           // 26: ringmaster.Timer
+	(*Emitted)(nil),         // 27: ringmaster.Emitted
+	(*Work)(nil),            // 28: ringmaster.Work
+	(*EventRow)(nil),        // 29: ringmaster.EventRow
+	(*Delivered)(nil),       // 30: ringmaster.Delivered
+	(*StateChange)(nil),     // 31: ringmaster.StateChange
+	(*StateDelta)(nil),      // 32: ringmaster.StateDelta
+	(*ActorRow)(nil),        // 33: ringmaster.ActorRow
+	(*SessionRow)(nil),      // 34: ringmaster.SessionRow
+	(*Answer)(nil),          // 35: ringmaster.Answer
+	(*AppliedRow)(nil),      // 36: ringmaster.AppliedRow
+	(*LogSplit)(nil),        // 37: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 38: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 39: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 40: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 41: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 42: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 43: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 44: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 45: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 46: ringmaster.Identity
+	(*Acquaintances)(nil),   // 47: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 48: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 49: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 50: ringmaster.Table
+	(*PausedWork)(nil),      // 51: ringmaster.PausedWork
+	(*Upgrade)(nil),         // 52: ringmaster.Upgrade
+	(*Standing)(nil),        // 53: ringmaster.Standing
+	(*FormerMember)(nil),    // 54: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 55: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 56: ringmaster.Member
+	(*Assignment)(nil),      // 57: ringmaster.Assignment
+	(*IndexChange)(nil),     // 58: ringmaster.IndexChange
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	53, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
-	25, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	58, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	30, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
 	2,  // 5: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	26, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	31, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
 	4,  // 7: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	18, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	19, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	20, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	22, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	23, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
-	10, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
-	11, // 14: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	13, // 15: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	14, // 16: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	15, // 17: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
-	16, // 18: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
-	12, // 19: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	4,  // 20: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
-	4,  // 21: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
-	4,  // 22: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
-	4,  // 23: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	4,  // 24: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
-	12, // 25: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 26: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 27: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	21, // 28: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 29: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 30: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	12, // 31: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 32: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	17, // 33: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	27, // 34: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	30, // 35: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 36: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	25, // 37: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	33, // 38: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	40, // 39: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 40: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	32, // 41: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	35, // 42: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	40, // 43: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	40, // 44: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	44, // 45: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	43, // 46: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	45, // 47: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	51, // 48: ringmaster.Table.members:type_name -> ringmaster.Member
-	52, // 49: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	48, // 50: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	49, // 51: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	50, // 52: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	47, // 53: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	46, // 54: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 55: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	52, // 56: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	40, // 57: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	40, // 58: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	23, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	24, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	25, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	27, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	28, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
+	15, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
+	10, // 14: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
+	11, // 15: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
+	11, // 16: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
+	14, // 17: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
+	16, // 18: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	18, // 19: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	19, // 20: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	20, // 21: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	21, // 22: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	17, // 23: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 24: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 25: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 26: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 27: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	4,  // 28: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	17, // 29: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 30: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 31: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	26, // 32: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 33: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 34: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	17, // 35: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 36: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	22, // 37: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	32, // 38: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	35, // 39: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 40: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	30, // 41: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	38, // 42: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	45, // 43: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 44: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	37, // 45: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	12, // 46: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
+	40, // 47: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	45, // 48: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	45, // 49: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	49, // 50: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	48, // 51: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	50, // 52: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	56, // 53: ringmaster.Table.members:type_name -> ringmaster.Member
+	57, // 54: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	53, // 55: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	54, // 56: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	55, // 57: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	52, // 58: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	51, // 59: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 60: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	57, // 61: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	45, // 62: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	45, // 63: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -5329,15 +5702,15 @@ func file_log_proto_init() {
 		return
 	}
 	file_ringmaster_index_proto_init()
-	file_log_proto_msgTypes[8].OneofWrappers = []any{
+	file_log_proto_msgTypes[13].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),
 		(*Cause_Work)(nil),
 		(*Cause_Report)(nil),
 		(*Cause_Update)(nil),
 	}
-	file_log_proto_msgTypes[15].OneofWrappers = []any{}
-	file_log_proto_msgTypes[24].OneofWrappers = []any{
+	file_log_proto_msgTypes[20].OneofWrappers = []any{}
+	file_log_proto_msgTypes[29].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),
 		(*StateChange_Delta)(nil),
@@ -5348,7 +5721,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   51,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -254,8 +254,10 @@ type SubscriptionCursor struct {
 	Skipped      uint64 `protobuf:"varint,9,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	SkippedBytes uint64 `protobuf:"varint,10,opt,name=skipped_bytes,json=skippedBytes,proto3" json:"skipped_bytes,omitempty"`
 	// How often events expired before they were read, and when that was last noticed.
-	Gaps          uint64 `protobuf:"varint,11,opt,name=gaps,proto3" json:"gaps,omitempty"`
-	LastGap       int64  `protobuf:"varint,12,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`
+	Gaps    uint64 `protobuf:"varint,11,opt,name=gaps,proto3" json:"gaps,omitempty"`
+	LastGap int64  `protobuf:"varint,12,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`
+	// Short hashes of the keys that were erased since the last round, which may have read their events.
+	Erased        []uint32 `protobuf:"fixed32,130,rep,packed,name=erased,proto3" json:"erased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,6 +374,13 @@ func (x *SubscriptionCursor) GetLastGap() int64 {
 		return x.LastGap
 	}
 	return 0
+}
+
+func (x *SubscriptionCursor) GetErased() []uint32 {
+	if x != nil {
+		return x.Erased
+	}
+	return nil
 }
 
 // EventQueue describes the undelivered events of one actor, which are in a bucket.
@@ -1231,7 +1240,7 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\alast_id\x18\x02 \x01(\x04R\x06lastId\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x01(\x04R\n" +
-	"partitions\"\xc3\x03\n" +
+	"partitions\"\xdc\x03\n" +
 	"\x12SubscriptionCursor\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x12/\n" +
 	"\x05after\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12(\n" +
@@ -1246,7 +1255,8 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\rskipped_bytes\x18\n" +
 	" \x01(\x04R\fskippedBytes\x12\x12\n" +
 	"\x04gaps\x18\v \x01(\x04R\x04gaps\x12\x19\n" +
-	"\blast_gap\x18\f \x01(\x03R\alastGap\"\xa8\x01\n" +
+	"\blast_gap\x18\f \x01(\x03R\alastGap\x12\x17\n" +
+	"\x06erased\x18\x82\x01 \x03(\aR\x06erased\"\xa8\x01\n" +
 	"\n" +
 	"EventQueue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +

@@ -219,7 +219,8 @@ type Call struct {
 	MaxLagMs uint32 `protobuf:"varint,14,opt,name=max_lag_ms,json=maxLagMs,proto3" json:"max_lag_ms,omitempty"`
 	// With max_lag_ms or follow: the state must contain the entry of this index.
 	MinIndex uint64 `protobuf:"varint,15,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
-	// Delete the actor, its buckets and timers; method and payload are empty.
+	// Delete the actor, its buckets and timers; method and payload are empty. A node sets the method
+	// "erase" to erase the actor; clients cannot.
 	Delete bool `protobuf:"varint,16,opt,name=delete,proto3" json:"delete,omitempty"`
 	// The caller can retry at other nodes under the same number. A node that finds no
 	// master returns the call early instead of queueing it.
@@ -623,6 +624,7 @@ type Question struct {
 	//	*Question_Watch
 	//	*Question_Outcome
 	//	*Question_Failing
+	//	*Question_Erasures
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -737,6 +739,15 @@ func (x *Question) GetFailing() *AskFailing {
 	return nil
 }
 
+func (x *Question) GetErasures() *AskErasures {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Erasures); ok {
+			return x.Erasures
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -781,6 +792,11 @@ type Question_Failing struct {
 	Failing *AskFailing `protobuf:"bytes,5,opt,name=failing,proto3,oneof"`
 }
 
+type Question_Erasures struct {
+	// Answered by Erasures.
+	Erasures *AskErasures `protobuf:"bytes,130,opt,name=erasures,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -796,6 +812,45 @@ func (*Question_Watch) isQuestion_Question() {}
 func (*Question_Outcome) isQuestion_Question() {}
 
 func (*Question_Failing) isQuestion_Question() {}
+
+func (*Question_Erasures) isQuestion_Question() {}
+
+// AskErasures requests the summary of a partition's erasures.
+type AskErasures struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskErasures) Reset() {
+	*x = AskErasures{}
+	mi := &file_wire_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskErasures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskErasures) ProtoMessage() {}
+
+func (x *AskErasures) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskErasures.ProtoReflect.Descriptor instead.
+func (*AskErasures) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{5}
+}
 
 // ListActors lists the actors of a kind, in the order of their keys.
 type ListActors struct {
@@ -815,7 +870,7 @@ type ListActors struct {
 
 func (x *ListActors) Reset() {
 	*x = ListActors{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +882,7 @@ func (x *ListActors) String() string {
 func (*ListActors) ProtoMessage() {}
 
 func (x *ListActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +895,7 @@ func (x *ListActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActors.ProtoReflect.Descriptor instead.
 func (*ListActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListActors) GetKind() string {
@@ -900,7 +955,7 @@ type ReadPage struct {
 
 func (x *ReadPage) Reset() {
 	*x = ReadPage{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +967,7 @@ func (x *ReadPage) String() string {
 func (*ReadPage) ProtoMessage() {}
 
 func (x *ReadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +980,7 @@ func (x *ReadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPage.ProtoReflect.Descriptor instead.
 func (*ReadPage) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadPage) GetSelection() isReadPage_Selection {
@@ -1006,7 +1061,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1073,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1086,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -1082,7 +1137,7 @@ type ListedActor struct {
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1149,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1162,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -1176,7 +1231,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1243,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1256,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -1250,7 +1305,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1317,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1330,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1303,7 +1358,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1315,7 +1370,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1328,7 +1383,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1362,7 +1417,7 @@ type ActorState struct {
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1429,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1442,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1444,7 +1499,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1456,7 +1511,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1469,7 +1524,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1504,7 +1559,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1571,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1584,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1586,7 +1641,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1653,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1666,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1661,7 +1716,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1728,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1741,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1763,7 +1818,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1830,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1843,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -1823,7 +1878,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +1890,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +1903,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -1897,7 +1952,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1964,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1977,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -1956,7 +2011,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2023,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2036,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2009,7 +2064,7 @@ func (x *AskOutcome) GetKeyAlias() []byte {
 type OutcomeOf struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	State OutcomeState           `protobuf:"varint,1,opt,name=state,proto3,enum=ringmaster.OutcomeState" json:"state,omitempty"`
-	// With OUTCOME_STATE_COMMITTED, unless it was too large to be stored.
+	// With OUTCOME_STATE_COMMITTED, unless it was too large to be stored, or was erased.
 	Reply        []byte     `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
 	ReplyDropped bool       `protobuf:"varint,3,opt,name=reply_dropped,json=replyDropped,proto3" json:"reply_dropped,omitempty"`
 	Rejection    *Rejection `protobuf:"bytes,4,opt,name=rejection,proto3" json:"rejection,omitempty"`
@@ -2022,7 +2077,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2089,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2102,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2141,7 +2196,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2208,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2221,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2333,7 +2388,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2345,7 +2400,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2358,7 +2413,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2380,7 +2435,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +2447,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +2460,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2439,7 +2494,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2451,7 +2506,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2464,7 +2519,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2530,7 +2585,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2597,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2610,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2632,7 +2687,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2699,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2712,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -2784,7 +2839,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2851,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2864,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2846,7 +2901,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +2913,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +2926,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -2939,7 +2994,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2951,7 +3006,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2964,7 +3019,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3064,7 +3119,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3076,7 +3131,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3089,7 +3144,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3317,7 +3372,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3384,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3397,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3405,7 +3460,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3417,7 +3472,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3430,7 +3485,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3495,7 +3550,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3562,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3575,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3571,7 +3626,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3638,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3651,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3635,7 +3690,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3647,7 +3702,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3660,7 +3715,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3706,7 +3761,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3773,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3786,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -3806,7 +3861,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3818,7 +3873,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3831,7 +3886,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3886,7 +3941,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3898,7 +3953,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3911,7 +3966,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4023,7 +4078,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4090,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4103,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4114,7 +4169,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4126,7 +4181,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4139,7 +4194,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4213,7 +4268,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4225,7 +4280,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4238,7 +4293,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4308,7 +4363,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4320,7 +4375,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4333,7 +4388,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4405,7 +4460,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4417,7 +4472,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4430,7 +4485,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4509,7 +4564,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4521,7 +4576,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4534,7 +4589,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4603,7 +4658,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4615,7 +4670,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4628,7 +4683,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4648,7 +4703,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4660,7 +4715,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4673,7 +4728,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4694,7 +4749,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4761,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4774,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4746,7 +4801,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4758,7 +4813,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4771,7 +4826,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -4800,7 +4855,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4812,7 +4867,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4825,7 +4880,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4883,7 +4938,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +4950,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +4963,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4944,7 +4999,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5011,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5024,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -4989,7 +5044,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5056,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5069,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5031,14 +5086,16 @@ type MasterAnnounce struct {
 	// Partition and term of each; the sender is the master.
 	Masters []*Mastership `protobuf:"bytes,1,rep,name=masters,proto3" json:"masters,omitempty"`
 	// The sender is shutting down: it accepts no more masterships.
-	Ending        bool `protobuf:"varint,2,opt,name=ending,proto3" json:"ending,omitempty"`
+	Ending bool `protobuf:"varint,2,opt,name=ending,proto3" json:"ending,omitempty"`
+	// The sender's progress with erasures. Absent if it knows of none, or has sent it recently.
+	Purges        *Purges `protobuf:"bytes,130,opt,name=purges,proto3" json:"purges,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5050,7 +5107,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5063,7 +5120,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5080,6 +5137,13 @@ func (x *MasterAnnounce) GetEnding() bool {
 	return false
 }
 
+func (x *MasterAnnounce) GetPurges() *Purges {
+	if x != nil {
+		return x.Purges
+	}
+	return nil
+}
+
 // Mastership is one partition and the term in which the sender is its master.
 type Mastership struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5091,7 +5155,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5167,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5180,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5174,7 +5238,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\x99\x03\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\xd1\x03\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -5183,9 +5247,11 @@ const file_wire_proto_rawDesc = "" +
 	"\x04read\x18\x02 \x01(\v2\x15.ringmaster.ReadActorH\x00R\x04read\x12/\n" +
 	"\x05watch\x18\x03 \x01(\v2\x17.ringmaster.WatchEventsH\x00R\x05watch\x122\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcome\x122\n" +
-	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailingB\n" +
+	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailing\x126\n" +
+	"\berasures\x18\x82\x01 \x01(\v2\x17.ringmaster.AskErasuresH\x00R\berasuresB\n" +
 	"\n" +
-	"\bquestion\"z\n" +
+	"\bquestion\"\r\n" +
+	"\vAskErasures\"z\n" +
 	"\n" +
 	"ListActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
@@ -5549,10 +5615,11 @@ const file_wire_proto_rawDesc = "" +
 	"\x10BootstrapRelease\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\">\n" +
 	"\rBootstrapDone\x12-\n" +
-	"\x04plan\x18\x01 \x01(\v2\x19.ringmaster.BootstrapPlanR\x04plan\"Z\n" +
+	"\x04plan\x18\x01 \x01(\v2\x19.ringmaster.BootstrapPlanR\x04plan\"\x87\x01\n" +
 	"\x0eMasterAnnounce\x120\n" +
 	"\amasters\x18\x01 \x03(\v2\x16.ringmaster.MastershipR\amasters\x12\x16\n" +
-	"\x06ending\x18\x02 \x01(\bR\x06ending\">\n" +
+	"\x06ending\x18\x02 \x01(\bR\x06ending\x12+\n" +
+	"\x06purges\x18\x82\x01 \x01(\v2\x12.ringmaster.PurgesR\x06purges\">\n" +
 	"\n" +
 	"Mastership\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
@@ -5595,7 +5662,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -5604,147 +5671,151 @@ var file_wire_proto_goTypes = []any{
 	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
 	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
 	(*Question)(nil),           // 6: ringmaster.Question
-	(*ListActors)(nil),         // 7: ringmaster.ListActors
-	(*ReadPage)(nil),           // 8: ringmaster.ReadPage
-	(*ActorList)(nil),          // 9: ringmaster.ActorList
-	(*ListedActor)(nil),        // 10: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 11: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 12: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 13: ringmaster.ReadActor
-	(*ActorState)(nil),         // 14: ringmaster.ActorState
-	(*PendingSends)(nil),       // 15: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 16: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 17: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 18: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 19: ringmaster.EventPosition
-	(*EventList)(nil),          // 20: ringmaster.EventList
-	(*Event)(nil),              // 21: ringmaster.Event
-	(*AskOutcome)(nil),         // 22: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 23: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 24: ringmaster.Reply
-	(*CallBatch)(nil),          // 25: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 26: ringmaster.ReplyBatch
-	(*Route)(nil),              // 27: ringmaster.Route
-	(*RaftBatch)(nil),          // 28: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 29: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 30: ringmaster.Row
-	(*SnapshotAck)(nil),        // 31: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 32: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 33: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 34: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 35: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 36: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 37: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 38: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 39: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 40: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 41: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 42: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 43: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 44: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 45: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 46: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 47: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 48: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 49: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 50: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 51: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 52: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 53: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 54: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 55: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 56: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 57: ringmaster.Mastership
-	(*RequestID)(nil),          // 58: ringmaster.RequestID
-	(*Cause)(nil),              // 59: ringmaster.Cause
-	(*TraceContext)(nil),       // 60: ringmaster.TraceContext
-	(*FindActors)(nil),         // 61: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 62: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 63: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 64: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 65: ringmaster.TimerChange
-	(*EventRow)(nil),           // 66: ringmaster.EventRow
-	(*Rejection)(nil),          // 67: ringmaster.Rejection
-	(*Member)(nil),             // 68: ringmaster.Member
-	(*AppliedRow)(nil),         // 69: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 70: ringmaster.LogSplit
-	(*Backlog)(nil),            // 71: ringmaster.Backlog
-	(*Assignment)(nil),         // 72: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 73: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 74: ringmaster.StandingState
-	(*Table)(nil),              // 75: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 76: ringmaster.BootstrapPlan
+	(*AskErasures)(nil),        // 7: ringmaster.AskErasures
+	(*ListActors)(nil),         // 8: ringmaster.ListActors
+	(*ReadPage)(nil),           // 9: ringmaster.ReadPage
+	(*ActorList)(nil),          // 10: ringmaster.ActorList
+	(*ListedActor)(nil),        // 11: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 12: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 13: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 14: ringmaster.ReadActor
+	(*ActorState)(nil),         // 15: ringmaster.ActorState
+	(*PendingSends)(nil),       // 16: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 17: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 18: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 19: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 20: ringmaster.EventPosition
+	(*EventList)(nil),          // 21: ringmaster.EventList
+	(*Event)(nil),              // 22: ringmaster.Event
+	(*AskOutcome)(nil),         // 23: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 24: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 25: ringmaster.Reply
+	(*CallBatch)(nil),          // 26: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 27: ringmaster.ReplyBatch
+	(*Route)(nil),              // 28: ringmaster.Route
+	(*RaftBatch)(nil),          // 29: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 30: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 31: ringmaster.Row
+	(*SnapshotAck)(nil),        // 32: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 33: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 34: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 35: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 36: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 37: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 38: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 39: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 40: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 41: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 42: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 43: ringmaster.ClusterHealth
+	(*PartitionHealth)(nil),    // 44: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 45: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 46: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 47: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 48: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 49: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 50: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 51: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 52: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 53: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 54: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 55: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 56: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 57: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 58: ringmaster.Mastership
+	(*RequestID)(nil),          // 59: ringmaster.RequestID
+	(*Cause)(nil),              // 60: ringmaster.Cause
+	(*TraceContext)(nil),       // 61: ringmaster.TraceContext
+	(*FindActors)(nil),         // 62: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 63: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 64: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 65: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 66: ringmaster.TimerChange
+	(*EventRow)(nil),           // 67: ringmaster.EventRow
+	(*Rejection)(nil),          // 68: ringmaster.Rejection
+	(*Member)(nil),             // 69: ringmaster.Member
+	(*AppliedRow)(nil),         // 70: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 71: ringmaster.LogSplit
+	(*Backlog)(nil),            // 72: ringmaster.Backlog
+	(*Assignment)(nil),         // 73: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 74: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 75: ringmaster.StandingState
+	(*Table)(nil),              // 76: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 77: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 78: ringmaster.Purges
 }
 var file_wire_proto_depIdxs = []int32{
-	58, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	59, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	59, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	60, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	60, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	61, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	7,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	61, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	62, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	8,  // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	13, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	18, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	22, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	63, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	7,  // 15: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	61, // 16: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	10, // 17: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	64, // 18: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	12, // 19: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	11, // 20: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	10, // 21: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	65, // 22: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	17, // 23: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	15, // 24: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	16, // 25: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	19, // 26: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	21, // 27: ringmaster.EventList.events:type_name -> ringmaster.Event
-	19, // 28: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	19, // 29: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	66, // 30: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	58, // 31: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 32: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	67, // 33: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 34: ringmaster.Reply.code:type_name -> ringmaster.Code
-	67, // 35: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 36: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	24, // 37: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	27, // 38: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	68, // 39: ringmaster.Route.members:type_name -> ringmaster.Member
-	30, // 40: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	69, // 41: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	70, // 42: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	68, // 43: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	33, // 44: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	47, // 45: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	35, // 46: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	34, // 47: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	71, // 48: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	45, // 49: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	46, // 50: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	72, // 51: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	42, // 52: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	43, // 53: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	44, // 54: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	71, // 55: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	73, // 56: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	73, // 57: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	35, // 58: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	74, // 59: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	75, // 60: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	76, // 61: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	76, // 62: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	57, // 63: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	8,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	62, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	63, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	9,  // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	14, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	19, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	23, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	64, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	7,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	8,  // 16: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	62, // 17: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	11, // 18: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	65, // 19: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	13, // 20: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	12, // 21: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	11, // 22: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	66, // 23: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	18, // 24: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	16, // 25: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	17, // 26: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	20, // 27: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	22, // 28: ringmaster.EventList.events:type_name -> ringmaster.Event
+	20, // 29: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	20, // 30: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	67, // 31: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	59, // 32: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 33: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	68, // 34: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 35: ringmaster.Reply.code:type_name -> ringmaster.Code
+	68, // 36: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 37: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	25, // 38: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	28, // 39: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	69, // 40: ringmaster.Route.members:type_name -> ringmaster.Member
+	31, // 41: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	70, // 42: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	71, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	69, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	34, // 45: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	48, // 46: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	36, // 47: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	35, // 48: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	72, // 49: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	46, // 50: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	47, // 51: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	73, // 52: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	43, // 53: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	44, // 54: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	45, // 55: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	72, // 56: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	74, // 57: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	74, // 58: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	36, // 59: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	75, // 60: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	76, // 61: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	77, // 62: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	77, // 63: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	58, // 64: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	78, // 65: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	66, // [66:66] is the sub-list for method output_type
+	66, // [66:66] is the sub-list for method input_type
+	66, // [66:66] is the sub-list for extension type_name
+	66, // [66:66] is the sub-list for extension extendee
+	0,  // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5764,8 +5835,9 @@ func file_wire_proto_init() {
 		(*Question_Watch)(nil),
 		(*Question_Outcome)(nil),
 		(*Question_Failing)(nil),
+		(*Question_Erasures)(nil),
 	}
-	file_wire_proto_msgTypes[6].OneofWrappers = []any{
+	file_wire_proto_msgTypes[7].OneofWrappers = []any{
 		(*ReadPage_List)(nil),
 		(*ReadPage_Find)(nil),
 	}
@@ -5775,7 +5847,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -74,8 +74,10 @@ func (w *World) knows(kind string) error {
 	return nil
 }
 
-// Events returns all events that were emitted, in order.
-func (w *World) Events() []actors.Event { return slices.Clone(w.events) }
+// Events returns all events that were emitted and not erased, in order.
+func (w *World) Events() []actors.Event {
+	return slices.DeleteFunc(slices.Clone(w.events), func(e actors.Event) bool { return e.Actor == actors.ActorID{} })
+}
 
 // WatchEvents iterates over the events of a kind or an actor that were emitted so far. It does
 // not wait for later ones.

@@ -56,7 +56,7 @@ func (w *World) Tasks() []*Task { return slices.Clone(w.tasks) }
 // changeTasks applies the cancellations of a turn, and then adds its tasks.
 func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(k *Task) bool {
-		canceled := k.Actor == id && slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label})
+		canceled := k.Actor == id && (e.Erased || slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label}))
 		if canceled && k.running != nil {
 			k.running.cancel(nil)
 		}

@@ -26,6 +26,8 @@ type answerKey struct {
 type answer struct {
 	method, payload string
 	reply           *messages.Reply
+	// erased is set if the reply is what an erasure has left, for any request with the key.
+	erased bool
 }
 
 // Invoke runs one command or query at once; tokens call it. The test decides when the command's
@@ -58,14 +60,18 @@ func (w *World) invoke(ctx context.Context, inv actors.Invocation) *messages.Rep
 	}
 	key := answerKey{inv.Actor, inv.IdempotencyKey, user}
 	if known, ok := w.answers[key]; ok {
-		if known.method != inv.Method || known.payload != string(inv.Payload) {
+		if !known.erased && (known.method != inv.Method || known.payload != string(inv.Payload)) {
 			return refusal(messages.Code_CODE_CONFLICT, "the request number or idempotency key was already used for another request; use a new one")
 		}
 		return known.reply
 	}
+	erasures := s.erasures
 	reply := w.run(s, in)
 	if isDurable(reply) {
-		w.answers[key] = answer{inv.Method, string(inv.Payload), reply}
+		w.answers[key] = answer{method: inv.Method, payload: string(inv.Payload), reply: reply}
+	}
+	if s.erasures > erasures && len(reply.GetPayload()) > 0 {
+		w.answers[key] = erasedAnswer(reply)
 	}
 	return reply
 }
@@ -196,6 +202,9 @@ func (w *World) apply(s *actorRecord, e actors.Effects) {
 		})
 	}
 	w.changeTasks(s.id, e)
+	if e.Erased {
+		w.erase(s)
+	}
 	for _, m := range e.Events {
 		w.events = append(w.events, actors.Event{
 			Actor: s.id, Type: m.GetType(), Payload: m.GetPayload(), Time: w.now, Position: position(len(w.events) + 1),

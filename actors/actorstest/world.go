@@ -58,6 +58,8 @@ type actorRecord struct {
 	version uint64
 	shelf   memoryBuckets
 	live    *actors.Activation
+	// erasures counts how often it was erased.
+	erasures int
 }
 
 // New returns a World with these behaviors and no actors yet. Their declared schedules begin at

@@ -95,6 +95,10 @@ type Config struct {
 	SyncedAtStart uint64
 	// DiskFull reports whether the store should get no more data; see replica.Config.
 	DiskFull func() bool
+	// Purge removes the deleted data of a scope from the store's files, and then calls done, from any
+	// goroutine. It must not block. If the store fails or closes, it never calls done. Nil: the store
+	// keeps no deleted data.
+	Purge func(scope rows.Scope, done func())
 	// MemoryShare shrinks the limits of memory while the heap is too full; see replica.Config.
 	MemoryShare func() float64
 	// RejoinWait is the longest that the replicas of a restarting node wait for other members to

@@ -56,6 +56,9 @@ func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 		r.ending[node] = true
 		r.toReplicas(ctx, &call.PeerEnds{Node: node})
 	}
+	if m.GetPurges() != nil {
+		r.purges.Heard(from.GetAddress(), m.GetPurges())
+	}
 	for _, a := range m.GetMasters() {
 		known := r.masterOf(a.GetPartition())
 		if a.GetTerm() > known.term || (a.GetTerm() == known.term && known.node == "") {

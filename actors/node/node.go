@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/internal/purge"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -28,6 +29,8 @@ type Node struct {
 	idleTicks uint64
 	// costs are the measured times of the handlers.
 	costs *turns.Costs
+	// purges belongs to the loop, except for its reports.
+	purges *purge.Tracker
 }
 
 // Start spawns the node's actors. They start working when the caller runs the loop.
@@ -53,7 +56,7 @@ func Start(cfg Config) (*Node, error) {
 	// The second seed is "node" in ASCII. It separates this stream from others with the same
 	// Config.Seed.
 	r := newRoot(cfg, n.gateway, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
-	n.idleTicks, n.costs = r.host.RestTicks(), r.host.Costs()
+	n.idleTicks, n.costs, n.purges = r.host.RestTicks(), r.host.Costs(), r.purges
 	cfg.Loop.AtPassEnd(r.host.EndOfPass)
 	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return r }, call.OnLoop(cfg.Loop)), ringowner.NodeName)
 	if err != nil {

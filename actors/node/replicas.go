@@ -81,6 +81,7 @@ func (r *root) createReplica(a *messages.Assignment, id uint64) {
 	g := group.Of(a)
 	row := &messages.ReplicaRow{Partition: g.First(), ReplicaId: id, Peers: addresses(a), Others: othersOf(r.table, g)}
 	r.local.creating[g] = row
+	r.purges.Creating(g.First(), lastPartition(row))
 	fault.Here(r.cfg.Faults, "node.makeCopy")
 	w := replica.CreateLearner(row)
 	w.Done = func(err error) {

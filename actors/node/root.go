@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/internal/purge"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
@@ -46,6 +48,7 @@ type root struct {
 	reports      reportCollector
 	health       clusterHealth
 	questions    ownerQuestions
+	purges       *purge.Tracker
 
 	// processID identifies this process of the node; see messages.RaftBatch.life.
 	processID uint64
@@ -110,6 +113,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 			return r.onLostEntries(group.ID(g), master, last, known)
 		},
 	})
+	r.purges = purge.New(&purgedNode{Host: r.host, local: local, gateway: gateway, purge: cfg.Purge}, v.nodeID, cfg.Clock, cfg.Steady)
 	return r
 }
 
@@ -133,6 +137,7 @@ func (r *root) Receive(ctx actor.Context) {
 		r.onAnnounce(ctx, m)
 	case *call.PeerChanged:
 		r.onPeer(ctx, m)
+		r.purges.Repeat()
 	case *Gossip:
 		r.onGossip(ctx, m)
 	case *messages.TableUpdate:
@@ -157,6 +162,8 @@ func (r *root) Receive(ctx actor.Context) {
 		r.onRecordReply(ctx, m)
 	case *identityRejection:
 		r.cfg.Fatal(m.why)
+	case filesPurged:
+		m()
 	case *prepared:
 		r.onPrepared(ctx, m)
 	case *ringChanged:
@@ -251,7 +258,7 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 		r.cfg.Fatal(err)
 		return
 	}
-	if err := r.records.load(); err != nil {
+	if err := cmp.Or(r.records.load(), r.purges.Load(r.cfg.Store)); err != nil {
 		r.cfg.Fatal(err)
 		return
 	}

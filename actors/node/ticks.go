@@ -112,4 +112,5 @@ func (r *root) onSecond(ctx actor.Context) {
 	r.createMissingReplicas()
 	r.questions.expire()
 	r.saveRecords()
+	r.continuePurges(ctx)
 }

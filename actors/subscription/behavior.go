@@ -2,6 +2,7 @@ package subscription
 
 import (
 	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
@@ -32,6 +33,7 @@ var (
 	Resend = actors.NewCommand[*messages.SelectEvents, *messages.SelectedEvents](kind, "Resend")
 
 	configure   = actors.NewInternalCommand[*messages.ConfigureCursor, *emptypb.Empty](kind, "Configure")
+	forget      = actors.NewInternalCommand[*wrapperspb.Int64Value, *emptypb.Empty](kind, "Forget")
 	loadDue     = actors.NewQuery[*messages.LoadDueEvents, *messages.DueEvents](kind, "LoadDue")
 	commitRound = actors.NewCommand[*messages.DeliveryRound, *emptypb.Empty](kind, "CommitRound")
 )
@@ -54,7 +56,7 @@ func Behavior() *actors.Behavior {
 	return actors.Define(kind,
 		actors.On(Create, onCreate), actors.On(Update, onUpdate), actors.On(Delete, onDelete), actors.Read(List, onList),
 		actors.On(configure, onConfigure), actors.Read(Progress, onProgress),
-		actors.Read(loadDue, onLoadDue), actors.On(commitRound, onCommitRound),
+		actors.Read(loadDue, onLoadDue), actors.On(commitRound, onCommitRound), actors.On(forget, onForget),
 		actors.Read(Undelivered, onUndelivered), actors.On(Skip, onSkip), actors.On(Resend, onResend),
 		// Queues hold the events of any behavior, whatever its limits.
 		actors.MaxValue(actors.TurnBytesMax), actors.MaxEffects(actors.TurnBytesMax),

@@ -91,6 +91,11 @@ func onCommitRound(tx turn, m *messages.DeliveryRound) (*emptypb.Empty, error) {
 		return nil, actors.Reject(rejectStale, "the cursor has changed since round %d started", m.GetRound())
 	}
 	c.Round++
+	if mayQueueErased(c, m) {
+		c.Erased = nil
+		return &emptypb.Empty{}, nil // the next round reads the events again, without the erased ones
+	}
+	c.Erased = nil
 	c.After = m.GetAfter()
 	c.Delivered += m.GetDelivered()
 	if m.GetGap() {

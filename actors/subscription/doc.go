@@ -9,7 +9,7 @@
 // It guarantees:
 //
 //  1. Every event up to a cursor's position has been delivered, is queued, was skipped by an
-//     operator, or is covered by a gap event.
+//     operator, was erased with its actor, or is covered by a gap event.
 //  2. Delivery is at least once. A repeated event has the same ID.
 //  3. An actor's events are posted in order. A failing event blocks only its own actor, until the
 //     cursor's queues are [Full].

@@ -233,6 +233,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 	}
 	s.router.members = &admin.Members{Engine: cfg.Engine, Status: status, Names: p.names, Timeout: callTimeout}
 	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Names: p.names}
+	purger, _ := cfg.Engine.(admin.Purger)
 	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
 		status, s.access, s.events, s.router.chaos,
 		&admin.Tickets{Callers: p.callers, Kinds: p.kinds},
@@ -240,6 +241,10 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
 		&admin.Pause{Engine: cfg.Engine, Change: cfg.PauseWork, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},
+		&admin.Erasures{
+			Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Table: cfg.Engine.Table, Purger: purger,
+			Status: status, Names: p.names, Timeouts: p.timeouts,
+		},
 		&admin.Tasks{
 			Own: cfg.Tasks, Get: Peers{Transport: cfg.Forward, Secure: cfg.TLS != nil}.Get, Table: cfg.Engine.Table,
 			Status: status, Callers: p.callers, Names: p.names, Timeout: statusTimeout,

@@ -34,6 +34,7 @@ var probes = []Probe{
 	{"a delivery ended after its mastership", false},
 	{"a former member came back", false},
 	{"a frame of an earlier process was dropped", false},
+	{"a log was cut after an erasure", false},
 	{"a log was cut that a slave still needed", true},
 	{"a majority was asked again", true},
 	{"a master left a full disk", false},

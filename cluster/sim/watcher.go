@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -62,8 +63,10 @@ func (wa *Watcher) check(list *messages.EventList) {
 			after = list.GetNext()
 		}
 	}
-	want := wa.committed(after, list.GetNext())
 	got := list.GetEvents()
+	want := slices.DeleteFunc(wa.committed(after, list.GetNext()), func(e *committed.Event) bool {
+		return e.Erased && !slices.ContainsFunc(got, func(g *messages.Event) bool { return committed.ComparePositions(e.Position, g.GetPosition()) == 0 })
+	})
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):

@@ -162,6 +162,8 @@ var table = []Route{
 	{"POST /v1/failing/retry", Operate, "retry failing work", "Retries failing timers, sends and tasks now."},
 	{"POST /v1/failing/discard", Operate, "discard failing work", "Discards failing timers, sends and tasks."},
 
+	{"GET /v1/erasures", View, "", "Reports whether erased data has left the files of all nodes."},
+	{"POST /v1/erasures", Admin, "erase actor", "Erases an actor."},
 	{"GET /v1/audit", Operate, "", "Lists the recent administrative actions at this node."},
 	{"POST /v1/members/{name}/drain", Operate, "drain", "Moves all masterships away from a member."},
 	{"POST /v1/members/{name}/undrain", Operate, "undrain", "Lets a drained member have masterships again."},

@@ -75,6 +75,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 			return decodeKnown(value, e.GetRestore())
 		case 6<<3 | varint:
 			e.Leap = int64(number)
+		case 130<<3 | varint:
+			e.TagsAnswers = number != 0
 		case 7<<3 | varint, 7<<3 | length:
 			return decodeKnown(appendRare(nil, tag, number, value), e)
 		default:

@@ -40,6 +40,7 @@ func Standalone(group, part *messages.AppliedRow) *messages.AppliedRow {
 
 		Turns: part.GetTurns(), LastWork: part.GetLastWork(), LastSends: part.GetLastSends(), Restore: part.GetRestore(),
 		Events: part.GetEvents(), EventsCutIndex: part.GetEventsCutIndex(), EventsCutNumber: part.GetEventsCutNumber(),
+		Erasures: part.GetErasures(),
 	})
 }
 
@@ -69,7 +70,7 @@ func HasSplit(data []byte) (has bool) {
 func SeparateEffects(e *messages.Entry, group uint64, count int) []*messages.Entry {
 	all := make([]*messages.Entry, count+1) // the last one collects what is out of range
 	for i := range all {
-		all[i] = &messages.Entry{Term: e.GetTerm(), Time: e.GetTime(), Leap: e.GetLeap()}
+		all[i] = &messages.Entry{Term: e.GetTerm(), Time: e.GetTime(), Leap: e.GetLeap(), TagsAnswers: e.GetTagsAnswers()}
 	}
 	at := func(offset uint32) *messages.Entry { return all[min(int(offset), count)] }
 	for _, t := range e.GetTurns() {

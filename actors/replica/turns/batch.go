@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/builtin"
+	"github.com/ringmaster/ringmaster/internal/erasures"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,6 +19,8 @@ type Request struct {
 	// longer knows.
 	Method  *actors.Method
 	Payload []byte
+	// Erase makes a deletion an erasure.
+	Erase bool
 	// Fired is the timer that is due, Delivery the send that the turn handles; each is nil if the
 	// turn has another cause.
 	Fired    *messages.Fired
@@ -55,6 +58,8 @@ func (r *Request) Name() string {
 		return r.Method.Name
 	case r.Fired != nil:
 		return "timer " + r.Fired.GetName()
+	case r.Erase:
+		return erasures.Method
 	}
 	return "delete"
 }

@@ -86,6 +86,12 @@ func (f *Failures) AddRequest(now uint64, id actors.ActorID, digest uint64) {
 	r.count, r.last = r.count+1, now
 }
 
+// Erase forgets the failures of an actor.
+func (f *Failures) Erase(id actors.ActorID) {
+	delete(f.actors, id)
+	maps.DeleteFunc(f.requests, func(_ uint64, r *failingRequest) bool { return r.actor == id })
+}
+
 // Any reports whether any request failed recently, so that callers can skip the digest.
 func (f *Failures) Any() bool { return len(f.requests) > 0 }
 

@@ -130,7 +130,9 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		}
 	}()
 	if t.Method == nil && t.Fired == nil {
-		if t.Err = r.live.Deletable(); t.Err == nil {
+		if t.Err = r.live.Deletable(); t.Err == nil && t.Erase {
+			t.Effects = r.live.Erase()
+		} else if t.Err == nil {
 			t.Effects = r.live.Delete()
 		}
 		return

@@ -56,7 +56,10 @@ func CheckReplay(r *messages.Reply) *messages.Reply {
 	r = proto.CloneOf(r)
 	r.ReplyDropped = true
 	if r.GetCode() == messages.Code_CODE_OK {
-		r.Code, r.Message = messages.Code_CODE_OUTCOME_UNKNOWN, r.GetMessage()+"; read the actor for the result"
+		r.Code = messages.Code_CODE_OUTCOME_UNKNOWN
+		if !strings.Contains(r.GetMessage(), erasedText) {
+			r.Message += "; read the actor for the result"
+		}
 	}
 	return r
 }
@@ -64,6 +67,9 @@ func CheckReplay(r *messages.Reply) *messages.Reply {
 // droppedText is in the message of a dropped reply from the releases that lack
 // Reply.reply_dropped.
 const droppedText = "reply was too large"
+
+// erasedText is in the message of a reply whose actor has nothing left to read.
+const erasedText = "reply was erased"
 
 func replyDropped(r *messages.Reply) bool {
 	code := r.GetCode()

@@ -45,5 +45,8 @@ type Node struct {
 // Status implements api.Engine.
 func (n *Node) Status(ctx context.Context) (*api.Status, error) { return n.Reader.Status(ctx) }
 
+// Purges returns how far each node has removed erased data from its files, by node ID.
+func (n *Node) Purges() map[string]*messages.Purges { return n.Engine.Purges() }
+
 // NodesWith implements api.KindFinder.
 func (n *Node) NodesWith(kind string) []string { return n.Serving(kind) }

@@ -129,6 +129,9 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 		}
 		for _, t := range slices.Backward(e.GetTurns()) {
 			if t.GetKind() == h.id.Kind && t.GetKey() == h.id.Key {
+				if t.GetErasure() != nil {
+					return rows.ErrStop // the log has the earlier turns only until the next purge
+				}
 				h.page.Turns = append(h.page.Turns, api.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
 			}
 		}

@@ -46,6 +46,7 @@ func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
 		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store), newTasksCollector(cfg),
 		newRunsCollector(cfg), newMemoryCollector(cfg.Status),
+		newErasureGauge(cfg),
 	}
 }
 

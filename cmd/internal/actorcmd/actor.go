@@ -25,12 +25,12 @@ import (
 func Actor(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "actor",
-		Short:   "Inspect, delete or restore an actor",
+		Short:   "Inspect, delete, erase or restore an actor",
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor history counter/alice\n  ringmaster actor delete counter/alice --yes",
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env), upgradeCommand(env))
+	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env), eraseCommand(env), upgradeCommand(env))
 	return c
 }
 
@@ -143,7 +143,8 @@ func deleteCommand(env *cli.Env) *cobra.Command {
 		Short: "Delete an actor with its state, buckets and timers",
 		Long: `Permanently deletes an actor with its state, buckets and timers. Messages that
 it has already sent are still delivered. The next command to the same key
-creates a new actor. Schedules that its behavior declares continue.`,
+creates a new actor. Schedules that its behavior declares continue. The data
+stays in the files of the nodes for some time; 'actor erase' removes it.`,
 		Example: "  ringmaster actor delete counter/alice --yes",
 		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {

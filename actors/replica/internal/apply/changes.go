@@ -33,6 +33,9 @@ type changes struct {
 	emitted  []emitted
 	// lastSession is the session of the newest turn: the next one often has the same client.
 	lastSession *Session
+	// erased has the actors that the entries erase. discarded is set if they delete all stored rows.
+	erased    Erased
+	discarded bool
 }
 
 // stateRow is an actor's future row.
@@ -65,7 +68,12 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	c.state(id, t)
 	if t.GetRequest() != nil {
-		c.session(t, c.group.sessionTime(), index)
+		if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
+			a.Actor = unknownActor
+		}
+	}
+	if t.Erasure != nil {
+		c.erase(id, t, time, index)
 	}
 	if HasOtherEffects(t) {
 		c.otherEffects(id, t)
@@ -114,16 +122,17 @@ func (c *changes) before(id actors.ActorID) *messages.ActorRow {
 	return row
 }
 
-func (c *changes) session(t *messages.Turn, time int64, index uint64) {
+func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	limit := c.env.Cfg.Limits.StoredReplyBytes
 	if s := c.lastSession; s != nil && s.Client == string(t.GetRequest().GetClient()) && !s.expired(&c.env.Cfg.Limits, time) {
-		s.addReusing(t, time, index, limit)
-		return
+		return s.addReusing(t, time, index, limit)
 	}
 	client := string(t.GetRequest().GetClient())
 	s := c.sessions[client]
 	if s == nil {
-		s = c.pt.StoredSession(client)
+		if s = c.pt.StoredSession(client); s != nil {
+			s.Erase(&c.erased)
+		}
 	}
 	// Another replica may have written its rows after this session expired and before it
 	// was used again, and removed the session's row then.
@@ -131,7 +140,7 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) {
 		s = NewSession(client)
 	}
 	c.sessions[client], c.lastSession = s, s
-	s.addReusing(t, time, index, limit)
+	return s.addReusing(t, time, index, limit)
 }
 
 func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {

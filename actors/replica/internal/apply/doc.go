@@ -9,6 +9,8 @@
 //   - The applied index is in the same write as the rows that it describes.
 //   - A read of a [Partition] shows every applied entry, whether the store has it yet or not.
 //
+// An erasure also empties the actor's events and stored answers, in the write that deletes its state.
+//
 // # Assumptions
 //
 // Entries arrive committed, once, and in order. The log keeps them until [State.Written]. The

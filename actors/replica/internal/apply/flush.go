@@ -152,6 +152,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	p, c := &s.progress, s.coming()
 	p.coming, p.writing, p.folded, p.wroteAt = nil, p.folded, 0, s.env.Tick
 	p.patched = c.patched
+	c.finishErasures()
 	c.expire()
 	ops := c.finish(&s.buffers.Arena)
 	s.Base = c.next
@@ -172,6 +173,7 @@ func (s *State) Written(index uint64) bool {
 	}
 	s.entries = slices.Delete(s.entries, 0, p.writing)
 	p.writing, p.patched, s.recent, s.Stored = 0, 0, recency{}, index
+	s.erased, s.erasedTo = Erased{}, 0
 	return true
 }
 
@@ -184,5 +186,6 @@ func Replay(
 	for index, e := range entries {
 		c.add(e, index)
 	}
+	c.finishErasures()
 	return c.next, c.finish(&rows.Arena{})
 }

@@ -34,6 +34,8 @@ type groupTotals struct {
 	patched int
 	// entry is the one that is being added.
 	entry loggedEntry
+	// tagsAnswers is the field of that entry.
+	tagsAnswers bool
 }
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
@@ -60,6 +62,7 @@ func (g *groupChanges) of(offset uint32) *changes {
 func (g *groupChanges) add(e *messages.Entry, index uint64) {
 	g.next.Time = max(g.next.GetTime(), e.GetTime())
 	g.next.Leaps += e.GetLeap()
+	g.tagsAnswers = e.GetTagsAnswers()
 	g.next.Measured = max(g.next.GetMeasured(), g.sessionTime())
 	for _, t := range e.GetTurns() {
 		if c := g.of(t.GetOffset()); c != nil {
@@ -74,6 +77,7 @@ func (g *groupChanges) add(e *messages.Entry, index uint64) {
 	for _, d := range e.GetDelivered() {
 		if c := g.of(d.GetOffset()); c != nil {
 			c.delivered(d)
+			c.next.Erasures = afterDelivery(c.next.GetErasures(), d, e.GetTime(), index)
 		}
 	}
 	if s := e.GetRestore(); s != nil {

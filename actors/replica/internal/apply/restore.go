@@ -191,6 +191,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.sessions)
 	clear(c.tasks)
 	c.ops.removeRange(rows.SpaceSpan(c.space))
+	c.discarded = true
 	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
 }
 

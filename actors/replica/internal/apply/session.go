@@ -49,6 +49,10 @@ type Answer struct {
 	Dropped bool
 	// Fenced is set if the request did not run and never will.
 	Fenced bool
+	// Erased is set if an erasure has removed the reply and the digests.
+	Erased bool
+	// Actor is the tag by which an erasure finds the answer.
+	Actor uint32
 	// Method is the command that used an idempotency key, which any caller can guess.
 	Method string
 	// Batch is the master's number for the batch that has the answer; 0 once that is committed.
@@ -69,7 +73,7 @@ func sessionOf(client string, row *messages.SessionRow) *Session {
 		known := &Answer{
 			Sequence: a.GetSequence(), Index: a.GetIndex(), Reply: a.GetReply(), Rejection: a.GetRejection(),
 			Digest: a.GetDigest(), Content: a.GetContent(), Dropped: a.GetReplyDropped(), Fenced: a.GetFenced(),
-			Method: a.GetMethod(),
+			Method: a.GetMethod(), Actor: a.GetActor(), Erased: a.GetErased(),
 		}
 		s.Answers.Add(a.GetSequence(), known)
 		s.replyBytes += known.bytes()
@@ -84,12 +88,12 @@ func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) 
 
 // addReusing is Add for a session whose answers nothing else refers to. Most requests confirm an
 // earlier answer, and get its memory.
-func (s *Session) addReusing(t *messages.Turn, time int64, index uint64, replyMax int) {
+func (s *Session) addReusing(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
 	a := s.Answers.Get(s.LowWater)
 	if a == nil || s.LowWater == 0 || t.GetRequest().GetLowWater() <= s.LowWater {
 		a = new(Answer)
 	}
-	s.addAs(a, t, time, index, replyMax)
+	return s.addAs(a, t, time, index, replyMax)
 }
 
 // addAs stores the answer in a, which it overwrites after it has raised the low-water mark.
@@ -98,7 +102,7 @@ func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, r
 	s.RaiseLowWater(t.GetRequest().GetLowWater())
 	*a = Answer{
 		Sequence: t.GetRequest().GetSequence(), Index: index, Reply: t.GetReply(),
-		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(),
+		Rejection: t.GetRejection(), Digest: t.GetDigest(), Content: t.GetContent(), Fenced: t.GetFenced(), Actor: answerTag(t),
 	}
 	if a.Sequence == 0 {
 		a.Method = t.GetMethod()
@@ -150,7 +154,7 @@ func (s *Session) row() *messages.SessionRow {
 	for q, a := range s.Answers.All {
 		row.Answers = append(row.Answers, &messages.Answer{
 			Sequence: q, Reply: a.Reply, Rejection: a.Rejection, Digest: a.Digest, Content: a.Content, Index: a.Index,
-			ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method,
+			ReplyDropped: a.Dropped, Fenced: a.Fenced, Method: a.Method, Actor: a.Actor, Erased: a.Erased,
 		})
 	}
 	slices.SortFunc(row.Answers, func(a, b *messages.Answer) int { return cmp.Compare(a.GetSequence(), b.GetSequence()) })

@@ -19,6 +19,9 @@ type Unwritten struct {
 	Applied uint64
 	entries []Entry
 	recent  recency
+	// erased has the actors that the entries up to erasedTo erase.
+	erased   Erased
+	erasedTo uint64
 }
 
 // Entry is an applied entry with effects.

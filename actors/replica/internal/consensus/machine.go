@@ -52,6 +52,8 @@ type leadership struct {
 	moveTries, kindTries int
 	// drainUntil is the tick that ends mode.Draining.
 	drainUntil uint64
+	// spareUntil is the tick from which a purge no longer waits for slaves; 0: none lagged at the last one.
+	spareUntil uint64
 	following  following
 	proposals  recentProposals
 }

@@ -8,6 +8,7 @@ package failing
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -173,6 +174,20 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 		l.report(r, func(result *messages.FailingList) { result.Discarded++ })
 	} else {
 		l.report(r, func(result *messages.FailingList) { result.Succeeded++ })
+	}
+}
+
+// HurryTimers ends the pauses of an actor's failing timers, so that removed ones leave the list.
+func (l *List) HurryTimers(offset uint32, id actors.ActorID) {
+	var ids []string
+	for name, r := range l.byID[offset] {
+		if w := r.Work; w.GetType() == messages.WorkType_WORK_TYPE_TIMER && w.GetKind() == id.Kind && w.GetKey() == id.Key {
+			ids = append(ids, name)
+		}
+	}
+	slices.Sort(ids)
+	for _, name := range ids {
+		l.byID[offset][name].Hurry()
 	}
 }
 

@@ -180,18 +180,17 @@ func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 
 // standIn returns a placeholder behavior for deleting an actor whose kind this node lacks. It
 // returns the reply missing if the actor does not exist. A deletion runs no handler, and an empty
-// message accepts any state.
-func (as *activations) standIn(
-	pt *apply.Partition, id actors.ActorID, missing *messages.Reply,
-) (*actors.Behavior, *messages.Reply) {
+// message accepts any state. An erasure needs only that the group once had the kind.
+func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
 	if a := as.pool.Get(id); a != nil {
 		return a.Behavior, nil
 	}
-	row, err := as.actorRow(pt, id)
+	row, err := as.actorRow(t.pt, id)
+	had := slices.ContainsFunc(as.state.Base.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == id.Kind })
 	switch {
 	case err != nil:
 		return nil, actors.ToReply(rows.ReadError(err))
-	case row.GetVersion() == 0:
+	case row.GetVersion() == 0 && (!t.Erase || !had):
 		return nil, missing
 	}
 	unused := actors.NewQuery[*emptypb.Empty, *emptypb.Empty](id.Kind, "Unused")

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -84,7 +85,7 @@ func (m *Master) admitCall(req *call.Request) {
 		return
 	}
 	if c.GetDelete() && m.env.Cfg.Behaviors[id.Kind] == nil {
-		b, problem = m.active.standIn(t.pt, id, problem)
+		b, problem = m.active.standIn(t, id, problem)
 	}
 	if problem == nil {
 		problem = misuse(c, method)
@@ -94,6 +95,9 @@ func (m *Master) admitCall(req *call.Request) {
 			m.reads.answerError(t, actors.ToReply(err))
 			return
 		}
+	}
+	if problem == nil && t.Erase && !m.env.WritesLevel3() {
+		problem = actors.ToReply(m.host.programs.require(ring.Level3, "erasures"))
 	}
 	if problem != nil {
 		if version := m.kinds.newer.versionOf(t.pt, id); version > 0 {

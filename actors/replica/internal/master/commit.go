@@ -67,6 +67,10 @@ func (m *Master) advance() bool {
 func (m *Master) proposeBatch(b *batch) bool {
 	m.outbox.ReportDelivered(b.entry)
 	m.clock.Stamp(b.entry)
+	b.entry.TagsAnswers = len(b.answers) > 0 && m.env.WritesLevel3()
+	if b.erases {
+		m.completeErasures(b)
+	}
 	b.began = m.env.Cfg.Steady()
 	data, err := m.host.entries.Encode(b.entry)
 	shared.Invariant(err == nil, "marshal an entry: %v", err)
@@ -149,6 +153,9 @@ func (m *Master) sendReplies(b *batch) {
 			*newest = nil
 		}
 		m.kinds.newer.committed(t)
+		if t.Erasure != nil {
+			m.erased(t, b.index)
+		}
 	}
 	for _, a := range b.answers {
 		a.Batch = 0
@@ -186,5 +193,6 @@ func (m *Master) RowsWritten(index uint64) {
 	}
 	m.active.written(index)
 	m.sets.Written(index)
+	m.sessions.erasuresWritten(index)
 	m.sessions.forget(index)
 }

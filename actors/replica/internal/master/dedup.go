@@ -45,7 +45,7 @@ func (d *dedup) check(t *turn) bool {
 	s.seen = true
 	s.RaiseLowWater(id.GetLowWater())
 	if a := s.Answers.Get(id.GetSequence()); a != nil {
-		d.replay(t, a, id != t.req.Call.GetRequest())
+		d.replay(t, d.sessions.left(t.pt, a), id != t.req.Call.GetRequest())
 		return false
 	}
 	if id.GetSequence() != 0 && id.GetSequence() < s.LowWater {
@@ -93,7 +93,7 @@ func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 
 // replay repeats the stored answer, but not before the original is committed.
 func (d *dedup) replay(t *turn, a *apply.Answer, byAlias bool) {
-	if !a.Fenced && !t.repeats(a.Digest, a.Content) {
+	if !a.Fenced && !a.Erased && !t.repeats(a.Digest, a.Content) {
 		d.reads.answerError(t, conflict())
 		return
 	}
@@ -117,7 +117,10 @@ func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {
 	if a.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, a.Rejection
 	}
-	if a.Dropped {
+	if a.Erased {
+		reply.ReplyDropped = a.Rejection == nil
+		reply.Message = "the request had already run; its reply was erased with the actor"
+	} else if a.Dropped {
 		d.env.Reached("the answer to a retry was too large to be kept")
 		reply.ReplyDropped = a.Rejection == nil
 		reply.Message = "the request had already run; its reply was too large to be stored for retries"

@@ -46,10 +46,7 @@ func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 // order values. changed is the newest batch that may have a turn of the actor, or nil.
 func (rs *reads) holdValue(rd *read, g gatedReply, id actors.ActorID, changed *batch) {
 	if b := rs.pipeline.open; changed == b && !rs.env.Planted("live-inexact-index") {
-		if b.sealed == nil {
-			b.sealed = map[actors.ActorID]bool{}
-		}
-		b.sealed[id], b.urgent = true, true
+		b.seal(id)
 	}
 	rd.executed, rd.gated, rd.saw, rd.exact = true, g, changed, rs.state.Applied
 	rs.tryAnswer(rd)

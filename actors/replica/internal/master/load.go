@@ -69,6 +69,9 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 	if t.GetRequest() != nil {
 		m.sessions.get(pt, t.GetRequest().GetClient()).Add(t, m.clock.SessionTime(), index, m.env.Cfg.Limits.StoredReplyBytes)
 	}
+	if t.Erasure != nil {
+		m.sessions.erase(t, index)
+	}
 	m.tasks.Recall(pt, t)
 	return m.sets.Recall(pt, t, index)
 }

@@ -67,7 +67,7 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	s := d.sessions.get(pt, id.GetClient())
 	if a := knownAnswer(pt, s, id); a != nil {
 		if a.Batch == 0 {
-			d.sendOutcome(req, a)
+			d.sendOutcome(req, d.sessions.left(pt, a))
 		}
 		return a.Batch == 0
 	}

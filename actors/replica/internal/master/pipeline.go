@@ -43,6 +43,8 @@ type batch struct {
 	spans []library.FinishedSpan
 	// otherEffects is set if a turn has any; see apply.HasOtherEffects.
 	otherEffects bool
+	// erases is set if a turn erases its actor.
+	erases bool
 	// urgent is set if a query or the turn of a fast handler waits for it.
 	urgent bool
 	// sealed has the actors that must get no further turn in it, and partial is set if that closed it
@@ -50,6 +52,14 @@ type batch struct {
 	sealed  map[actors.ActorID]bool
 	partial bool
 	round   rounds.Ticket
+}
+
+// seal makes the next turn of an actor start another batch.
+func (b *batch) seal(id actors.ActorID) {
+	if b.sealed == nil {
+		b.sealed = map[actors.ActorID]bool{}
+	}
+	b.sealed[id], b.urgent = true, true
 }
 
 // gatedReply is a reply that waits for a commit.

@@ -26,13 +26,13 @@ func (p programs) replies() *actors.Error {
 	return p.require(ring.Level2, "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo)")
 }
 
-// taskOptions returns why a turn cannot start a workflow, label or cancel tasks or take their reports, or
-// nil if it can.
+// taskOptions returns why a turn cannot start a workflow, erase its actor, label or cancel tasks or take
+// their reports, or nil if it can.
 func (p programs) taskOptions() *actors.Error {
 	if p.node.WritesLevel3() {
 		return nil
 	}
-	return p.require(ring.Level3, "workflows, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
+	return p.require(ring.Level3, "workflows, Tx.Erase, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
 }
 
 // builtins returns why admins cannot store the data of actors, or nil if they can. A node of an older

@@ -74,6 +74,9 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		a.timers = rc.sets.Change(a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
+	if done.Erased {
+		rc.recordErasure(a, e)
+	}
 	reply.Version, a.changed = a.version, rc.pipeline.open
 	if a.ID.Kind == actors.SubscriptionKind {
 		subscriptionChanged(rc.env, e)
@@ -170,6 +173,9 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	}
 	if len(e.GetWorks())+len(canceled) > 0 || e.GetCause().GetWork() != nil {
 		rc.tasks.Record(t.pt, e, canceled)
+	}
+	if e.Erasure != nil {
+		rc.tasks.CancelAll(e)
 	}
 	if t.session != nil {
 		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest

@@ -16,6 +16,8 @@ type sessions struct {
 	state *apply.State
 	clock *clock.Clock
 	byID  map[sessionID]*session
+	// erased has the committed erasures that the store does not have yet, by offset.
+	erased map[uint32]*apply.Erased
 }
 
 // session is a client's session on the master: its answers, committed or not, and its pending
@@ -108,4 +110,40 @@ func (ss *sessions) keyUsed(pt *apply.Partition, key []byte) bool {
 	}
 	s := ss.get(pt, key)
 	return s.Answers.Get(0) != nil || s.running.Get(0) != nil
+}
+
+// erase records a committed erasure.
+func (ss *sessions) erase(t *messages.Turn, index uint64) {
+	if ss.erased == nil {
+		ss.erased = map[uint32]*apply.Erased{}
+	}
+	if ss.erased[t.GetOffset()] == nil {
+		ss.erased[t.GetOffset()] = &apply.Erased{}
+	}
+	ss.erased[t.GetOffset()].Add(actorOf(t), index)
+}
+
+// left returns what those erasures leave of an answer.
+func (ss *sessions) left(pt *apply.Partition, a *apply.Answer) *apply.Answer {
+	if e := ss.erased[pt.Offset]; e != nil {
+		return e.Answer(a)
+	}
+	return a
+}
+
+// erasuresWritten erases the answers in memory, once the store has done so up to an entry.
+func (ss *sessions) erasuresWritten(index uint64) {
+	if len(ss.erased) == 0 {
+		return
+	}
+	for id, s := range ss.byID {
+		if e := ss.erased[id.offset]; e != nil {
+			s.Erase(e)
+		}
+	}
+	for offset, e := range ss.erased {
+		if e.Forget(index); e.Empty() {
+			delete(ss.erased, offset)
+		}
+	}
 }

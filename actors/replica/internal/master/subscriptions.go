@@ -31,8 +31,19 @@ func announceSubscriptions(env *shared.Env, state *apply.State, live *liveRows) 
 	if notify == nil {
 		return
 	}
+	for _, key := range subscriptionActors(state.Partitions(), live) {
+		notify(key)
+	}
+}
+
+// catalogKey is the key of the only actor of subscriptions that is not a cursor.
+const catalogKey = "catalog"
+
+// subscriptionActors returns the sorted keys of those actors in some partitions, and of the group's
+// unwritten ones.
+func subscriptionActors(partitions []*apply.Partition, live *liveRows) []string {
 	exists := map[string]bool{}
-	for _, pt := range state.Partitions() {
+	for _, pt := range partitions {
 		err := pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
 			exists[key] = true
 			return nil
@@ -46,9 +57,5 @@ func announceSubscriptions(env *shared.Env, state *apply.State, live *liveRows) 
 			exists[id.Key] = row.version > 0
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(exists)) {
-		if exists[key] {
-			notify(key)
-		}
-	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(exists)), func(key string) bool { return !exists[key] })
 }

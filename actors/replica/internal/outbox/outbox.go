@@ -150,6 +150,16 @@ func (o *Outbox) Add(from uint32, s *messages.Send) {
 // Waiting is the number of an actor's undelivered sends.
 func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
 
+// EachStored visits the committed sends whose rows remain after the entries that ReportDelivered has
+// completed, in no order.
+func (o *Outbox) EachStored(visit func(*messages.Send)) {
+	for _, st := range o.streams {
+		for _, s := range st.sends {
+			visit(s.send)
+		}
+	}
+}
+
 // Idle reports whether every send is delivered, and the log knows that.
 func (o *Outbox) Idle() bool {
 	for _, st := range o.streams {

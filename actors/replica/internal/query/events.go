@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -40,6 +41,7 @@ func (l *eventLog) atEnd(p *messages.EventPosition) bool {
 
 // eventAnswer is an answer to a watch that is being built.
 type eventAnswer struct {
+	state  *apply.State
 	ask    *messages.WatchEvents
 	limit  int
 	bytes  int
@@ -81,7 +83,7 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 
 func (l *eventLog) newAnswer(ask *messages.WatchEvents, after apply.Position) *eventAnswer {
 	a := &eventAnswer{
-		ask: ask, limit: eventsMax, bytes: l.env.Cfg.Limits.AnswerBytes, budget: l.env.Budget(),
+		state: l.state, ask: ask, limit: eventsMax, bytes: l.env.Cfg.Limits.AnswerBytes, budget: l.env.Budget(),
 		list: &messages.EventList{}, at: after,
 	}
 	if n := int(ask.GetLimit()); n > 0 {
@@ -159,7 +161,7 @@ func (a *eventAnswer) take(p apply.Position, e *messages.EventRow) error {
 	if !p.After(a.at) {
 		return nil
 	}
-	if !a.wants(e.GetKind(), e.GetKey()) {
+	if !a.wants(e.GetKind(), e.GetKey()) || p.Index <= a.state.ErasedUpTo(actors.ActorID{Kind: e.GetKind(), Key: e.GetKey()}) {
 		a.skip(p)
 		return nil
 	}

@@ -47,6 +47,8 @@ func Name(q *messages.Question) string {
 		return "outcome"
 	case *messages.Question_Failing:
 		return "failing"
+	case *messages.Question_Erasures:
+		return "erasures"
 	}
 	return "unknown question"
 }
@@ -74,7 +76,7 @@ func Check(q *messages.Question) error {
 		return actors.ValidateKind(q.Watch.GetKind())
 	case *messages.Question_Outcome:
 		return checkRequest(q.Outcome.GetRequest())
-	case *messages.Question_Failing:
+	case *messages.Question_Failing, *messages.Question_Erasures:
 	default:
 		return invalid("the question is empty or unknown to this node; use list, read, watch or outcome, or upgrade the node")
 	}

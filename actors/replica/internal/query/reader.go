@@ -127,6 +127,8 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 		answer, err = lookup{r.env, r.state, r.master}.findActors(pt, q.GetPage())
 	case q.GetIndexes() != nil:
 		answer, err = lookup{r.env, r.state, r.master}.listIndexes(pt, q.GetIndexes().GetKind())
+	case q.GetErasures() != nil:
+		answer = r.state.Erasures(pt)
 	case q.GetRead() != nil:
 		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
 		var state *messages.ActorState

@@ -138,3 +138,21 @@ func (l *Log) cutFor(keep int, limit uint64) uint64 {
 	}
 	return cut
 }
+
+// Has reports whether the store may have an entry, or an earlier one.
+func (l *Log) Has(index uint64) bool {
+	// After a restart, the floor is the oldest kept entry.
+	return index > l.floor.index || index == l.floor.index && len(l.Kept) > 0
+}
+
+// Purge deletes the entries up to an index, whose rows must be written, and all that were cut off.
+func (l *Log) Purge(index uint64) []rows.Op {
+	if index > l.Start() {
+		err := l.tail.Compact(index)
+		shared.Invariant(err == nil, "cut the log at %d: %v", index, err)
+		l.measure()
+	}
+	l.Kept = nil
+	ops, _ := l.truncate(l.Start(), 1, l.Start())
+	return ops
+}

@@ -234,6 +234,18 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 	}
 }
 
+// CancelAll ends all open tasks of a turn's actor. It follows Record.
+func (tb *Table) CancelAll(turn *messages.Turn) {
+	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
+	for _, t := range tb.open {
+		if !t.ended && t.actor() == id {
+			tb.end(t)
+			turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
+		}
+	}
+	slices.Sort(turn.CanceledTasks)
+}
+
 // create adds the task of a recorded turn, with its first start if a slot is free.
 func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work) {
 	tb.lastID[pt.Number]++

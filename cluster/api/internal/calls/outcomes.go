@@ -177,7 +177,7 @@ func showReply(v *views.OutcomeView, m *dispatch.Method, o *messages.OutcomeOf) 
 	var message proto.Message
 	switch {
 	case o.GetReplyDropped():
-		v.Note = "the reply was too large to store; read the actor to check"
+		v.Note = "the reply was too large to store, or was erased; read the actor to check"
 		return
 	case m == nil && len(o.GetReply()) == 0:
 		return

@@ -364,7 +364,7 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDReplyMissing, "command took effect, reply missing",
-		"The command ran once and is durable. Its reply has no JSON form, it was too large to store for a retry, or its batch or stream had no room for it.",
+		"The command ran once and is durable. Its reply has no JSON form, it was too large to store for a retry, it was erased with its actor, or its batch or stream had no room for it.",
 		[]string{
 			"do not repeat the command with a new key, or without one: it would run again",
 			"read the actor for the result",

@@ -325,6 +325,9 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	for _, e := range t.GetEvents() {
 		l.emitted(r, e)
 	}
+	if t.GetErasure() != nil {
+		l.erased(r)
+	}
 	if r.Partition == 0 {
 		l.World.TableChanged(r)
 	}

@@ -33,7 +33,9 @@ type taskRecord struct {
 type Event struct {
 	By       *Turn
 	Position *messages.EventPosition
-	emitted  *messages.Emitted
+	// Erased is set once a later turn has erased its actor. Readers may or may not get it then.
+	Erased  bool
+	emitted *messages.Emitted
 }
 
 // taskStarted records a task. Task IDs grow and are never reused.
@@ -227,6 +229,22 @@ func (l *Log) emitted(r *Turn, e *messages.Emitted) {
 		number = all[n-1].Position.GetNumber() + 1
 	}
 	l.events[r.Partition] = append(all, &Event{By: r, Position: &messages.EventPosition{Index: r.Index, Number: number}, emitted: e})
+}
+
+// erased checks that an erasure leaves no task, and marks the events that it removes.
+func (l *Log) erased(r *Turn) {
+	for _, e := range l.events[r.Partition] {
+		e.Erased = e.Erased || e.By.Actor == r.Actor
+	}
+	open := 0
+	for _, record := range l.tasks {
+		if record.done == nil && record.by.Actor == r.Actor {
+			open++
+		}
+	}
+	if open > 0 {
+		l.World.Violate("an erasure cancels all tasks", "%s leaves %d", r.Place(), open)
+	}
 }
 
 func compareActors(a, b actors.ActorID) int {

@@ -1,0 +1,43 @@
+package actorstest
+
+import (
+	"context"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// EraseActor erases an actor, like 'ringmaster actor erase'; see [actors.Tx.Erase].
+func (w *World) EraseActor(ctx context.Context, id actors.ActorID) error {
+	if err := w.DeleteActor(ctx, id); err != nil {
+		return err
+	}
+	w.changeTasks(id, actors.Effects{Erased: true})
+	w.erase(w.record(id))
+	return nil
+}
+
+// erase removes an actor's events and stored replies. The events keep their places, because positions
+// count them.
+func (w *World) erase(s *actorRecord) {
+	s.erasures++
+	for i := range w.events {
+		if w.events[i].Actor == s.id {
+			w.events[i] = actors.Event{}
+		}
+	}
+	for key, a := range w.answers {
+		if key.actor == s.id && !a.erased {
+			w.answers[key] = erasedAnswer(a.reply)
+		}
+	}
+}
+
+// erasedAnswer is what a retry gets instead of an erased reply.
+func erasedAnswer(r *messages.Reply) answer {
+	left := refusal(messages.Code_CODE_OUTCOME_UNKNOWN, "the request had already run; its reply was erased with the actor")
+	if left.ReplyDropped = r.GetRejection() == nil; !left.GetReplyDropped() {
+		left.Code, left.Rejection = messages.Code_CODE_REJECTED, &messages.Rejection{Code: r.GetRejection().GetCode(), Message: "the reason was erased with the actor"}
+	}
+	return answer{reply: left, erased: true}
+}

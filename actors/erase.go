@@ -1,0 +1,22 @@
+package actors
+
+// Erase is [Tx.Delete] for data that must not remain anywhere, such as a person's. It also cancels the
+// actor's tasks, and removes its events, its history and the replies that are stored for retries. The
+// nodes then remove all of it from their files; see docs/operating/erase.md.
+//
+// Sends are still delivered, including those of this turn: use them to tell other actors. The turn
+// fails if it also emits an event or starts a task, because both would keep the actor's key. Its reply
+// reaches the caller, but is not kept for a retry. Erase needs feature level 3.
+func (t *turn) Erase() {
+	t.check("Erase")
+	t.requireTaskUpgrade() // both need the same level
+	p := t.pending()
+	p.deleted, p.erased = true, true
+}
+
+// Erase is [Activation.Delete] with the further effects of [Tx.Erase].
+func (a *Activation) Erase() Effects {
+	e := a.Delete()
+	e.Erased, a.erased = true, true
+	return e
+}

@@ -1,0 +1,99 @@
+package apply
+
+import (
+	"maps"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The tags of answers that name no actor; see messages.Answer.actor.
+const (
+	// unknownActor marks an answer from before level 3. Any erasure in its partition erases it.
+	unknownActor = 0
+	// noActor marks an answer with nothing to erase.
+	noActor = 1
+)
+
+// actorTag is too short to identify a key. If two actors of a partition have the same one, erasing
+// either also erases the other's stored replies. It is stored, and must never change.
+func actorTag(kind, key string) uint32 {
+	return max(uint32((xxhash.Sum64String(kind)*31+xxhash.Sum64String(key))>>32), noActor+1)
+}
+
+// answerTag returns the tag of a turn's answer. A repeated erasure must succeed like the first one.
+func answerTag(t *messages.Turn) uint32 {
+	if t.GetFenced() || t.Erasure != nil && len(t.GetReply()) == 0 {
+		return noActor
+	}
+	return actorTag(t.GetKind(), t.GetKey())
+}
+
+// Erased is a set of erased actors, each with the entry of its newest erasure. The zero value is empty.
+type Erased struct {
+	byID  map[actors.ActorID]uint64
+	byTag map[uint32]uint64
+}
+
+// Add adds an erasure. Entries must be added in order.
+func (e *Erased) Add(id actors.ActorID, index uint64) {
+	if e.byID == nil {
+		e.byID, e.byTag = map[actors.ActorID]uint64{}, map[uint32]uint64{}
+	}
+	e.byID[id], e.byTag[actorTag(id.Kind, id.Key)], e.byTag[unknownActor] = index, index, index
+}
+
+// Empty reports whether the set has no actor.
+func (e *Erased) Empty() bool { return len(e.byID) == 0 }
+
+// Forget removes the erasures up to an entry.
+func (e *Erased) Forget(index uint64) {
+	maps.DeleteFunc(e.byID, func(_ actors.ActorID, at uint64) bool { return at <= index })
+	maps.DeleteFunc(e.byTag, func(_ uint32, at uint64) bool { return at <= index })
+}
+
+// erasedRejection replaces the message of a rejection. Its code stays, because programs need it.
+const erasedRejection = "the reason was erased with the actor"
+
+// Answer returns what the erasures leave of an answer, which it does not change.
+func (e *Erased) Answer(a *Answer) *Answer {
+	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.byTag[a.Actor] {
+		return a
+	}
+	left := &Answer{Sequence: a.Sequence, Index: a.Index, Method: a.Method, Actor: noActor, Erased: true, Dropped: true}
+	if a.Rejection != nil {
+		left.Rejection = &messages.Rejection{Code: a.Rejection.GetCode(), Message: erasedRejection}
+	}
+	return left
+}
+
+// Erase erases the committed answers of some actors, and reports whether there were any.
+func (s *Session) Erase(e *Erased) (changed bool) {
+	if e.Empty() {
+		return false
+	}
+	for _, a := range s.Answers.All {
+		if left := e.Answer(a); left != a {
+			s.replyBytes += left.bytes() - a.bytes()
+			*a, changed = *left, true
+		}
+	}
+	return changed
+}
+
+// ErasedUpTo returns the newest unwritten entry that erases an actor; 0 if there is none. The
+// actor's events up to that entry must not be shown.
+func (u *Unwritten) ErasedUpTo(id actors.ActorID) uint64 {
+	unseen := u.WaitingFrom(u.erasedTo + 1)
+	for i := range unseen {
+		u.erasedTo = unseen[i].Index
+		for _, t := range unseen[i].Effects().GetTurns() {
+			if t.Erasure != nil {
+				u.erased.Add(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, u.erasedTo)
+			}
+		}
+	}
+	return u.erased.byID[id]
+}

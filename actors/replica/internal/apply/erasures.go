@@ -1,0 +1,160 @@
+package apply
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// erase adds what an erasure does besides deleting its actor. The stored rows wait for
+// finishErasures, so that one pass over them serves all erasures of a write.
+func (c *changes) erase(id actors.ActorID, t *messages.Turn, time int64, index uint64) {
+	c.erased.Add(id, index)
+	c.next.Erasures = afterErasure(c.next.GetErasures(), t.GetErasure(), time, index)
+	for _, s := range c.sessions {
+		s.Erase(&c.erased)
+	}
+}
+
+// finishErasures erases the stored answers and the events of the erased actors. It precedes their
+// expiry, which would not remove the rows that it writes.
+func (g *groupChanges) finishErasures() {
+	for _, c := range g.parts {
+		if c == nil || c.erased.Empty() {
+			continue
+		}
+		err := c.eraseEvents()
+		if err == nil && !c.discarded {
+			err = c.eraseStoredAnswers()
+		}
+		if err != nil {
+			panic(fmt.Errorf("partition %d: erase actors: %w", c.pt.Number, err))
+		}
+	}
+}
+
+func (c *changes) eraseStoredAnswers() error {
+	from, to := rows.SessionSpan(c.space)
+	row := &messages.SessionRow{}
+	return c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		if c.sessions[string(key[len(from):])] != nil {
+			return nil
+		}
+		if err := proto.Unmarshal(value, row); err != nil {
+			return rows.Corrupt("session", key, err)
+		}
+		if slices.ContainsFunc(row.GetAnswers(), func(a *messages.Answer) bool { return c.erased.byTag[a.GetActor()] > 0 }) {
+			if s := sessionOf(string(key[len(from):]), row); s.Erase(&c.erased) {
+				c.sessions[s.Client] = s
+			}
+		}
+		return nil
+	})
+}
+
+// eraseEvents empties the rows of events instead of deleting them. Which events expire depends on
+// their number, and must not depend on when a replica writes its rows.
+func (c *changes) eraseEvents() error {
+	from, to := rows.EventSpan(c.space)
+	for i := range c.ops.points {
+		if op := &c.ops.points[i]; op.Kind == rows.Put && bytes.HasPrefix(op.Key, from) {
+			left, err := c.erasedEvent(op.Key, op.Value)
+			if err != nil {
+				return err
+			}
+			if left != nil {
+				op.Op = rows.PutMessage(op.Key, left)
+			}
+		}
+	}
+	if c.discarded {
+		return nil
+	}
+	return c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		left, err := c.erasedEvent(key, value)
+		if left != nil {
+			c.ops.add(rows.PutMessage(bytes.Clone(key), left))
+		}
+		return err
+	})
+}
+
+// erasedEvent returns what is left of an event's row; nil if the event is not erased.
+func (c *changes) erasedEvent(key, value []byte) (*messages.EventRow, error) {
+	kind, actor, err := rows.EventActor(value)
+	if err != nil {
+		return nil, rows.Corrupt("event", key, err)
+	}
+	if binary.BigEndian.Uint64(key[len(key)-positionBytes:]) > c.erased.byID[actors.ActorID{Kind: string(kind), Key: string(actor)}] {
+		return nil, nil
+	}
+	row := &messages.EventRow{}
+	if err := proto.Unmarshal(value, row); err != nil {
+		return nil, rows.Corrupt("event", key, err)
+	}
+	row.Kind, row.Key, row.Type, row.Payload = "", "", "", nil
+	return row, nil
+}
+
+// advanced returns a copy of a summary for an entry that erases data. The time grows even if the
+// clock does not, because nodes compare it with what they have purged.
+func advanced(before *messages.Erasures, time int64, index uint64) *messages.Erasures {
+	next := &messages.Erasures{Newest: before.GetNewest(), Index: index, Sends: slices.Clone(before.GetSends())}
+	if index != before.GetIndex() {
+		next.Newest = max(time, before.GetNewest()+1)
+	}
+	return next
+}
+
+func afterErasure(before *messages.Erasures, e *messages.Erasure, time int64, index uint64) *messages.Erasures {
+	next := advanced(before, time, index)
+	for _, s := range e.GetSends() {
+		merged := &messages.ErasedSend{Partition: s.GetPartition(), Sequence: s.GetSequence(), Since: time}
+		i := slices.IndexFunc(next.Sends, func(o *messages.ErasedSend) bool { return o.GetPartition() == s.GetPartition() })
+		if i < 0 {
+			next.Sends = append(next.Sends, merged)
+			continue
+		}
+		merged.Sequence, merged.Since = max(s.GetSequence(), next.Sends[i].GetSequence()), next.Sends[i].GetSince()
+		next.Sends[i] = merged
+	}
+	return next
+}
+
+func afterDelivery(before *messages.Erasures, d *messages.Delivered, time int64, index uint64) *messages.Erasures {
+	for i, s := range before.GetSends() {
+		if s.GetPartition() == d.GetPartition() && s.GetSequence() <= d.GetSequence() {
+			next := advanced(before, time, index)
+			next.Sends = slices.Delete(next.Sends, i, i+1)
+			return next
+		}
+	}
+	return before
+}
+
+// Erasures returns the summary of a partition's committed erasures.
+func (s *State) Erasures(pt *Partition) *messages.Erasures {
+	summary := pt.Base.GetErasures()
+	entries := s.WaitingFrom(s.Base.GetIndex() + 1)
+	for i := range entries {
+		e := entries[i].Effects()
+		for _, t := range e.GetTurns() {
+			if t.Erasure != nil && t.GetOffset() == pt.Offset {
+				summary = afterErasure(summary, t.GetErasure(), e.GetTime(), entries[i].Index)
+			}
+		}
+		for _, d := range e.GetDelivered() {
+			if d.GetOffset() == pt.Offset {
+				summary = afterDelivery(summary, d, e.GetTime(), entries[i].Index)
+			}
+		}
+	}
+	return summary
+}

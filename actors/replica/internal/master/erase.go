@@ -1,0 +1,79 @@
+package master
+
+import (
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// forgetMethod makes the cursor of a subscription drop its copies of the sender's events.
+const forgetMethod = "Forget"
+
+// recordErasure turns a deletion into an erasure, before it joins the open entry.
+func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
+	e.Erasure, e.Sends = &messages.Erasure{}, slices.Clip(e.GetSends())
+	for _, key := range subscriptionActors([]*apply.Partition{a.pt}, &rc.active.live) {
+		if rc.env.Cfg.PartitionOf(actors.SubscriptionKind, key) == a.pt.Number && key != catalogKey {
+			e.Sends = append(e.Sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: forgetMethod})
+		}
+	}
+	// Events are erased up to an entry, so those of the actor's next turn need another one.
+	b := rc.pipeline.open
+	b.seal(a.ID)
+	b.erases = true
+}
+
+// completeErasures adds what depends on the time of a batch's entry, and on the deliveries that the log
+// has by then. No later entry may be proposed yet.
+func (m *Master) completeErasures(b *batch) {
+	newest := map[actors.ActorID]map[uint64]uint64{} // by receiving partition
+	for _, t := range b.entry.GetTurns() {
+		if t.Erasure != nil {
+			newest[actorOf(t)] = map[uint64]uint64{}
+		}
+	}
+	note := func(from actors.ActorID, s *messages.Send) {
+		if to := newest[from]; to != nil {
+			to[s.GetPartition()] = max(to[s.GetPartition()], s.GetSequence())
+		}
+	}
+	m.outbox.EachStored(func(s *messages.Send) { note(actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}, s) })
+	for _, uncommitted := range append(slices.Clip(m.pipeline.inFlight), b) {
+		for _, t := range uncommitted.entry.GetTurns() {
+			for _, s := range t.GetSends() {
+				note(actorOf(t), s)
+			}
+		}
+	}
+	for _, t := range b.entry.GetTurns() {
+		if t.Erasure == nil {
+			continue
+		}
+		to := newest[actorOf(t)]
+		for _, p := range slices.Sorted(maps.Keys(to)) {
+			t.Erasure.Sends = append(t.Erasure.Sends, &messages.ErasedSend{Partition: p, Sequence: to[p]})
+		}
+		for _, s := range t.GetSends() {
+			if s.GetKind() == actors.SubscriptionKind {
+				s.Payload = rows.PutMessage(nil, wrapperspb.Int64(b.entry.GetTime())).Value
+			}
+		}
+	}
+}
+
+// erased forgets what the master remembers of an actor whose erasure is committed.
+func (m *Master) erased(t *messages.Turn, index uint64) {
+	m.sessions.erase(t, index)
+	m.failures.Erase(actorOf(t))
+	m.failing.HurryTimers(t.GetOffset(), actorOf(t))
+}
+
+func actorOf(t *messages.Turn) actors.ActorID {
+	return actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+}

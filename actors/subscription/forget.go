@@ -1,0 +1,58 @@
+package subscription
+
+import (
+	"hash/crc32"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// erasedMax limits SubscriptionCursor.erased, which only a round empties.
+const erasedMax = 256
+
+// keyTag is too short to identify a key.
+func keyTag(key string) uint32 { return crc32.ChecksumIEEE([]byte(key)) }
+
+// onForget drops the queued and the skipped events of an actor that was erased at a time. The master
+// adds this send to the erasure, which is not complete until it is delivered.
+func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) {
+	c, id := tx.State.GetCursor(), tx.From()
+	if c.GetSubscription().GetKind() != id.Kind {
+		return &emptypb.Empty{}, nil
+	}
+	erased := func(e *messages.OutboundEvent) bool {
+		return e.GetEvent().GetKey() == id.Key && e.GetEvent().GetTime() <= erasedAt.GetValue()
+	}
+	if q := queueOf(c, id.Key); q != nil {
+		var later []*messages.OutboundEvent // of a new actor with the same key
+		for q.GetLength() > 0 {
+			if e := peek(tx, q, 0); !erased(e) {
+				later = append(later, e)
+			}
+			pop(tx, q)
+		}
+		for _, e := range later {
+			push(tx, e)
+		}
+	}
+	for key, u := range skipped.All(tx) {
+		if erased(u.GetEvent()) {
+			removeSkipped(tx, key, u)
+		}
+	}
+	if c.Erased = append(c.Erased, keyTag(id.Key)); len(c.GetErased()) > erasedMax {
+		c.Round++ // a round in progress no longer counts
+		c.Erased = nil
+	}
+	return &emptypb.Empty{}, nil
+}
+
+// mayQueueErased reports whether a round queues events that it may have read before they were erased.
+func mayQueueErased(c *messages.SubscriptionCursor, m *messages.DeliveryRound) bool {
+	return slices.ContainsFunc(m.GetChanges(), func(change *messages.QueueChange) bool {
+		return len(change.GetAdded()) > 0 && slices.Contains(c.GetErased(), keyTag(change.GetKey()))
+	})
+}

@@ -1,0 +1,196 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/erasures"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Purger is an engine that knows how far the nodes have removed erased data from their files.
+type Purger interface {
+	// Purges returns the newest report of each node, by node ID.
+	Purges() map[string]*messages.Purges
+}
+
+// Erasures erases actors, and reports whether erasures are complete.
+type Erasures struct {
+	Kinds      *dispatch.Kinds
+	Dispatcher *dispatch.Dispatcher
+	Reader     *directory.Reader
+	Table      func() *messages.Table
+	// Purger may be nil. Then no node counts as purged.
+	Purger   Purger
+	Status   *Status
+	Names    *respond.Names
+	Timeouts parse.Timeouts
+}
+
+// Endpoints returns the path of erasures.
+func (e *Erasures) Endpoints() routing.Endpoints {
+	return routing.Endpoints{erasures.Path: {
+		Methods: []string{http.MethodGet, http.MethodPost},
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			timeout, p := e.Timeouts.OfHeader(r.Header)
+			var response any
+			switch millis := e.Timeouts.Millis(timeout); {
+			case p != nil:
+			case e.Reader.Partitions() == 0:
+				p = respond.ProblemOf(directory.NoCluster(), e.Names)
+			case r.Method == http.MethodPost:
+				response, p = e.erase(w, r, millis)
+			default:
+				response, p = e.status(r, millis)
+			}
+			if p != nil {
+				p.Write(w)
+				return
+			}
+			respond.JSON(w, http.StatusOK, response)
+		}),
+	}}
+}
+
+// erasureBytes limits the body of a request, which has a kind and a key.
+const erasureBytes = 16 << 10
+
+func parseErasure(w http.ResponseWriter, r *http.Request) (id erasures.Request, p *respond.Problem) {
+	if _, p := parse.Query(r); p != nil {
+		return id, p
+	}
+	body, p := parse.Body(w, r, erasureBytes)
+	if p == nil {
+		body, p = parse.JSONText(body)
+	}
+	if p != nil {
+		return id, p
+	}
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&id); err != nil || decoder.More() {
+		return id, respond.Invalid(`the body must name one actor, as in {"kind":"user","key":"alice"}`)
+	}
+	if actors.ReservedKind(id.Kind) {
+		return id, respond.Invalid("the kind %q belongs to the engine; its actors cannot be erased", id.Kind)
+	}
+	if err := cmp.Or(actors.ValidateKind(id.Kind), actors.ValidateKey(id.Key)); err != nil {
+		return id, respond.Invalid("%s", actors.ToReply(err).GetMessage())
+	}
+	return id, nil
+}
+
+func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint32) (*erasures.Receipt, *respond.Problem) {
+	id, p := parseErasure(w, r)
+	if p != nil {
+		return nil, p
+	}
+	if !e.supported() { // a master of an earlier release would only delete the actor
+		return nil, respond.Conflict("erasure needs feature level 3; upgrade all nodes, then run 'ringmaster upgrade finalize'")
+	}
+	method, kind := e.Kinds.LeftoverDeletion(), e.Kinds.Get(id.Kind)
+	if kind != nil {
+		method = kind.Deletion
+	}
+	call := &messages.Call{Kind: id.Kind, Key: id.Key, Delete: true, Method: erasures.Method, TimeoutMs: timeoutMs}
+	partition := e.Dispatcher.PartitionOf(call)
+	read := e.Reader.Ask(r.Context(), &messages.Call{
+		Question:  &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: id.Kind, Key: id.Key}}},
+		Partition: partition, Query: true, TimeoutMs: timeoutMs,
+	})
+	if read.GetCode() == actors.CodeUnavailable {
+		return nil, respond.PartitionProblem(respond.ErrorOf(read), partition, e.Names)
+	}
+	switch reply := e.Dispatcher.CallNeeding(r.Context(), access.Admin, method, call); {
+	case reply.GetCode() == actors.CodeNotFound && kind == nil:
+		return nil, respond.NotFound(e.Kinds.Unknown(id.Kind))
+	case reply.GetCode() != actors.CodeOK:
+		return nil, respond.PartitionProblem(respond.ErrorOf(reply), partition, e.Names)
+	}
+	return &erasures.Receipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}, nil
+}
+
+func (e *Erasures) supported() bool { return ring.Finalized(e.Table()) >= ring.Level3 }
+
+func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*erasures.Status, *respond.Problem) {
+	values, p := parse.Query(r, "partition")
+	if p != nil {
+		return nil, p
+	}
+	first, last := uint64(1), uint64(e.Reader.Partitions())
+	if values.Has("partition") {
+		n, err := strconv.ParseUint(values.Get("partition"), 10, 64)
+		if err != nil || n < first || n > last {
+			return nil, respond.Invalid("partition is %.20q; use 1 to %d", values.Get("partition"), last)
+		}
+		first, last = n, n
+	}
+	s := &erasures.Status{Pending: []erasures.Partition{}}
+	if !e.supported() {
+		s.Complete = true
+		return s, nil
+	}
+	answers, problems := make([]messages.Erasures, last-first+1), make([]error, last-first+1)
+	var asked sync.WaitGroup
+	for i := range answers {
+		asked.Go(func() {
+			reply := e.Reader.Ask(r.Context(), &messages.Call{
+				Question:  &messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}},
+				Partition: first + uint64(i), Query: true, TimeoutMs: timeoutMs,
+			})
+			problems[i] = cmp.Or(actors.FromReply(reply), proto.Unmarshal(reply.GetPayload(), &answers[i]))
+		})
+	}
+	asked.Wait()
+	members, err := e.members(r.Context())
+	if err != nil {
+		return nil, respond.NotReady(err.Error())
+	}
+	for i := range answers {
+		if problems[i] == nil {
+			s.Add(first+uint64(i), &answers[i], members)
+		} else {
+			s.Unanswered, s.Problem = append(s.Unanswered, first+uint64(i)), cmp.Or(s.Problem, problems[i].Error())
+		}
+	}
+	s.Complete = len(s.Pending)+len(s.Unanswered) == 0
+	return s, nil
+}
+
+// members returns all members of the table by name, including dead ones: their disks still exist.
+func (e *Erasures) members(ctx context.Context) ([]erasures.Member, error) {
+	status, err := e.Status.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	up := map[string]bool{}
+	for i := range status.Members {
+		up[status.Members[i].NodeID] = status.Members[i].Self || status.Members[i].Linked
+	}
+	var reports map[string]*messages.Purges
+	if e.Purger != nil {
+		reports = e.Purger.Purges()
+	}
+	var members []erasures.Member
+	for _, m := range e.Table().GetMembers() {
+		members = append(members, erasures.Member{Name: m.GetName(), Down: !up[m.GetNodeId()], Purges: reports[m.GetNodeId()]})
+	}
+	slices.SortFunc(members, func(a, b erasures.Member) int { return cmp.Compare(a.Name, b.Name) })
+	return members, nil
+}

@@ -1,0 +1,290 @@
+package actorcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/erasures"
+	"github.com/ringmaster/ringmaster/internal/sleep"
+)
+
+// erasureCommand has what 'actor erase' and 'erasures' share.
+type erasureCommand struct {
+	env       *cli.Env
+	remote    nodeapi.Remote
+	out       cli.Output
+	timeLimit time.Duration
+	// partition is the only one to ask; 0: all.
+	partition uint64
+}
+
+func (ec *erasureCommand) addFlags(c *cobra.Command) {
+	cli.RemoteFlags(c, &ec.remote, cli.CallTimeout, "request timeout")
+	ec.out.AddFlags(c)
+	c.Flags().DurationVar(&ec.timeLimit, "wait-timeout", 15*time.Minute, "time limit of the wait; 0: none")
+}
+
+func (ec *erasureCommand) connect() (*nodeapi.Client, error) {
+	if err := ec.out.Check(); err != nil {
+		return nil, err
+	}
+	if ec.timeLimit < 0 {
+		return nil, exit.Errorf(exit.Usage, "--wait-timeout %v must not be negative", ec.timeLimit)
+	}
+	return ec.remote.NewClient()
+}
+
+// erased is the result of 'actor erase'.
+type erased struct {
+	erasures.Request
+	erasures.Receipt
+	// Complete is set if the command saw that no node's files have the data.
+	Complete bool `json:"complete"`
+}
+
+func eraseCommand(env *cli.Env) *cobra.Command {
+	ec := &erasureCommand{env: env}
+	var yes, noWait bool
+	c := &cobra.Command{
+		Use:   "erase KIND/KEY",
+		Short: "Erase an actor from the files of all nodes",
+		Long: `Permanently removes an actor with its state, buckets, index entries, timers,
+tasks, events, stored replies and history, also if it was deleted earlier.
+Then waits until every node has removed the data from its files. Messages
+that the actor has sent are still delivered. Backups keep the data; see
+docs/operating/erase.md.`,
+		Example: "  ringmaster actor erase user/alice --yes\n  ringmaster actor erase user/alice --yes --no-wait",
+		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, key, err := actorOf(args[0])
+			if err != nil {
+				return err
+			}
+			if !yes {
+				return exit.Errorf(exit.Usage, "this permanently erases %s with all its data; confirm with --yes", args[0])
+			}
+			return ec.erase(c.Context(), erasures.Request{Kind: kind, Key: key}, !noWait)
+		},
+		ValidArgsFunction: env.CompleteActor,
+	}
+	ec.addFlags(c)
+	c.Flags().BoolVar(&yes, "yes", false, "confirm")
+	c.Flags().BoolVar(&noWait, "no-wait", false, "return once the erasure is committed")
+	return c
+}
+
+func (ec *erasureCommand) erase(ctx context.Context, actor erasures.Request, wait bool) error {
+	if !utf8.ValidString(actor.Key) { // JSON would turn it into another key
+		return exit.Errorf(exit.Usage, "the key %q is not valid UTF-8", actor.Key)
+	}
+	nodes, err := ec.connect()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	body, _ := json.Marshal(actor) // strings always encode
+	_, response, err := nodes.Command(ctx, http.MethodPost, erasures.Path, string(body), map[string]string{
+		"Content-Type": "application/json", api.HeaderRequestTimeout: ec.remote.Timeout.String(),
+	})
+	if exit.Code(err) == exit.Deadline {
+		return exit.Errorf(exit.Deadline, "%w\n  repeat the command: it erases whatever the actor has by then", err)
+	} else if err != nil {
+		return err
+	}
+	result, name := erased{Request: actor}, actor.Kind+"/"+actor.Key
+	if err := json.Unmarshal(response, &result.Receipt); err != nil {
+		return fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
+	}
+	if ec.partition = result.Partition; !result.Existed {
+		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
+	}
+	if wait {
+		ec.env.Say("the erasure is committed; waiting until the nodes have removed the data from their files")
+		if _, err := ec.await(ctx, nodes); err != nil {
+			return err
+		}
+		result.Complete = true
+	}
+	return ec.env.Print(&ec.out, result, func(p *term.Page) {
+		if result.Complete {
+			p.Linef("erased %s from the files of all nodes", name)
+		} else {
+			p.Linef("erasing %s; to see when it has left all files: %s", name, ec.waitCommand())
+		}
+	}, func() []string { return []string{name} })
+}
+
+func (ec *erasureCommand) waitCommand() string {
+	if ec.partition == 0 {
+		return "ringmaster erasures --wait"
+	}
+	return fmt.Sprintf("ringmaster erasures --partition %d --wait", ec.partition)
+}
+
+// Erasures returns the command 'erasures'.
+func Erasures(env *cli.Env) *cobra.Command {
+	ec := &erasureCommand{env: env}
+	var wait bool
+	c := &cobra.Command{
+		Use:   "erasures",
+		Short: "Show whether erased data has left the files of all nodes",
+		Long: `Reports on all erasures so far, those of 'actor erase' and those that turns
+made, and names the nodes that may still have their data. The cluster keeps
+no list of the erased actors. Exits with 8 while an erasure is pending, and
+with 4 if a partition does not answer.`,
+		Example: "  ringmaster erasures\n  ringmaster erasures --wait\n  ringmaster erasures --partition 17 -o json",
+		Args:    cli.Between(0, 0, "no arguments"),
+		RunE:    func(c *cobra.Command, _ []string) error { return ec.show(c.Context(), wait) },
+	}
+	ec.addFlags(c)
+	c.Flags().BoolVar(&wait, "wait", false, "wait until the erasures so far are complete")
+	c.Flags().Uint64Var(&ec.partition, "partition", 0, "report only on this partition")
+	return c
+}
+
+func (ec *erasureCommand) show(ctx context.Context, wait bool) error {
+	nodes, err := ec.connect()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	ask := ec.status
+	if wait {
+		ask = ec.await
+	}
+	s, err := ask(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	names := func() (partitions []string) {
+		for _, p := range s.Pending {
+			partitions = append(partitions, strconv.FormatUint(p.Partition, 10))
+		}
+		return partitions
+	}
+	switch err := ec.env.Print(&ec.out, s, func(p *term.Page) { erasuresText(p, &s) }, names); {
+	case err != nil || s.Complete:
+		return err
+	case len(s.Unanswered) > 0:
+		return exit.Errorf(exit.Unavailable, "waiting for %s", awaited(&s))
+	}
+	return exit.Errorf(exit.Check, "waiting for %s", awaited(&s))
+}
+
+func (ec *erasureCommand) status(ctx context.Context, nodes *nodeapi.Client) (erasures.Status, error) {
+	path := erasures.Path
+	if ec.partition != 0 {
+		path += fmt.Sprintf("?partition=%d", ec.partition)
+	}
+	return nodeapi.Ask[erasures.Status](ctx, nodes, http.MethodGet, path, map[string]string{api.HeaderRequestTimeout: ec.remote.Timeout.String()})
+}
+
+// erasurePoll is the interval at which a command asks whether erasures are complete.
+const erasurePoll = 500 * time.Millisecond
+
+var errErasureTimeout = errors.New("--wait-timeout")
+
+// await polls until the erasures so far are complete, and prints what it waits for. It outlasts restarts
+// of the node that it asks.
+func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (erasures.Status, error) {
+	if ec.timeLimit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, ec.timeLimit, errErasureTimeout)
+		defer cancel()
+	}
+	var wait erasures.Wait
+	for reported := "an answer"; ; {
+		s, err := ec.status(ctx, nodes)
+		now := reported
+		switch code := exit.Code(err); {
+		case err == nil:
+			if s = wait.Left(s); s.Complete {
+				return s, nil
+			}
+			now = awaited(&s)
+		case ctx.Err() != nil:
+		case code != exit.Unreachable && code != exit.Unavailable && code != exit.Deadline:
+			return s, err
+		default:
+			now = "an answer from " + strings.Join(ec.remote.Addrs, " or ")
+		}
+		if now != reported {
+			ec.env.Say("waiting for %s", now)
+		}
+		if reported = now; sleep.For(ctx, erasurePoll) == nil {
+			continue
+		}
+		code, why := exit.Failed, "interrupted"
+		if errors.Is(context.Cause(ctx), errErasureTimeout) {
+			code, why = exit.Deadline, fmt.Sprintf("timed out after %v (--wait-timeout)", ec.timeLimit)
+		}
+		return s, exit.Errorf(code, "%s while waiting for %s\n  the erasure continues; wait again with: %s", why, reported, ec.waitCommand())
+	}
+}
+
+// awaited names what keeps erasures from being complete.
+func awaited(s *erasures.Status) string {
+	nodes, sends := map[string]bool{}, false
+	for _, p := range s.Pending {
+		sends = sends || !p.SendsSince.IsZero()
+		for _, n := range p.Nodes {
+			nodes[nodeText(n)] = true
+		}
+	}
+	list := slices.Sorted(maps.Keys(nodes))
+	if sends {
+		list = append(list, "undelivered sends of erased actors (see 'ringmaster failing')")
+	}
+	if n := len(s.Unanswered); n > 0 {
+		list = append(list, fmt.Sprintf("the answer of %s (%s)", english.Count(n, "partition"), s.Problem))
+	}
+	return strings.Join(list, ", ")
+}
+
+func nodeText(n erasures.Node) string {
+	if n.Down {
+		return n.Name + " (down)"
+	}
+	return n.Name
+}
+
+func erasuresText(p *term.Page, s *erasures.Status) {
+	switch {
+	case s.Complete && s.Newest.IsZero():
+		p.Linef("no actor has been erased")
+	case s.Complete:
+		p.Linef("complete: the erased data has left the files of all nodes")
+	case len(s.Pending) > 0:
+		var rows [][]string
+		for _, part := range s.Pending {
+			var nodes []string
+			for _, n := range part.Nodes {
+				nodes = append(nodes, nodeText(n))
+			}
+			sends := "-"
+			if !part.SendsSince.IsZero() {
+				sends = "since " + part.SendsSince.Format(time.RFC3339)
+			}
+			rows = append(rows, []string{strconv.FormatUint(part.Partition, 10), part.Newest.Format(time.RFC3339), sends, cmp.Or(strings.Join(nodes, ", "), "-")})
+		}
+		p.Table([]string{"PARTITION", "NEWEST ERASURE", "UNDELIVERED SENDS", "PENDING NODES"}, rows)
+	}
+}
