@@ -250,15 +250,22 @@ func (c *Client) run(ctx context.Context, call *messages.Call) (*messages.Reply,
 // a Cause are invalid, since only the cluster itself sends those. After a command took
 // effect or was rejected, its Request is set, as [actors.ReceiptOf] needs it.
 func (c *Client) Go(call *messages.Call, done func(*messages.Reply)) {
+	if op := c.prepare(call, done); op != nil {
+		c.dispatch(op)
+	}
+}
+
+// prepare returns the operation of a call; nil if the call is invalid and was answered.
+func (c *Client) prepare(call *messages.Call, done func(*messages.Reply)) *operation {
 	if problem := reservedFields(call); problem != "" {
 		done(&messages.Reply{Code: messages.Code_CODE_INVALID, Message: problem})
-		return
+		return nil
 	}
 	timeout := c.opts.timeout
 	if ms := call.GetTimeoutMs(); ms > 0 {
 		timeout = time.Duration(ms) * time.Millisecond
 	}
-	c.dispatch(c.newOperation(call, timeout, done))
+	return c.newOperation(call, timeout, done)
 }
 
 // reservedFields describes what only partitions may set in a call: its cause, and the

@@ -11,6 +11,8 @@ import (
 // cluster is what the client knows of the cluster: its nodes, and the master of each
 // partition.
 type cluster struct {
+	// id is set with partitions. The client's mutex guards it.
+	id string
 	// partitions is the number of partitions; 0 while it is unknown.
 	partitions atomic.Uint32
 	// masters has, for each partition, the peer believed to be its master, or nil. It,
@@ -26,8 +28,9 @@ type cluster struct {
 	peers atomic.Pointer[[]*peer]
 }
 
-// learnPartitions sets the number of partitions, which never changes.
-func (c *Client) learnPartitions(count uint32) {
+// learnPartitions sets the cluster's ID and its number of partitions, which never change.
+func (c *Client) learnPartitions(route *messages.Route) {
+	count := route.GetPartitionCount()
 	if count == 0 || c.partitions.Load() != 0 {
 		return
 	}
@@ -39,6 +42,7 @@ func (c *Client) learnPartitions(count uint32) {
 	masters := make([]atomic.Pointer[peer], count+1)
 	sessions := make([]partitionSession, count+1)
 	seen := make([]atomic.Uint64, count+1)
+	c.id = route.GetClusterId()
 	c.masters.Store(&masters)
 	c.seen.Store(&seen)
 	c.sessions.Store(&sessions)
@@ -77,7 +81,7 @@ func (c *Client) forgetMaster(partition uint64, p *peer) {
 // has no connected master for the partition.
 func (c *Client) learnRoute(from *peer, route *messages.Route) {
 	c.learnMembers(from, route)
-	c.learnPartitions(route.GetPartitionCount())
+	c.learnPartitions(route)
 	masters := c.masters.Load()
 	if masters == nil {
 		return

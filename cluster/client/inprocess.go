@@ -88,7 +88,7 @@ func (c *Client) pollRoute() {
 	}
 	for _, p := range *c.peers.Load() {
 		if p.local != nil {
-			c.learnPartitions(p.local.node.Route().GetPartitionCount())
+			c.learnPartitions(p.local.node.Route())
 		}
 	}
 }
