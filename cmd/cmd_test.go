@@ -53,7 +53,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "backup_store", "chaos", "end_users", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
+var longScripts = []string{"backup", "backup_store", "chaos", "end_users", "import", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/importcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/inspectcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
@@ -111,7 +112,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		actorcmd.Kinds(env), actorcmd.Actors(env), actor, actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
 		actorcmd.Erasures(env),
 		a.doctorCommand(), a.debugCommand())
-	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), benchCommand(env))
+	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), importcmd.Import(env), benchCommand(env))
 	backup := operatecmd.Backup(env)
 	backup.AddCommand(schedulecmd.Command(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),

@@ -129,6 +129,12 @@ var dependencies = []dependency{
 		"encrypts backups as streams, in a format that a standard tool decrypts",
 	},
 	{
+		"golang.org/x/text",
+		[]string{"cmd/internal/rowfile"},
+		nil,
+		"decodes Windows-1252, in which spreadsheets save CSV files",
+	},
+	{
 		"golang.org/x/time",
 		[]string{"cluster/api/internal/auth"},
 		nil,

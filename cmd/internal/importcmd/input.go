@@ -1,0 +1,97 @@
+package importcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+)
+
+// journalExtension makes the name of a file that of its journal's directory.
+const journalExtension = ".import"
+
+// An input is the file or stream of an import. It names the files that belong to it.
+type input struct {
+	from io.Reader
+	file *os.File
+	// name is for messages. path is that of the file without .gz, or "stdin" for any stream.
+	name, path string
+	// journal is the flag of that name.
+	journal string
+	// size is 0 for a stream.
+	size int64
+	read atomic.Int64
+}
+
+func openInput(env *cli.Env, o *options) (*input, error) {
+	in := &input{from: env.In, name: "standard input", path: "stdin", journal: o.journal}
+	if o.file == "-" {
+		return in, nil
+	}
+	info, err := os.Stat(o.file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && o.kind != "":
+		return nil, exit.Errorf(exit.Usage, "%w; the file comes first: ringmaster import FILE KIND METHOD", err)
+	case err == nil && info.IsDir():
+		return nil, exit.Errorf(exit.Usage, "%s is a directory; import one file at a time", o.file)
+	case err == nil:
+		in.file, err = os.Open(o.file)
+	}
+	if err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	in.from, in.name = in.file, o.file
+	if info.Mode().IsRegular() && !strings.HasPrefix(o.file, "/dev/fd/") && o.file != "/dev/stdin" {
+		in.path, in.size = strings.TrimSuffix(o.file, ".gz"), info.Size()
+	}
+	return in, nil
+}
+
+func (in *input) Read(p []byte) (int, error) {
+	n, err := in.from.Read(p)
+	in.read.Add(int64(n))
+	return n, err
+}
+
+func (in *input) close() { in.file.Close() }
+
+// invalid reports a mistake in the file.
+func (in *input) invalid(err error) error {
+	if err == nil || errors.Is(err, io.EOF) {
+		return err
+	}
+	return exit.Errorf(exit.Usage, "%s: %w", in.name, err)
+}
+
+func (in *input) journalDir() string { return cmp.Or(in.journal, in.path+journalExtension) }
+
+var badSuffix = regexp.MustCompile(`\.bad(-\d+)?$`)
+
+// badFile returns a name for the bad rows, relative to the journal's directory. No file has had that
+// name, so it replaces none that the user is fixing, and has no journal.
+func (in *input) badFile(extension string) string {
+	base := filepath.Base(in.path)
+	base = badSuffix.ReplaceAllString(strings.TrimSuffix(base, filepath.Ext(base)), "") + ".bad"
+	if in.journal == "" {
+		base = filepath.Join("..", base)
+	}
+	for name, n := base+extension, 2; ; name, n = fmt.Sprintf("%s-%d%s", base, n, extension), n+1 {
+		if path := filepath.Join(in.journalDir(), name); !exists(path) && !exists(path+journalExtension) {
+			return name
+		}
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

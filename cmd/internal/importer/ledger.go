@@ -1,0 +1,61 @@
+package importer
+
+import (
+	"maps"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
+)
+
+// A ledger collects the changes for the journal's next record.
+type ledger struct {
+	to *journal.Journal
+	journal.Record
+	// dirty means that the record has changes.
+	dirty bool
+}
+
+func newLedger(j *journal.Journal) *ledger {
+	l := &ledger{to: j}
+	l.Progress = j.State.Progress
+	l.Progress.Counts = map[string]int64{}
+	maps.Copy(l.Progress.Counts, j.State.Counts)
+	return l
+}
+
+// record notes the final result of a row's attempt.
+func (l *ledger) record(row int64, r result) {
+	l.dirty = true
+	switch r.fate {
+	case applied:
+		l.Applied = append(l.Applied, row)
+		l.Progress.Counts[r.text]++
+	case bad:
+		if l.Bad == nil {
+			l.Bad = map[int64]string{}
+		}
+		l.Bad[row] = r.text
+	default:
+		l.NotRun = append(l.NotRun, row)
+	}
+}
+
+// see notes that a row is sent or retired. From then on, it must not change.
+func (l *ledger) see(t *task) {
+	l.dirty = true
+	if p := &l.Progress; t.index >= p.Seen {
+		p.Seen, p.SeenLine, p.Digest, p.Finished = t.index+1, t.Line, t.chain, time.Time{}
+	}
+}
+
+func (l *ledger) commit() error {
+	if !l.dirty {
+		return nil
+	}
+	if err := l.to.Commit(&l.Record); err != nil {
+		return &JournalError{err}
+	}
+	l.Record = journal.Record{Progress: l.Progress, Applied: l.Applied[:0]}
+	l.dirty = false
+	return nil
+}
