@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -141,7 +140,7 @@ func (a *Activation) Command(in Input) (Effects, error) {
 		return Effects{Stale: true}, nil
 	}
 	effects, err := a.run(in)
-	if err == nil && !effects.Deleted && in.Method.Name != builtin.Upgrade {
+	if err == nil && !effects.Deleted && in.Method.Name != messages.MethodUpgrade {
 		a.postponeExpiry(&effects, in.Now)
 	}
 	return effects, err

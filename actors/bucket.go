@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/buckettypes"
+	"github.com/ringmaster/ringmaster/internal/declared"
 )
 
 const (
@@ -41,7 +41,7 @@ func NewBucket[V proto.Message](name string) Bucket[V] {
 	if err := ValidateKind(name); err != nil {
 		panic(fmt.Sprintf("actors.NewBucket(%q): invalid name: use a-z, 0-9, _ and -, and start with a letter", name))
 	}
-	buckettypes.Add(name, zero)
+	declared.AddBucket(name, zero)
 	return Bucket[V]{name: name}
 }
 

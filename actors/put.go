@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"hash/fnv"
 
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,13 +19,13 @@ func (b *Behavior) Builtin(name string) (*Method, bool) {
 }
 
 func (b *Behavior) defineBuiltins() {
-	for i, name := range []string{builtin.Put, builtin.Compare, builtin.Upgrade} {
+	for i, name := range []string{messages.MethodPut, messages.MethodCompare, messages.MethodUpgrade} {
 		run := (*Activation).put
-		if name == builtin.Upgrade {
+		if name == messages.MethodUpgrade {
 			run = (*Activation).storeUpgraded
 		}
 		b.builtins[i] = &Method{
-			Kind: b.kind, Name: name, Query: name == builtin.Compare, behavior: b, run: run,
+			Kind: b.kind, Name: name, Query: name == messages.MethodCompare, behavior: b, run: run,
 			Request: messageType[*messages.PutStep](), Reply: messageType[*messages.PutResult](),
 		}
 	}
@@ -104,7 +103,7 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 	}
 	last := string(step.GetAfter())
 	for _, e := range step.GetEntries() {
-		position := builtin.Position(e.GetBucket(), e.GetKey())
+		position := messages.EntryPosition(e.GetBucket(), e.GetKey())
 		switch {
 		case ValidateKind(e.GetBucket()) != nil:
 			return invalidf("%s: %.80q is not the name of a bucket: use a-z, 0-9, _ and -, and start with a letter", a.id, e.GetBucket())

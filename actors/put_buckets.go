@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -81,8 +80,8 @@ func (d *bucketDiff) stored(bucket, key string, value []byte) bool {
 	if d.partial = d.removed+d.overwritten >= putDiscardsMax || d.discardedBytes >= putDiscardBytesMax; d.partial {
 		return false
 	}
-	position := builtin.Position(bucket, []byte(key))
-	for len(d.given) > 0 && builtin.Position(d.given[0].GetBucket(), d.given[0].GetKey()) <= position {
+	position := messages.EntryPosition(bucket, []byte(key))
+	for len(d.given) > 0 && messages.EntryPosition(d.given[0].GetBucket(), d.given[0].GetKey()) <= position {
 		e := d.take()
 		if d.position < position {
 			d.write(e)
@@ -106,7 +105,7 @@ func (d *bucketDiff) stored(bucket, key string, value []byte) bool {
 // take returns the next given entry.
 func (d *bucketDiff) take() *messages.BucketWrite {
 	e := d.given[0]
-	d.given, d.position = d.given[1:], builtin.Position(e.GetBucket(), e.GetKey())
+	d.given, d.position = d.given[1:], messages.EntryPosition(e.GetBucket(), e.GetKey())
 	return e
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -31,7 +30,7 @@ func putStep(t *testing.T, c actors.Client, method, actor, idempotencyKey string
 	kind, key, _ := strings.Cut(actor, "/")
 	payload, _ := proto.Marshal(step)
 	reply, err := c.Invoke(within(t, patience), actors.Invocation{
-		Actor: actors.ActorID{Kind: kind, Key: key}, Method: method, Query: method == builtin.Compare, Payload: payload, IdempotencyKey: idempotencyKey,
+		Actor: actors.ActorID{Kind: kind, Key: key}, Method: method, Query: method == messages.MethodCompare, Payload: payload, IdempotencyKey: idempotencyKey,
 	})
 	result := &messages.PutResult{}
 	return result, errors.Join(err, proto.Unmarshal(reply, result))
@@ -39,7 +38,7 @@ func putStep(t *testing.T, c actors.Client, method, actor, idempotencyKey string
 
 func mustPut(t *testing.T, c actors.Client, actor string, step *messages.PutStep) *messages.PutResult {
 	t.Helper()
-	result, err := putStep(t, c, builtin.Put, actor, "", step)
+	result, err := putStep(t, c, messages.MethodPut, actor, "", step)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +71,7 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	step := replacing(&pb.Counter{Value: 40}, 0)
 	step.Entries = []*messages.BucketWrite{{Bucket: "numbers", Key: []byte("9")}}
 	for range 2 {
-		if got, err := putStep(t, c, builtin.Put, "feed/f", "once", step); err != nil || got.GetWritten() != 1 || got.GetRemoved() != 2 {
+		if got, err := putStep(t, c, messages.MethodPut, "feed/f", "once", step); err != nil || got.GetWritten() != 1 || got.GetRemoved() != 2 {
 			t.Fatalf("got %v, %v", got, err)
 		}
 		if stored, err := c.ReadActor(ctx, actors.ActorID{Kind: "feed", Key: "f"}); err != nil || len(stored.GetTimers()) != 1 {
@@ -101,11 +100,11 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	}
 
 	for actor, want := range map[string]string{"aged/a": "deploy a program with version 3", "review/c": "a run of a workflow"} {
-		if _, err := putStep(t, c, builtin.Put, actor, "", replacing(nil, 3)); actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), want) {
+		if _, err := putStep(t, c, messages.MethodPut, actor, "", replacing(nil, 3)); actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", actor, err, want)
 		}
 	}
-	if _, err := putStep(t, p.Nodes()[0].Client(), builtin.Put, actors.SubscriptionKind+"/x", "", replacing(nil, 0)); err == nil {
+	if _, err := putStep(t, p.Nodes()[0].Client(), messages.MethodPut, actors.SubscriptionKind+"/x", "", replacing(nil, 0)); err == nil {
 		t.Error("the cluster's own actor was replaced")
 	}
 
@@ -118,7 +117,7 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 		t.Error("version 1 has read a state of version 2")
 	}
 	step = replacing(wrapperspb.Int64(3), 1)
-	if got, err := putStep(t, c, builtin.Compare, "aged/a", "", step); err != nil || got.GetCreated() || !got.GetStateChanged() {
+	if got, err := putStep(t, c, messages.MethodCompare, "aged/a", "", step); err != nil || got.GetCreated() || !got.GetStateChanged() {
 		t.Errorf("got %v, %v", got, err)
 	}
 	if got := mustPut(t, c, "aged/a", &messages.PutStep{}); !got.GetExists() {
@@ -139,7 +138,7 @@ func TestOnlyAdminsPut(t *testing.T) {
 	step := replacing(wrapperspb.String("rewritten"), 0)
 	for _, token := range []string{"backend", s.login("alice", nil), s.login("alice", map[string]any{"groups": []string{"members"}}), s.ticket("alice", "alice", 0)} {
 		link := s.dial(token)
-		for _, method := range []string{builtin.Put, builtin.Compare} {
+		for _, method := range []string{messages.MethodPut, messages.MethodCompare} {
 			if _, err := putStep(t, link, method, "diary/alice", "", step); actors.CodeOf(err) != actors.CodeForbidden {
 				t.Errorf("%s over a link: %v", method, err)
 			}
@@ -160,7 +159,7 @@ func TestPutWaitsForFinalizedUpgrade(t *testing.T) {
 	cfg.level = new(uint32(ring.Level2))
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
-	if _, err := putStep(t, n.Client(), builtin.Put, "counter/a", "", replacing(nil, 0)); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
+	if _, err := putStep(t, n.Client(), messages.MethodPut, "counter/a", "", replacing(nil, 0)); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/claims"
 	"github.com/ringmaster/ringmaster/internal/routes"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // RoleUser is the role of end users, who may call only the actors with their keys. It is not among
@@ -73,7 +73,7 @@ func (i *Identity) EndUser() bool { return slices.Contains(i.Roles, RoleUser) }
 // AllowsActor is [Identity.Allows] for one actor, or for a whole kind if the key is empty. It is
 // the only check that admits end users.
 func (i *Identity) AllowsActor(p Permission, id actors.ActorID, method string) bool {
-	if builtin.Is(method) {
+	if messages.IsBuiltin(method) {
 		return i.Allows(p|Admin|ReadState, id.Kind, method)
 	}
 	if !i.EndUser() {
@@ -91,7 +91,7 @@ func (i *Identity) allowsKey(key string) bool {
 // LacksActor is [Identity.Lacks] for [Identity.AllowsActor]. For an end user, it names only what
 // the request or the user's own credentials contain.
 func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) string {
-	if builtin.Is(method) {
+	if messages.IsBuiltin(method) {
 		p |= Admin | ReadState
 	}
 	switch {

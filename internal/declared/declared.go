@@ -1,4 +1,5 @@
-// Package declared identifies the timers of declared schedules and expiries, for the engine and its tests.
+// Package declared identifies the timers of declared schedules and expiries, for the engine and its tests. It
+// also records the types of the buckets that a program declares.
 //
 // A declared schedule is stored as an ordinary periodic timer, under a name that handlers can't
 // choose. The timer belongs to the declaration and not to the actor: it can exist without the

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/buckettypes"
+	"github.com/ringmaster/ringmaster/internal/declared"
 )
 
 // Path is the route that returns the [Kind] in its parameter kind.
@@ -57,7 +57,7 @@ func Of(b *actors.Behavior) (*Kind, error) {
 			k.Requests[m.Name] = string(m.Request.Descriptor().FullName())
 		}
 	}
-	for bucket, md := range buckettypes.Find(func(md protoreflect.MessageDescriptor) bool { return seen[md.ParentFile().Path()] }) {
+	for bucket, md := range declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return seen[md.ParentFile().Path()] }) {
 		k.Buckets[bucket] = string(md.FullName())
 	}
 	var err error

@@ -22,7 +22,7 @@ var importRules = []importRule{
 	{"messages/runpb", nil},
 	{"messages/batchpb", nil},
 
-	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared", "internal/builtin", "internal/buckettypes"}},
+	{"actors", []string{"messages", "messages/actorpb", "actors/cron", "actors/index", "actors/internal/attempt", "actors/internal/library", "internal/declared"}},
 	{"actors/internal/library", []string{"messages"}},
 	// A library on turns, sends, timers and tasks. The engine does not know it.
 	{"actors/workflow", []string{"messages", "messages/runpb", "actors", "actors/internal/library", "actors/workflow/internal/...", "internal/runlist"}},
@@ -42,7 +42,7 @@ var importRules = []importRule{
 	{"actors/supervisor", []string{"messages", "actors", "actors/fault", "actors/internal/call"}},
 	// Reads and writes rows without raft or actors at work, for tools as for replicas.
 	{"actors/replica/rows", []string{"messages", "actors", "actors/index"}},
-	{"actors/replica/turns", []string{"internal/erasures", "messages", "actors", "actors/loop", "actors/internal/call", "actors/replica/internal/marshal", "internal/builtin"}},
+	{"actors/replica/turns", []string{"internal/erasures", "messages", "actors", "actors/loop", "actors/internal/call", "actors/replica/internal/marshal"}},
 	{"actors/replica/internal/marshal", nil},
 	// A store in memory: the simulator's disk, and that of tests.
 	{"actors/replica/rows/memstore", []string{"actors/replica/rows"}},
@@ -62,7 +62,7 @@ var importRules = []importRule{
 	{"actors/replica/internal/timers", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/internal/...", "actors/replica/internal/failing"}},
 	{"actors/replica/internal/taskpool", []string{"messages", "actors", "actors/replica/internal/shared", "actors/internal/..."}},
 	{"actors/replica/internal/tasks", []string{"messages", "actors", "actors/replica/rows", "actors/replica/internal/shared", "actors/replica/internal/apply", "actors/replica/internal/clock", "actors/replica/internal/failing", "actors/replica/internal/taskpool", "actors/internal/...", "internal/taskid", "internal/paused"}},
-	{"actors/replica/internal/master", []string{"internal/erasures", "messages", "actors/replica/internal/proposal", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared", "internal/builtin", "internal/paused"}},
+	{"actors/replica/internal/master", []string{"internal/erasures", "messages", "actors/replica/internal/proposal", "actors/replica/internal/tasks", "actors/replica/internal/taskpool", "actors", "actors/cron", "actors/index", "actors/ring", "actors/replica/rows", "actors/replica/turns", "actors/replica/internal/shared", "actors/replica/internal/mode", "actors/replica/internal/apply", "actors/replica/internal/query", "actors/replica/internal/clock", "actors/replica/internal/digest", "actors/replica/internal/failing", "actors/replica/internal/outbox", "actors/replica/internal/timers", "actors/replica/internal/rounds", "actors/internal/...", "actors/replica/internal/live", "actors/replica/internal/schedules", "internal/declared", "internal/paused"}},
 	{"actors/replica/internal/schedules", []string{"messages", "actors", "actors/ring", "actors/replica/rows", "actors/replica/internal/shared", "internal/declared"}},
 	{"actors/replica/internal/digest", []string{"messages", "actors"}},
 	{"actors/replica/internal/clock", []string{"messages", "actors/replica/internal/shared", "actors/replica/internal/apply"}},
@@ -111,7 +111,7 @@ var importRules = []importRule{
 	// Authenticates clients and decides what they may do.
 	{"cluster/ticket", []string{"actors", "cluster/internal/tickets"}},
 	{"cluster/internal/tickets", []string{"actors", "internal/claims"}},
-	{"cluster/access", []string{"actors", "cluster/internal/tickets", "internal/claims", "internal/files", "internal/routes", "internal/builtin"}},
+	{"cluster/access", []string{"actors", "cluster/internal/tickets", "internal/claims", "internal/files", "internal/routes", "messages"}},
 	{"cluster/api", []string{"messages", "actors", "cluster/internal/tickets", "cluster/access", "cluster/api/...", "cluster/client/...", "internal/loglimit"}},
 	// The parts of the API. Calls, admin and links build on the others, and don't import each other.
 	{"cluster/api/internal/catalog", []string{"messages", "actors"}},
@@ -123,7 +123,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/parse", []string{"actors", "cluster/api/internal/headers", "cluster/api/internal/respond", "cluster/client/directory"}},
 	{"cluster/api/internal/routing", []string{"cluster/access", "cluster/api/internal/respond"}},
 	{"cluster/api/internal/auth", []string{"messages", "actors", "internal/claims", "cluster/access", "cluster/api/internal/respond"}},
-	{"cluster/api/internal/dispatch", []string{"messages", "actors", "cluster/access", "internal/routes", "actors/ring", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory", "cluster/client/wire", "cluster/internal/gate", "internal/builtin"}},
+	{"cluster/api/internal/dispatch", []string{"messages", "actors", "cluster/access", "internal/routes", "actors/ring", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory", "cluster/client/wire", "cluster/internal/gate"}},
 	{"cluster/api/internal/admission", []string{"messages", "actors"}},
 	{"cluster/api/internal/hub", []string{"messages", "actors", "internal/follow", "internal/netyield"}},
 	{"cluster/api/internal/streams", []string{"messages", "actors", "cluster/api/internal/auth", "cluster/api/internal/respond", "cluster/api/internal/views", "cluster/client/directory"}},
@@ -131,7 +131,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/batch", []string{"messages", "messages/batchpb", "actors", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/internal/gate"}},
 	{"cluster/api/internal/workflows", []string{"messages", "messages/runpb", "actors", "actors/index", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/follow", "internal/routes", "internal/runlist"}},
 	{"cluster/api/internal/admin", []string{"internal/erasures", "messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english", "internal/paused"}},
-	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/api/internal/hub", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/wire", "cluster/internal/gate", "internal/builtin"}},
+	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/api/internal/hub", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/wire", "cluster/internal/gate"}},
 	{"cluster/api/openapi", []string{"actors", "messages/runpb", "internal/runlist"}},
 	{"cluster/api/service", []string{"actors"}},
 	// Both sides of a join token: the node with the CA's key, and the new node.
@@ -213,9 +213,7 @@ var importRules = []importRule{
 	{"internal/ringstore", []string{"messages", "actors"}},
 	{"internal/backupplan", []string{"actors/cron"}},
 	{"internal/declared", []string{"messages"}},
-	{"internal/builtin", nil},
-	{"internal/buckettypes", nil},
-	{"internal/descriptors", []string{"actors", "internal/buckettypes"}},
+	{"internal/descriptors", []string{"actors", "internal/declared"}},
 	{"internal/taskid", []string{"messages"}},
 	{"internal/paused", []string{"messages"}},
 	{"internal/english", nil},
@@ -227,7 +225,7 @@ var importRules = []importRule{
 
 	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
-	{"cmd/internal/actorcmd", []string{"internal/erasures", "internal/english", "internal/sleep", "actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages", "internal/builtin"}},
+	{"cmd/internal/actorcmd", []string{"internal/erasures", "internal/english", "internal/sleep", "actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages"}},
 	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
 	{"cmd/internal/inspectcmd", []string{"actors", "cluster", "cluster/api", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/sleep", "cmd/internal/runs"}},
 	{"cmd/internal/operatecmd", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/backup", "internal/backupstore", "cmd/internal/backupflag", "cluster/operator", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/paused", "internal/sleep", "internal/english", "cmd/internal/actordata", "cmd/internal/kindcopy", "internal/files"}},
@@ -245,7 +243,7 @@ var importRules = []importRule{
 	{"cmd/internal/term", []string{"cluster/api", "internal/english"}},
 	// The work behind commands, without flags.
 	{"cmd/internal/bench", []string{"messages", "actors", "actors/workflow", "cluster/client", "cmd/internal/exit", "internal/cputime", "internal/sleep"}},
-	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/builtin", "internal/descriptors"}},
+	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/descriptors"}},
 	{"cmd/internal/kindcopy", []string{"messages", "actors/replica/rows", "cluster/backup", "cmd/internal/actordata", "internal/declared"}},
 	{"cmd/internal/bundle", []string{"cluster/api", "cmd/internal/doctor", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/certdir", []string{"cluster/access", "cluster/certs", "cmd/internal/exit", "cmd/internal/program"}},

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/erasures"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -43,7 +42,7 @@ func (r *Request) NeedsState() bool {
 	if r.Fired != nil {
 		return !r.Fired.GetGiveUp()
 	}
-	return r.Method != nil && r.Method.Name != builtin.Put && r.Method.Name != builtin.Compare
+	return r.Method != nil && r.Method.Name != messages.MethodPut && r.Method.Name != messages.MethodCompare
 }
 
 // From is the actor whose send the turn handles.

@@ -20,7 +20,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -207,7 +206,7 @@ func (u *upgrader) upgrade(ctx context.Context, nodes actors.Client, key string)
 		return err
 	}
 	var result messages.PutResult
-	reply, err := nodes.Invoke(ctx, actors.Invocation{Actor: actors.ActorID{Kind: u.result.Kind, Key: key}, Method: builtin.Upgrade, Payload: request})
+	reply, err := nodes.Invoke(ctx, actors.Invocation{Actor: actors.ActorID{Kind: u.result.Kind, Key: key}, Method: messages.MethodUpgrade, Payload: request})
 	if err == nil {
 		err = proto.Unmarshal(reply, &result)
 	}

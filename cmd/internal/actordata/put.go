@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -124,9 +123,9 @@ func (p *putter) flush(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		inv := actors.Invocation{Actor: actors.ActorID{Kind: p.actor.Kind, Key: p.actor.Key}, Method: builtin.Put, Payload: payload}
+		inv := actors.Invocation{Actor: actors.ActorID{Kind: p.actor.Kind, Key: p.actor.Key}, Method: messages.MethodPut, Payload: payload}
 		if p.options.DryRun {
-			inv.Method, inv.Query = builtin.Compare, true
+			inv.Method, inv.Query = messages.MethodCompare, true
 		}
 		reply, err := p.client.Invoke(ctx, inv)
 		if err != nil {
@@ -137,7 +136,7 @@ func (p *putter) flush(ctx context.Context) error {
 			return fmt.Errorf("invalid reply of %s: %w", inv.Actor, err)
 		}
 		left := p.step.GetEntries()
-		for len(left) > 0 && (!result.GetPartial() || builtin.Position(left[0].GetBucket(), left[0].GetKey()) <= string(result.GetPosition())) {
+		for len(left) > 0 && (!result.GetPartial() || messages.EntryPosition(left[0].GetBucket(), left[0].GetKey()) <= string(result.GetPosition())) {
 			left = left[1:]
 		}
 		p.result.add(result)

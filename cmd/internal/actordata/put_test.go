@@ -16,8 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // oneActor is a client of a single actor, which it activates for each call.
@@ -53,7 +53,7 @@ func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 		o.stored = actors.Stored{State: effects.State, Version: 1}
 	}
 	for _, w := range effects.Buckets {
-		position := builtin.Position(w.GetBucket(), w.GetKey())
+		position := messages.EntryPosition(w.GetBucket(), w.GetKey())
 		if o.entries[position] = string(w.GetValue()); w.GetDeleted() {
 			delete(o.entries, position)
 		}
@@ -94,7 +94,7 @@ func someEntries(r *rand.Rand, count, bytes int) map[string]string {
 	entries, values := map[string]string{}, []string{strings.Repeat("x", bytes), strings.Repeat("y", bytes)}
 	for range count {
 		key := fmt.Sprint(r.IntN(count)) + strings.Repeat("\x00", r.IntN(2))
-		entries[builtin.Position(bucketNames[r.IntN(3)], []byte(key))] = values[r.IntN(2)]
+		entries[messages.EntryPosition(bucketNames[r.IntN(3)], []byte(key))] = values[r.IntN(2)]
 	}
 	return entries
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -90,7 +89,7 @@ func (m *Master) admitCall(req *call.Request) {
 	if problem == nil {
 		problem = misuse(c, method)
 	}
-	if problem == nil && builtin.Is(c.GetMethod()) {
+	if problem == nil && messages.IsBuiltin(c.GetMethod()) {
 		if err := m.kinds.programs.builtins(); err != nil {
 			m.reads.answerError(t, actors.ToReply(err))
 			return

@@ -9,7 +9,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -95,7 +94,7 @@ func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 
 // committed notes a committed turn, which may have deleted or replaced a newer actor.
 func (n *newerActors) committed(t *messages.Turn) {
-	if k := n.find(t.GetKind()); k != nil && (t.GetState().GetDeleted() || t.GetMethod() == builtin.Put) && (k.count > 0 || k.scan != nil) {
+	if k := n.find(t.GetKind()); k != nil && (t.GetState().GetDeleted() || t.GetMethod() == messages.MethodPut) && (k.count > 0 || k.scan != nil) {
 		k.changed = true
 	}
 }

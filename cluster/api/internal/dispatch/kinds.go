@@ -12,8 +12,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/internal/routes"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // The labels in metrics of calls without a method or kind of this node. No method or kind can have
@@ -77,7 +77,7 @@ func NewKinds(behaviors []*actors.Behavior, m *Metrics, nodesWith func(kind stri
 			}
 		}
 		k.Builtins = map[string]func() *Method{}
-		for _, name := range []string{builtin.Put, builtin.Compare, builtin.Upgrade} {
+		for _, name := range []string{messages.MethodPut, messages.MethodCompare, messages.MethodUpgrade} {
 			am, _ := b.Builtin(name)
 			k.Builtins[name] = sync.OnceValue(func() *Method { return m.method(am) })
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/internal/builtin"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,7 +25,7 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 	case c.GetCause() != nil:
 		// A client that could name a cause could impersonate any actor.
 		problem = respond.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
-	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes && !builtin.Is(c.GetMethod()): // a state may be larger than any request
+	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes && !messages.IsBuiltin(c.GetMethod()): // a state may be larger than any request
 		problem = respond.InvalidReply(respond.TooLarge(l.cfg.Limits.PayloadBytes).Message)
 	case c.GetQuestion() != nil:
 		// The errors of invalid questions list all kinds, which end users must not learn.
@@ -105,7 +104,7 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 	var u *respond.UnknownName
 	if k := kinds.Get(c.GetKind()); k != nil && c.GetDelete() {
 		m = k.Deletion
-	} else if k != nil && builtin.Is(c.GetMethod()) {
+	} else if k != nil && messages.IsBuiltin(c.GetMethod()) {
 		m = k.Builtins[c.GetMethod()]()
 	} else {
 		m, u = kinds.Callable(c.GetKind(), c.GetMethod(), c.GetQuery())

@@ -1,6 +1,4 @@
-// Package buckettypes records the message types of a program's bucket tokens. A behavior does not
-// list its buckets, so exports could otherwise show their values only in binary form.
-package buckettypes
+package declared
 
 import (
 	"sync"
@@ -21,23 +19,24 @@ type token struct {
 }
 
 var (
-	tokens sync.Map
-	count  atomic.Int64
+	tokens     sync.Map
+	tokenCount atomic.Int64
 )
 
-// Add records a token. value is the nil pointer of its message.
-func Add(bucket string, value proto.Message) {
-	if count.Load() >= tokensMax {
+// AddBucket records the token of a bucket. value is the nil pointer of its message. A behavior does
+// not list its buckets, so exports could otherwise show their values only in binary form.
+func AddBucket(bucket string, value proto.Message) {
+	if tokenCount.Load() >= tokensMax {
 		return
 	}
 	if _, known := tokens.LoadOrStore(token{bucket, value}, nil); !known {
-		count.Add(1)
+		tokenCount.Add(1)
 	}
 }
 
-// Find returns the types of the buckets, among those that fit. Kinds may use the same name for
+// BucketTypes returns the types of the buckets, among those that fit. Kinds may use the same name for
 // different buckets, so it omits a name for which several types fit.
-func Find(fits func(protoreflect.MessageDescriptor) bool) map[string]protoreflect.MessageDescriptor {
+func BucketTypes(fits func(protoreflect.MessageDescriptor) bool) map[string]protoreflect.MessageDescriptor {
 	found, ambiguous := map[string]protoreflect.MessageDescriptor{}, map[string]bool{}
 	for key := range tokens.Range {
 		t := key.(token)
