@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
@@ -315,6 +316,43 @@ func (e *eraser) checkFiles() {
 	report, err := Audit(dirs, e.book.all)
 	if e.must(err); !report.Sound() {
 		t.Errorf("violations %q, open %q", report.Violations, report.Open)
+	}
+}
+
+// The data is also in the log from before a split, and on a node that has given its replica away.
+func TestErasureFollowsSplitsAndMoves(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	e := startEraser(t, 1, func(cfg *Config) { cfg.Partitions, cfg.Replicas = 4, 1 })
+	var keys []string
+	for i := 0; len(keys) < 4; i++ {
+		if key := fmt.Sprint(marker, i); ring.Partition("person", key, 4) == uint64(len(keys)+1) {
+			keys = append(keys, key)
+			_, err := e.save(key, key, 40<<10)
+			e.must(err)
+		}
+	}
+	first, cfg := e.Node("n1"), e.cfg
+	splitAt(t, first, 2, 3, 4)
+	cfg.Name, cfg.Dir, cfg.Join = "n2", filepath.Join(cfg.Dir, "n2"), []string{first.GossipAddr()}
+	second := startNode(t, cfg)
+	eventuallySettled(t, "two nodes", 1, first, second)
+	for _, key := range keys[1:] {
+		e.erase(key)
+	}
+	// A send that cannot be delivered keeps its erasure from being complete.
+	_, err := personLeave.Call(t.Context(), first.Client(), keys[0], wrapperspb.String(keys[1]))
+	e.must(err)
+	e.awaitPending("sends")
+	if e.pendingSeconds(first) == "0" && e.pendingSeconds(second) == "0" {
+		t.Error("no node has a pending erasure in its metrics")
+	}
+	e.request(http.MethodPost, api.FailingPath+"/discard?all=true", "", http.StatusOK, nil)
+	e.erase(keys[1]) // its history names the sender
+	e.awaitPending()
+	e.must(errors.Join(second.Stop(within(t, time.Second)), e.Kill()))
+	if found := e.found(""); len(found) > 0 {
+		t.Errorf("the marker is in %v", found)
 	}
 }
 

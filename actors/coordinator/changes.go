@@ -90,11 +90,14 @@ func (c *coordinator) onTerminated(m *actor.Terminated) {
 	}
 	c.watching = false
 	never := m.Why == actor.TerminatedReason_NotFound
-	if c.route.target == c.cfg.Self {
+	// After a split, the partition's master may be another replica of this node.
+	ended := c.group
+	c.findReplica()
+	if c.group == ended && c.route.target == c.cfg.Self {
 		c.route.clearTarget(c.tick)
 		c.reportTarget()
 	}
-	if c.route.believed == c.cfg.Self {
+	if c.group == ended && c.route.believed == c.cfg.Self {
 		c.route.believed = ""
 	}
 	count := 0
