@@ -58,6 +58,7 @@ func upgradeCluster(t *testing.T, older, newer string) {
 	defer func() { t.Logf("the cluster took %.0f s", time.Since(begun).Seconds()) }()
 	u.whole("the release")
 	u.open()
+	u.restoreBackup(older, newer)
 	u.load()
 	u.restart(newer, "n1")
 	var level, newest uint32

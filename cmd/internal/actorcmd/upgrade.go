@@ -55,9 +55,9 @@ func upgradeCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "upgrade KIND",
 		Short: "Apply a behavior's upgrades and expiry to all stored actors",
-		Long: `Runs the upgrade functions on every actor that an older version of its behavior
-wrote, and stores the result, so that indexes and exports see the new fields.
-Older programs can't serve these actors afterwards.
+		Long: `Runs the upgrade functions on every actor that an older version of its
+behavior wrote, and stores the result, so that indexes and exports see the new
+fields. Older programs can't serve these actors afterwards.
 
 If the kind declares an expiry, it also applies to actors that were stored
 before. Their period starts now.

@@ -1,0 +1,35 @@
+package chaos
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// restoreBackup checks that this source verifies, exports and restores a backup that the release has
+// written of the open accounts. The new cluster has another number of partitions.
+func (u *upgrading) restoreBackup(older, newer string) {
+	t, dir := u.t, u.t.TempDir()
+	execute(t, dir, older, "backup", "create", "old.tar", "--addr", u.p.Addresses()[0])
+	execute(t, dir, newer, "backup", "verify", "old.tar")
+	p, err := StartProcesses(u.ctx, ProcessConfig{Program: newer, Dir: t.TempDir(), Nodes: 1, Partitions: 5})
+	if p != nil {
+		defer p.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored, addr := &upgrading{t: t, ctx: u.ctx, p: p}, p.Addresses()[0]
+	restored.whole("the new cluster")
+	execute(t, dir, newer, "restore", "old.tar", "--addr", addr)
+	restored.open() // repeats the idempotency keys; accounts reject a second opening
+	execute(t, dir, newer, "export", "account", "backup.jsonl", "--backup", "old.tar", "--addr", addr)
+	execute(t, dir, newer, "export", "account", "cluster.jsonl", "--addr", addr)
+	for _, name := range []string{"backup.jsonl", "cluster.jsonl"} {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil || strings.Count(string(text), fmt.Sprintf(`"balance":"%d"`, firstDeposit)) != upgradeActors {
+			t.Errorf("%s lacks accounts: %v\n%s", name, err, text)
+		}
+	}
+}
