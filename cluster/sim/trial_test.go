@@ -32,8 +32,6 @@ type trial struct {
 	always []string
 	// watch: the suite watches events.
 	watch bool
-	// few: only 'make long' and 'make sim' run more than one seed.
-	few bool
 	// states must be reached by some seed, and nodes must crash at points.
 	states, points []string
 }
@@ -131,18 +129,14 @@ func (w *World) watchSpeakers() []*Watcher {
 	return append(watchers, w.Watch(w.cfg.partitionOf(one), one.Kind, one.Key))
 }
 
-// Runs every suite with its seeds.
+// Runs every suite with one seed. 'make long' and 'make sim' run more.
 func TestTrials(t *testing.T) {
 	slow.Test(t)
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
 			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
-			switch {
-			case os.Getenv("LONG") != "":
-			case tr.few:
+			if os.Getenv("LONG") == "" {
 				list = seeds(t, 1)
-			default:
-				list = seeds(t, 4)
 			}
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {

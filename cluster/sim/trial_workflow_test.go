@@ -206,7 +206,7 @@ func bookedOnce(w *World) func(c *Client) error {
 
 func workflowsTrial() trial {
 	return trial{
-		name: "workflows", behaviors: func() []*actors.Behavior { return trips(1, soundTrip) }, few: true,
+		name: "workflows", behaviors: func() []*actors.Behavior { return trips(1, soundTrip) },
 		clients: []func(c *Client){traveling}, finally: finals{"every run ends": tripsEnded, "a call takes effect once": bookedOnce},
 		states: []string{
 			"a compensation of a run was retried", "a run completed after its cancellation or deadline",
@@ -219,7 +219,7 @@ func workflowsTrial() trial {
 // faults, all nodes get one that fits.
 func parkingTrial() trial {
 	return trial{
-		name: "parking", behaviors: func() []*actors.Behavior { return trips(2, soundTrip) }, few: true,
+		name: "parking", behaviors: func() []*actors.Behavior { return trips(2, soundTrip) },
 		clientsOf: func(w *World) []func(c *Client) {
 			w.cfg.parks = true
 			return []func(c *Client){w.switchingTrips, traveling, traveling, traveling, traveling, traveling}
