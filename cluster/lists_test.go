@@ -132,8 +132,14 @@ func TestAllClientsListAlike(t *testing.T) {
 	})
 	listers := p.listers()
 	for _, q := range []actors.ListQuery{
-		{}, {Prefix: "p1"}, {Where: "country = NZ"}, {Where: "country != FR"}, {Where: "country in ()"},
-		{Where: "country in (NZ, AU)"}, {Where: "country in (NZ, FR) and age != 4 and age > 1"}, {Where: "country in (AU, FR) and age in (1, 5, 7)"},
+		{},
+		{Prefix: "p1"},
+		{Where: "country = NZ"},
+		{Where: "country != FR"},
+		{Where: "country in ()"},
+		{Where: "country in (NZ, AU)"},
+		{Where: "country in (NZ, FR) and age != 4 and age > 1"},
+		{Where: "country in (AU, FR) and age in (1, 5, 7)"},
 	} {
 		for _, q.Descending = range []bool{false, true} {
 			q.Kind, q.Limit, q.States = "profile", 3+rng.IntN(25), rng.IntN(3) > 0

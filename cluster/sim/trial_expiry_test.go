@@ -30,7 +30,7 @@ func TestExpiryUnderFaults(t *testing.T) {
 			if err != nil {
 				w.Fail("%v", err)
 			}
-			return uint64(reply.GetGeneration())
+			return reply.GetGeneration()
 		}
 		for want := range uint64(5) {
 			if got := touch(); got != want {

@@ -67,7 +67,7 @@ func Open(cfg Config) (*Store, error) {
 		s.free <- &group{batch: engine.newBatch()}
 	}
 	s.space.start(engine)
-	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background())
+	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background()) //nolint:fatcontext // it lasts as long as the store
 	s.stopCollecting = engine.collectValues()
 	s.workers.Add(2)
 	go s.write()

@@ -147,7 +147,7 @@ func (s *stored) scanDirectory(path string) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close()
+	defer root.Close() //nolint:errcheck // a directory has nothing to flush
 	dir, err := root.Open(".")
 	if err != nil {
 		return err

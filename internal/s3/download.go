@@ -39,7 +39,7 @@ func (d *download) Read(p []byte) (n int, err error) {
 		if n, err = d.body.Read(p); err == nil {
 			return nil
 		}
-		d.Close()
+		_ = d.Close() // the read has failed or ended
 		switch {
 		case n > 0:
 			return nil

@@ -94,7 +94,7 @@ func tableHas(data, marker []byte) (has bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer table.Close()
+	defer func() { _ = table.Close() }() // it was only read
 	points, err := table.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
 	if err != nil {
 		return false, err
