@@ -21,7 +21,7 @@ func (u *upgrading) restoreBackup(older, newer string) {
 		t.Fatal(err)
 	}
 	restored, addr := &upgrading{t: t, ctx: u.ctx, p: p}, p.Addresses()[0]
-	restored.whole("the new cluster")
+	restored.wait("the new cluster", func() bool { return p.Ready(u.ctx, "n1") })
 	execute(t, dir, newer, "restore", "old.tar", "--addr", addr)
 	restored.open() // repeats the idempotency keys; accounts reject a second opening
 	execute(t, dir, newer, "export", "account", "backup.jsonl", "--backup", "old.tar", "--addr", addr)
