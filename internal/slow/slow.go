@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Enabled reports whether 'make slow' or 'make long' runs the tests.
-func Enabled() bool { return os.Getenv("SLOW") != "" || os.Getenv("LONG") != "" }
+// enabled reports whether 'make slow' or 'make long' runs the tests.
+func enabled() bool { return os.Getenv("SLOW") != "" || os.Getenv("LONG") != "" }
 
 // Test skips t, unless slow tests are enabled or -run selects tests.
 //
@@ -23,7 +23,7 @@ func Test(t testing.TB) {
 	if caller, _ := runtime.CallersFrames(pc[:]).Next(); !strings.HasSuffix(caller.Function, "."+t.Name()) {
 		t.Fatalf("'make slow' would not find this test: call slow.Test from the test function, not from %s", caller.Function)
 	}
-	if !Enabled() && flag.Lookup("test.run").Value.String() == "" {
+	if !enabled() && flag.Lookup("test.run").Value.String() == "" {
 		t.Skip("slow: use 'make slow', or select it with -run")
 	}
 }
