@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/gctune"
@@ -15,10 +16,23 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
+// Program is an application with its tests. The commands sim, chaos and rehearse run the scenarios.
+//
+//	func main() {
+//		cmd.Program{Behaviors: shop.Behaviors(payments), Scenarios: []scenario.Scenario{shop.Sales}}.Main()
+//	}
+type Program struct {
+	Behaviors []*actors.Behavior
+	Scenarios []scenario.Scenario
+}
+
 // Main runs the command line with the process's arguments and exits. Unless GOGC is set, it
 // runs garbage collections less often than Go's default while the heap is small and few streams
 // are open. Unless GOMEMLIMIT is set, the command 'node' limits the heap to fit --memory.
-func Main(behaviors ...*actors.Behavior) {
+func Main(behaviors ...*actors.Behavior) { Program{Behaviors: behaviors}.Main() }
+
+// Main is the function [Main] for a program with scenarios.
+func (p Program) Main() {
 	ctx, stop := context.WithCancelCause(context.Background())
 	ctx = gctune.Start(ctx)
 	signals := make(chan os.Signal, 2)
@@ -28,7 +42,7 @@ func Main(behaviors ...*actors.Behavior) {
 		// A second signal exits immediately.
 		os.Exit(signalError{<-signals}.exitCode()) //nolint:forbidigo // a second signal exits immediately
 	}()
-	code := Run(ctx, os.Args[1:], Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}, behaviors...)
+	code := p.Run(ctx, os.Args[1:], Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
 	os.Exit(code) //nolint:forbidigo // this is the main of programs
 }
 
@@ -61,6 +75,11 @@ type Streams struct {
 // them, and sim and chaos use them to start the program again. The program must therefore
 // call Run before it opens ports or files that only one process can have.
 func Run(ctx context.Context, args []string, streams Streams, behaviors ...*actors.Behavior) int {
+	return Program{Behaviors: behaviors}.Run(ctx, args, streams)
+}
+
+// Run is the function [Run] for a program with scenarios.
+func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if program.AnswerProbe(args) {
 		return ExitOK
 	}
@@ -71,7 +90,7 @@ func Run(ctx context.Context, args []string, streams Streams, behaviors ...*acto
 	}
 	app := newApp(cli.Env{
 		Terminal:  term.Terminal{In: streams.In, Out: streams.Out, Err: streams.Err, NoColor: os.Getenv("NO_COLOR") != ""},
-		Behaviors: behaviors, Program: self, Version: version, Getenv: os.LookupEnv,
+		Behaviors: p.Behaviors, Scenarios: p.Scenarios, Program: self, Version: version, Getenv: os.LookupEnv,
 	})
 	app.args = args
 	root := app.tree

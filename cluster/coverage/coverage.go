@@ -23,6 +23,8 @@ type Report struct {
 	Unchecked map[string]string `json:"unchecked"`
 	// Warnings counts events that are allowed but often a mistake.
 	Warnings map[string]int `json:"warnings"`
+	// Invariants counts how often each rule of the application was checked and held.
+	Invariants map[string]int `json:"invariants"`
 }
 
 // Method counts the outcomes of one method.
@@ -41,7 +43,10 @@ type Method struct {
 
 // New returns a report that expects all methods and tasks of the behaviors.
 func New(behaviors ...*actors.Behavior) *Report {
-	r := &Report{Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{}}
+	r := &Report{
+		Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{},
+		Invariants: map[string]int{},
+	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
 			r.Method(m.String())
@@ -113,6 +118,10 @@ func (r *Report) Add(other *Report) {
 	}
 	addCounts(r.Effects, other.Effects)
 	addCounts(r.Warnings, other.Warnings)
+	if r.Invariants == nil {
+		r.Invariants = map[string]int{}
+	}
+	addCounts(r.Invariants, other.Invariants)
 	maps.Copy(r.Unchecked, other.Unchecked)
 }
 

@@ -33,6 +33,7 @@ var importRules = []importRule{
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
 	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
+	{"actors/scenario", []string{"messages", "actors"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
@@ -223,7 +224,7 @@ var importRules = []importRule{
 	{"internal/machine", nil},
 	{"internal/memory", []string{"internal/machine"}},
 
-	{"cmd", []string{"messages", "actors", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
+	{"cmd", []string{"messages", "actors", "actors/scenario", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
 	// Families of commands. They don't import each other.
 	{"cmd/internal/actorcmd", []string{"internal/erasures", "internal/english", "internal/sleep", "actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages"}},
 	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
@@ -233,7 +234,7 @@ var importRules = []importRule{
 	{"cmd/internal/workflowcmd", []string{"actors", "actors/workflow", "cluster/api", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/runs", "cmd/internal/settings", "cmd/internal/term"}},
 	{"cmd/internal/runs", []string{"actors/workflow", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
 	// What the commands share.
-	{"cmd/internal/cli", []string{"actors", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
+	{"cmd/internal/cli", []string{"actors", "actors/scenario", "cluster", "cluster/api", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/backupflag", []string{"cluster/backup", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/term", "internal/backupstore", "internal/files", "internal/s3"}},
 	{"cmd/internal/exit", []string{"messages", "actors", "cluster/api", "cluster/client"}},
 	{"cmd/internal/flagvalue", []string{"cluster/api", "cluster/hostport", "cmd/internal/term"}},

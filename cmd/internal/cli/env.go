@@ -2,6 +2,7 @@ package cli
 
 import (
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
@@ -11,6 +12,8 @@ type Env struct {
 	term.Terminal
 	// Behaviors are those of this program.
 	Behaviors []*actors.Behavior
+	// Scenarios are the tests that this program has registered.
+	Scenarios []scenario.Scenario
 	// Program is how the user started this program.
 	Program program.Program
 	// Version is the version of Ringmaster.

@@ -1,0 +1,113 @@
+// Package scenario describes how to test a whole application: what its clients do, what must be
+// true, and which fakes replace the services that its tasks call. A program registers its scenarios
+// in cmd.Program. Then sim.TestScenario and the commands sim, chaos and rehearse all run them.
+//
+//	var Sales = scenario.Scenario{Name: "sales", New: func(env scenario.Env) scenario.Run {
+//		bank := newBank(env)
+//		return scenario.Run{
+//			Fakes:      []scenario.Fake{scenario.Task(Charge, bank.charge)},
+//			Workloads:  []scenario.Workload{{Name: "buyers", Clients: 3, Step: buy}},
+//			Invariants: []scenario.Invariant{{Name: "no order pays twice", Check: bank.check}},
+//		}
+//	}}
+//
+// # Rules
+//
+// The functions of one [Run] take turns: another one continues only while this one waits in a call
+// of its client, in [actors.Report] or in Sleep. They need no locks, and must not hold one while they
+// wait, start goroutines or use channels.
+//
+// A simulation repeats a run many times to shrink a failure. Create all state in [Scenario].New, draw
+// from Rand instead of the global generator, and don't depend on the machine's clock or on the order of a map.
+package scenario
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// Scenario is a test of an application under faults.
+type Scenario struct {
+	// Name selects the scenario on the command line. It has letters, digits, - and _.
+	Name string
+	// Kinds are the kinds that the scenario needs. Default: all kinds of the program.
+	Kinds []string
+	// New creates the state of one run, with new fakes. It must not call actors; see [Run].Setup.
+	New func(env Env) Run
+}
+
+// Env is what a run knows about the cluster that it tests.
+type Env struct {
+	// Prefix starts the key of no existing actor. Start the run's keys with it, so that the run also
+	// works on a cluster or backup with data.
+	Prefix string
+	// Restored is set if the cluster may have other actors. Their tasks reach the fakes, too.
+	Restored bool
+	// Rand has the random numbers of the fakes.
+	Rand *rand.Rand
+	// Sleep lets a fake take time; ctx is that of its task. It returns the context's error.
+	Sleep func(ctx context.Context, d time.Duration) error
+}
+
+// DefaultHorizon is the default of [Run].Horizon.
+const DefaultHorizon = time.Hour
+
+// Run has the parts of one run of a scenario. All are optional.
+type Run struct {
+	// Fakes replace the functions of tasks. A task without one does not run: it gets random results,
+	// and sometimes fails.
+	Fakes []Fake
+	// Setup runs once, before faults and workloads begin. An error fails the run.
+	Setup func(c Client) error
+	// Workloads are the clients of the application. Without any, clients send generated requests.
+	Workloads []Workload
+	// Invariants must be true at the end of the run.
+	Invariants []Invariant
+	// Horizon is the longest timer that the run waits for. Clocks jump ahead to reach such timers.
+	// Default: [DefaultHorizon].
+	Horizon time.Duration
+}
+
+// Workload is one type of client.
+type Workload struct {
+	Name string
+	// Clients is how many run concurrently. Default 1.
+	Clients int
+	// Step does one unit of work, such as an order. Each client repeats it, with short pauses, until
+	// the run ends. An error fails the run, unless it is [Transient].
+	Step func(c Client) error
+}
+
+// Invariant is a rule of the application.
+type Invariant struct {
+	// Name states the rule, such as "no order pays twice".
+	Name string
+	// Check runs at the end, when the faults are over and no send, task or timer within the horizon
+	// is pending. An error violates the rule; use [Involving] to name its actors. After a [Transient]
+	// error, Check runs again.
+	Check func(c Client) error
+	// Always also runs Check repeatedly during the faults. It suits rules about one actor or one fake.
+	// Sums over several actors don't hold while messages are on their way.
+	Always bool
+}
+
+// Client calls actors. Pass it to the methods of a contract and to functions such as [actors.List].
+// Only Ringmaster implements it, and may add methods.
+type Client interface {
+	actors.Directory
+	// Context returns the context for calls.
+	Context() context.Context
+	// Index is the client's number, which is unique in the run.
+	Index() int
+	// Rand returns the client's own random numbers.
+	Rand() *rand.Rand
+	// Sleep waits, in virtual time if the run is simulated.
+	Sleep(d time.Duration)
+	// Running reports whether the workloads should continue.
+	Running() bool
+	// As returns a view of the client whose calls have a caller, as if a node had authenticated it.
+	As(caller actors.Caller) actors.Client
+}
