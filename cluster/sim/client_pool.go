@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"

@@ -8,8 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
 

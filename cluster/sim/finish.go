@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 )
 
 // stopRounds limits how often the end of a simulation stops runs that keep the cluster busy.

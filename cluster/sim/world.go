@@ -7,7 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/rules"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
@@ -15,7 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 

@@ -162,15 +162,15 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "internal/follow", "internal/runlist"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/sim/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/rules", "internal/declared", "internal/runlist"}},
-	{"cluster/sim/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/workflows", "internal/declared", "internal/runlist"}},
+	{"cluster/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/internal/rules", "internal/declared", "internal/runlist"}},
+	{"cluster/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/workflows", "internal/declared", "internal/runlist"}},
 	// It does not import actors/workflow, so that it shares no mistake with it.
-	{"cluster/sim/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/committed", "internal/runlist"}},
-	{"cluster/sim/internal/rules", []string{"actors"}},
+	{"cluster/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "internal/runlist"}},
+	{"cluster/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
 	{"cluster/sim/internal/sequence", nil},
 	// The parts of a simulation, from the bottom up.
@@ -179,12 +179,12 @@ var importRules = []importRule{
 	{"cluster/sim/internal/journal", []string{"actors"}},
 	{"cluster/sim/internal/disk", []string{"actors/replica/rows", "actors/replica/rows/memstore", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/network", []string{"messages", "actors/node", "cluster/sim/internal/journal", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
-	{"cluster/sim/internal/ringaudit", []string{"messages", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/virtual"}},
+	{"cluster/sim/internal/ringaudit", []string{"messages", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/machine", []string{"messages", "actors", "actors/fault", "actors/loop", "actors/node", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/sim/internal/disk", "cluster/sim/internal/journal", "cluster/sim/internal/network", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual"}},
-	{"cluster/sim/internal/endpoint", []string{"messages", "actors", "actors/replica", "actors/ring", "actors/subscription", "cluster/sim/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
-	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/sim/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual", "internal/declared"}},
+	{"cluster/sim/internal/endpoint", []string{"messages", "actors", "actors/replica", "actors/ring", "actors/subscription", "cluster/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
+	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual", "internal/declared"}},
 	{"cluster/sim/internal/faults", []string{"actors", "cluster/sim/internal/launch", "cluster/sim/internal/machine", "cluster/sim/internal/network", "cluster/sim/internal/random"}},
-	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/sim/internal/committed", "cluster/sim/internal/journal"}},
+	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+	"github.com/ringmaster/ringmaster/cluster/internal/rules"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 

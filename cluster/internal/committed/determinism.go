@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+	"github.com/ringmaster/ringmaster/cluster/internal/rules"
 )
 
 // A handler gets its actor's state, its request, the time and random numbers. Running a

@@ -2,7 +2,7 @@ package committed
 
 import (
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/rules"
+	"github.com/ringmaster/ringmaster/cluster/internal/rules"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
