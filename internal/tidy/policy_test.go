@@ -93,8 +93,8 @@ var importRules = []importRule{
 	{"internal/s3", []string{"internal/sleep"}},
 	{"internal/s3/s3test", nil},
 	// It reaches nodes through their API, as any client does.
-	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "cluster/internal/repartition"}},
-	{"cluster/internal/repartition", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "internal/taskid"}},
+	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "internal/repartition"}},
+	{"internal/repartition", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "actors/subscription", "internal/taskid"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.

@@ -7,14 +7,20 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+// Source is a backup.
+type Source interface {
+	Manifest() *messages.BackupManifest
+	// Chunks visits the chunks of a partition in order.
+	Chunks(partition uint64, visit func(*messages.BackupChunk) error) error
+}
 
 // Survey is a backup that takes notes while it is read. Once every partition was read, for example
 // by backup.Verify, it can count the backup's work and make a plan.
 type Survey struct {
-	backup.Source
+	Source
 	// sources has the notes on partition i at position i.
 	sources []*source
 }
@@ -45,11 +51,11 @@ type indexID struct {
 }
 
 // NewSurvey returns a survey of a backup.
-func NewSurvey(from backup.Source) *Survey {
+func NewSurvey(from Source) *Survey {
 	return &Survey{Source: from, sources: make([]*source, from.Manifest().GetTable().GetPartitionCount()+1)}
 }
 
-// Chunks implements backup.Source. Different partitions may be read concurrently.
+// Chunks implements [Source]. Different partitions may be read concurrently.
 func (s *Survey) Chunks(partition uint64, visit func(*messages.BackupChunk) error) error {
 	notes := &source{
 		streams: map[uint64]*messages.SessionRow{}, kinds: map[string]bool{}, indexes: map[indexID]*messages.IndexRow{},
