@@ -222,7 +222,7 @@ func DoWith[Req, Rep proto.Message](task Task[Req, Rep], policy TaskPolicy, do f
 		if b.tasks == nil {
 			b.tasks = make(map[string]*WorkMethod)
 		}
-		b.tasks[task.name] = &WorkMethod{Kind: b.kind, Name: task.name, Result: result, Policy: policy, method: b.Method}
+		b.tasks[task.name] = &WorkMethod{Kind: b.kind, Name: task.name, Request: request, Result: result, Policy: policy, method: b.Method}
 		b.tasks[task.name].run = func(ctx context.Context, payload []byte) ([]byte, error) {
 			req := request.New().Interface()
 			if err := proto.Unmarshal(payload, req); err != nil {
@@ -244,8 +244,8 @@ func DoWith[Req, Rep proto.Message](task Task[Req, Rep], policy TaskPolicy, do f
 // WorkMethod is a task of a behavior, for the engine.
 type WorkMethod struct {
 	Kind, Name string
-	// Result is the type of the result message.
-	Result protoreflect.MessageType
+	// Request and Result are the types of its messages.
+	Request, Result protoreflect.MessageType
 	// Policy is the one given to [DoWith].
 	Policy TaskPolicy
 

@@ -50,7 +50,10 @@ type BackupManifest struct {
 	// removal or a rollback. Empty in backups of older programs.
 	Served []*KindVersion `protobuf:"bytes,80,rep,name=served,proto3" json:"served,omitempty"`
 	// The partitions that had lost all replicas, sorted. Their files have no rows.
-	Lost          []uint64 `protobuf:"varint,81,rep,packed,name=lost,proto3" json:"lost,omitempty"`
+	Lost []uint64 `protobuf:"varint,81,rep,packed,name=lost,proto3" json:"lost,omitempty"`
+	// The programs that the nodes ran: one, or more during a rolling upgrade. Empty in backups of
+	// older programs. A restore ignores them.
+	Programs      []*ProgramDescription `protobuf:"bytes,82,rep,name=programs,proto3" json:"programs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,6 +172,346 @@ func (x *BackupManifest) GetLost() []uint64 {
 	return nil
 }
 
+func (x *BackupManifest) GetPrograms() []*ProgramDescription {
+	if x != nil {
+		return x.Programs
+	}
+	return nil
+}
+
+// ProgramDescription describes the behaviors of a program, so that another program can compare
+// itself with it. Messages are given by their full names.
+type ProgramDescription struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the nodes that ran it, sorted.
+	Nodes []string `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// Sorted by name.
+	Kinds []*KindDescription `protobuf:"bytes,2,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	// An encoded google.protobuf.FileDescriptorSet with the messages of the kinds. Each file follows
+	// its imports.
+	Files []byte `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
+	// Why these nodes gave no description. If it is set, kinds and files are empty.
+	Problem       string `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProgramDescription) Reset() {
+	*x = ProgramDescription{}
+	mi := &file_backup_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProgramDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProgramDescription) ProtoMessage() {}
+
+func (x *ProgramDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProgramDescription.ProtoReflect.Descriptor instead.
+func (*ProgramDescription) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ProgramDescription) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ProgramDescription) GetKinds() []*KindDescription {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *ProgramDescription) GetFiles() []byte {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *ProgramDescription) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+// KindDescription describes one behavior.
+type KindDescription struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Version uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	State   string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The commands and queries, sorted by name. Those of a workflow include its signals, and Start,
+	// whose request is its input.
+	Methods []*MethodDescription `protobuf:"bytes,4,rep,name=methods,proto3" json:"methods,omitempty"`
+	// Sorted by name.
+	Tasks []*MethodDescription `protobuf:"bytes,5,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	// The values of the buckets, by name, as far as their types are known. The kind need not use all.
+	Buckets map[string]string `protobuf:"bytes,6,rep,name=buckets,proto3" json:"buckets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The period of actors.ExpireAfter in nanoseconds; 0: none.
+	ExpireAfter int64 `protobuf:"varint,7,opt,name=expire_after,json=expireAfter,proto3" json:"expire_after,omitempty"`
+	// Set if the kind's actors are runs.
+	Workflow      *WorkflowDescription `protobuf:"bytes,8,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KindDescription) Reset() {
+	*x = KindDescription{}
+	mi := &file_backup_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KindDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KindDescription) ProtoMessage() {}
+
+func (x *KindDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KindDescription.ProtoReflect.Descriptor instead.
+func (*KindDescription) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *KindDescription) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *KindDescription) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *KindDescription) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *KindDescription) GetMethods() []*MethodDescription {
+	if x != nil {
+		return x.Methods
+	}
+	return nil
+}
+
+func (x *KindDescription) GetTasks() []*MethodDescription {
+	if x != nil {
+		return x.Tasks
+	}
+	return nil
+}
+
+func (x *KindDescription) GetBuckets() map[string]string {
+	if x != nil {
+		return x.Buckets
+	}
+	return nil
+}
+
+func (x *KindDescription) GetExpireAfter() int64 {
+	if x != nil {
+		return x.ExpireAfter
+	}
+	return 0
+}
+
+func (x *KindDescription) GetWorkflow() *WorkflowDescription {
+	if x != nil {
+		return x.Workflow
+	}
+	return nil
+}
+
+// MethodDescription describes a command, query or task.
+type MethodDescription struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Request string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
+	// For a task, its result.
+	Reply string `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
+	Query bool   `protobuf:"varint,4,opt,name=query,proto3" json:"query,omitempty"`
+	// Set if clients cannot call it.
+	Internal      bool `protobuf:"varint,5,opt,name=internal,proto3" json:"internal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MethodDescription) Reset() {
+	*x = MethodDescription{}
+	mi := &file_backup_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MethodDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MethodDescription) ProtoMessage() {}
+
+func (x *MethodDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MethodDescription.ProtoReflect.Descriptor instead.
+func (*MethodDescription) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MethodDescription) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MethodDescription) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *MethodDescription) GetReply() string {
+	if x != nil {
+		return x.Reply
+	}
+	return ""
+}
+
+func (x *MethodDescription) GetQuery() bool {
+	if x != nil {
+		return x.Query
+	}
+	return false
+}
+
+func (x *MethodDescription) GetInternal() bool {
+	if x != nil {
+		return x.Internal
+	}
+	return false
+}
+
+// WorkflowDescription describes the function of a workflow.
+type WorkflowDescription struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The version that new runs get.
+	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	// All versions that the program can replay, sorted.
+	Versions []uint32 `protobuf:"varint,2,rep,packed,name=versions,proto3" json:"versions,omitempty"`
+	Result   string   `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
+	// The names of the signals, sorted.
+	Signals       []string `protobuf:"bytes,4,rep,name=signals,proto3" json:"signals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkflowDescription) Reset() {
+	*x = WorkflowDescription{}
+	mi := &file_backup_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkflowDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkflowDescription) ProtoMessage() {}
+
+func (x *WorkflowDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_backup_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkflowDescription.ProtoReflect.Descriptor instead.
+func (*WorkflowDescription) Descriptor() ([]byte, []int) {
+	return file_backup_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *WorkflowDescription) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *WorkflowDescription) GetVersions() []uint32 {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *WorkflowDescription) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *WorkflowDescription) GetSignals() []string {
+	if x != nil {
+		return x.Signals
+	}
+	return nil
+}
+
 // BackupFile is one partition's file.
 type BackupFile struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -190,7 +533,7 @@ type BackupFile struct {
 
 func (x *BackupFile) Reset() {
 	*x = BackupFile{}
-	mi := &file_backup_proto_msgTypes[1]
+	mi := &file_backup_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -202,7 +545,7 @@ func (x *BackupFile) String() string {
 func (*BackupFile) ProtoMessage() {}
 
 func (x *BackupFile) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[1]
+	mi := &file_backup_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -215,7 +558,7 @@ func (x *BackupFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupFile.ProtoReflect.Descriptor instead.
 func (*BackupFile) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{1}
+	return file_backup_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BackupFile) GetPartition() uint64 {
@@ -305,7 +648,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_backup_proto_msgTypes[2]
+	mi := &file_backup_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +660,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[2]
+	mi := &file_backup_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +673,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{2}
+	return file_backup_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BackupChunk) GetPartition() uint64 {
@@ -410,7 +753,7 @@ type BackupHold struct {
 
 func (x *BackupHold) Reset() {
 	*x = BackupHold{}
-	mi := &file_backup_proto_msgTypes[3]
+	mi := &file_backup_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +765,7 @@ func (x *BackupHold) String() string {
 func (*BackupHold) ProtoMessage() {}
 
 func (x *BackupHold) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[3]
+	mi := &file_backup_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +778,7 @@ func (x *BackupHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHold.ProtoReflect.Descriptor instead.
 func (*BackupHold) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{3}
+	return file_backup_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BackupHold) GetId() string {
@@ -469,7 +812,7 @@ type BackupHeld struct {
 
 func (x *BackupHeld) Reset() {
 	*x = BackupHeld{}
-	mi := &file_backup_proto_msgTypes[4]
+	mi := &file_backup_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +824,7 @@ func (x *BackupHeld) String() string {
 func (*BackupHeld) ProtoMessage() {}
 
 func (x *BackupHeld) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[4]
+	mi := &file_backup_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +837,7 @@ func (x *BackupHeld) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeld.ProtoReflect.Descriptor instead.
 func (*BackupHeld) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{4}
+	return file_backup_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BackupHeld) GetPartitions() []*HeldPartition {
@@ -520,7 +863,7 @@ type HeldPartition struct {
 
 func (x *HeldPartition) Reset() {
 	*x = HeldPartition{}
-	mi := &file_backup_proto_msgTypes[5]
+	mi := &file_backup_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -532,7 +875,7 @@ func (x *HeldPartition) String() string {
 func (*HeldPartition) ProtoMessage() {}
 
 func (x *HeldPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[5]
+	mi := &file_backup_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -545,7 +888,7 @@ func (x *HeldPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldPartition.ProtoReflect.Descriptor instead.
 func (*HeldPartition) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{5}
+	return file_backup_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HeldPartition) GetPartition() uint64 {
@@ -597,7 +940,7 @@ type BackupRelease struct {
 
 func (x *BackupRelease) Reset() {
 	*x = BackupRelease{}
-	mi := &file_backup_proto_msgTypes[6]
+	mi := &file_backup_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +952,7 @@ func (x *BackupRelease) String() string {
 func (*BackupRelease) ProtoMessage() {}
 
 func (x *BackupRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[6]
+	mi := &file_backup_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +965,7 @@ func (x *BackupRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRelease.ProtoReflect.Descriptor instead.
 func (*BackupRelease) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{6}
+	return file_backup_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BackupRelease) GetId() string {
@@ -656,7 +999,7 @@ type RestoreChunk struct {
 
 func (x *RestoreChunk) Reset() {
 	*x = RestoreChunk{}
-	mi := &file_backup_proto_msgTypes[7]
+	mi := &file_backup_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +1011,7 @@ func (x *RestoreChunk) String() string {
 func (*RestoreChunk) ProtoMessage() {}
 
 func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[7]
+	mi := &file_backup_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +1024,7 @@ func (x *RestoreChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChunk.ProtoReflect.Descriptor instead.
 func (*RestoreChunk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{7}
+	return file_backup_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RestoreChunk) GetStep() *RestoreStep {
@@ -701,7 +1044,7 @@ type RestoreAsk struct {
 
 func (x *RestoreAsk) Reset() {
 	*x = RestoreAsk{}
-	mi := &file_backup_proto_msgTypes[8]
+	mi := &file_backup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +1056,7 @@ func (x *RestoreAsk) String() string {
 func (*RestoreAsk) ProtoMessage() {}
 
 func (x *RestoreAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[8]
+	mi := &file_backup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +1069,7 @@ func (x *RestoreAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAsk.ProtoReflect.Descriptor instead.
 func (*RestoreAsk) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{8}
+	return file_backup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreAsk) GetPartitions() []uint64 {
@@ -746,7 +1089,7 @@ type RestoreAnswer struct {
 
 func (x *RestoreAnswer) Reset() {
 	*x = RestoreAnswer{}
-	mi := &file_backup_proto_msgTypes[9]
+	mi := &file_backup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +1101,7 @@ func (x *RestoreAnswer) String() string {
 func (*RestoreAnswer) ProtoMessage() {}
 
 func (x *RestoreAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[9]
+	mi := &file_backup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +1114,7 @@ func (x *RestoreAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAnswer.ProtoReflect.Descriptor instead.
 func (*RestoreAnswer) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{9}
+	return file_backup_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RestoreAnswer) GetPartitions() []*RestoreState {
@@ -804,7 +1147,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_backup_proto_msgTypes[10]
+	mi := &file_backup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +1159,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[10]
+	mi := &file_backup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +1172,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{10}
+	return file_backup_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RestoreState) GetPartition() uint64 {
@@ -898,7 +1241,7 @@ type Senders struct {
 
 func (x *Senders) Reset() {
 	*x = Senders{}
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1253,7 @@ func (x *Senders) String() string {
 func (*Senders) ProtoMessage() {}
 
 func (x *Senders) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[11]
+	mi := &file_backup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1266,7 @@ func (x *Senders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Senders.ProtoReflect.Descriptor instead.
 func (*Senders) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{11}
+	return file_backup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Senders) GetPartitions() []uint64 {
@@ -971,7 +1314,7 @@ type CopyReport struct {
 
 func (x *CopyReport) Reset() {
 	*x = CopyReport{}
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1326,7 @@ func (x *CopyReport) String() string {
 func (*CopyReport) ProtoMessage() {}
 
 func (x *CopyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[12]
+	mi := &file_backup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1339,7 @@ func (x *CopyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReport.ProtoReflect.Descriptor instead.
 func (*CopyReport) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{12}
+	return file_backup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CopyReport) GetPartition() uint64 {
@@ -1141,7 +1484,7 @@ type CopyReports struct {
 
 func (x *CopyReports) Reset() {
 	*x = CopyReports{}
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1496,7 @@ func (x *CopyReports) String() string {
 func (*CopyReports) ProtoMessage() {}
 
 func (x *CopyReports) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[13]
+	mi := &file_backup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1509,7 @@ func (x *CopyReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyReports.ProtoReflect.Descriptor instead.
 func (*CopyReports) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{13}
+	return file_backup_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CopyReports) GetNodeId() string {
@@ -1236,7 +1579,7 @@ type RecoverCopy struct {
 
 func (x *RecoverCopy) Reset() {
 	*x = RecoverCopy{}
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1591,7 @@ func (x *RecoverCopy) String() string {
 func (*RecoverCopy) ProtoMessage() {}
 
 func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[14]
+	mi := &file_backup_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1604,7 @@ func (x *RecoverCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverCopy.ProtoReflect.Descriptor instead.
 func (*RecoverCopy) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{14}
+	return file_backup_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecoverCopy) GetClusterId() string {
@@ -1341,7 +1684,7 @@ type EmptyGroup struct {
 
 func (x *EmptyGroup) Reset() {
 	*x = EmptyGroup{}
-	mi := &file_backup_proto_msgTypes[15]
+	mi := &file_backup_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1696,7 @@ func (x *EmptyGroup) String() string {
 func (*EmptyGroup) ProtoMessage() {}
 
 func (x *EmptyGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[15]
+	mi := &file_backup_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1709,7 @@ func (x *EmptyGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmptyGroup.ProtoReflect.Descriptor instead.
 func (*EmptyGroup) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{15}
+	return file_backup_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EmptyGroup) GetTime() int64 {
@@ -1394,7 +1737,7 @@ type RecoverDone struct {
 
 func (x *RecoverDone) Reset() {
 	*x = RecoverDone{}
-	mi := &file_backup_proto_msgTypes[16]
+	mi := &file_backup_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1749,7 @@ func (x *RecoverDone) String() string {
 func (*RecoverDone) ProtoMessage() {}
 
 func (x *RecoverDone) ProtoReflect() protoreflect.Message {
-	mi := &file_backup_proto_msgTypes[16]
+	mi := &file_backup_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1762,7 @@ func (x *RecoverDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDone.ProtoReflect.Descriptor instead.
 func (*RecoverDone) Descriptor() ([]byte, []int) {
-	return file_backup_proto_rawDescGZIP(), []int{16}
+	return file_backup_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecoverDone) GetProblem() string {
@@ -1435,7 +1778,7 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"\fbackup.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\x80\x03\n" +
+	"wire.proto\"\xbc\x03\n" +
 	"\x0eBackupManifest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1d\n" +
@@ -1450,7 +1793,36 @@ const file_backup_proto_rawDesc = "" +
 	"\battempts\x18\n" +
 	" \x01(\rR\battempts\x12/\n" +
 	"\x06served\x18P \x03(\v2\x17.ringmaster.KindVersionR\x06served\x12\x12\n" +
-	"\x04lost\x18Q \x03(\x04R\x04lost\"\xd6\x01\n" +
+	"\x04lost\x18Q \x03(\x04R\x04lost\x12:\n" +
+	"\bprograms\x18R \x03(\v2\x1e.ringmaster.ProgramDescriptionR\bprograms\"\x8d\x01\n" +
+	"\x12ProgramDescription\x12\x14\n" +
+	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x121\n" +
+	"\x05kinds\x18\x02 \x03(\v2\x1b.ringmaster.KindDescriptionR\x05kinds\x12\x14\n" +
+	"\x05files\x18\x03 \x01(\fR\x05files\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\"\xa3\x03\n" +
+	"\x0fKindDescription\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x127\n" +
+	"\amethods\x18\x04 \x03(\v2\x1d.ringmaster.MethodDescriptionR\amethods\x123\n" +
+	"\x05tasks\x18\x05 \x03(\v2\x1d.ringmaster.MethodDescriptionR\x05tasks\x12B\n" +
+	"\abuckets\x18\x06 \x03(\v2(.ringmaster.KindDescription.BucketsEntryR\abuckets\x12!\n" +
+	"\fexpire_after\x18\a \x01(\x03R\vexpireAfter\x12;\n" +
+	"\bworkflow\x18\b \x01(\v2\x1f.ringmaster.WorkflowDescriptionR\bworkflow\x1a:\n" +
+	"\fBucketsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x89\x01\n" +
+	"\x11MethodDescription\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\tR\arequest\x12\x14\n" +
+	"\x05reply\x18\x03 \x01(\tR\x05reply\x12\x14\n" +
+	"\x05query\x18\x04 \x01(\bR\x05query\x12\x1a\n" +
+	"\binternal\x18\x05 \x01(\bR\binternal\"}\n" +
+	"\x13WorkflowDescription\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1a\n" +
+	"\bversions\x18\x02 \x03(\rR\bversions\x12\x16\n" +
+	"\x06result\x18\x03 \x01(\tR\x06result\x12\x18\n" +
+	"\asignals\x18\x04 \x03(\tR\asignals\"\xd6\x01\n" +
 	"\n" +
 	"BackupFile\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
@@ -1586,57 +1958,68 @@ func file_backup_proto_rawDescGZIP() []byte {
 	return file_backup_proto_rawDescData
 }
 
-var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_backup_proto_goTypes = []any{
-	(*BackupManifest)(nil),  // 0: ringmaster.BackupManifest
-	(*BackupFile)(nil),      // 1: ringmaster.BackupFile
-	(*BackupChunk)(nil),     // 2: ringmaster.BackupChunk
-	(*BackupHold)(nil),      // 3: ringmaster.BackupHold
-	(*BackupHeld)(nil),      // 4: ringmaster.BackupHeld
-	(*HeldPartition)(nil),   // 5: ringmaster.HeldPartition
-	(*BackupRelease)(nil),   // 6: ringmaster.BackupRelease
-	(*RestoreChunk)(nil),    // 7: ringmaster.RestoreChunk
-	(*RestoreAsk)(nil),      // 8: ringmaster.RestoreAsk
-	(*RestoreAnswer)(nil),   // 9: ringmaster.RestoreAnswer
-	(*RestoreState)(nil),    // 10: ringmaster.RestoreState
-	(*Senders)(nil),         // 11: ringmaster.Senders
-	(*CopyReport)(nil),      // 12: ringmaster.CopyReport
-	(*CopyReports)(nil),     // 13: ringmaster.CopyReports
-	(*RecoverCopy)(nil),     // 14: ringmaster.RecoverCopy
-	(*EmptyGroup)(nil),      // 15: ringmaster.EmptyGroup
-	(*RecoverDone)(nil),     // 16: ringmaster.RecoverDone
-	(*Table)(nil),           // 17: ringmaster.Table
-	(*KindVersion)(nil),     // 18: ringmaster.KindVersion
-	(*Row)(nil),             // 19: ringmaster.Row
-	(*AppliedRow)(nil),      // 20: ringmaster.AppliedRow
-	(*RestoreStep)(nil),     // 21: ringmaster.RestoreStep
-	(*RestoreProgress)(nil), // 22: ringmaster.RestoreProgress
-	(*ReplicaAddress)(nil),  // 23: ringmaster.ReplicaAddress
-	(*Delivered)(nil),       // 24: ringmaster.Delivered
+	(*BackupManifest)(nil),      // 0: ringmaster.BackupManifest
+	(*ProgramDescription)(nil),  // 1: ringmaster.ProgramDescription
+	(*KindDescription)(nil),     // 2: ringmaster.KindDescription
+	(*MethodDescription)(nil),   // 3: ringmaster.MethodDescription
+	(*WorkflowDescription)(nil), // 4: ringmaster.WorkflowDescription
+	(*BackupFile)(nil),          // 5: ringmaster.BackupFile
+	(*BackupChunk)(nil),         // 6: ringmaster.BackupChunk
+	(*BackupHold)(nil),          // 7: ringmaster.BackupHold
+	(*BackupHeld)(nil),          // 8: ringmaster.BackupHeld
+	(*HeldPartition)(nil),       // 9: ringmaster.HeldPartition
+	(*BackupRelease)(nil),       // 10: ringmaster.BackupRelease
+	(*RestoreChunk)(nil),        // 11: ringmaster.RestoreChunk
+	(*RestoreAsk)(nil),          // 12: ringmaster.RestoreAsk
+	(*RestoreAnswer)(nil),       // 13: ringmaster.RestoreAnswer
+	(*RestoreState)(nil),        // 14: ringmaster.RestoreState
+	(*Senders)(nil),             // 15: ringmaster.Senders
+	(*CopyReport)(nil),          // 16: ringmaster.CopyReport
+	(*CopyReports)(nil),         // 17: ringmaster.CopyReports
+	(*RecoverCopy)(nil),         // 18: ringmaster.RecoverCopy
+	(*EmptyGroup)(nil),          // 19: ringmaster.EmptyGroup
+	(*RecoverDone)(nil),         // 20: ringmaster.RecoverDone
+	nil,                         // 21: ringmaster.KindDescription.BucketsEntry
+	(*Table)(nil),               // 22: ringmaster.Table
+	(*KindVersion)(nil),         // 23: ringmaster.KindVersion
+	(*Row)(nil),                 // 24: ringmaster.Row
+	(*AppliedRow)(nil),          // 25: ringmaster.AppliedRow
+	(*RestoreStep)(nil),         // 26: ringmaster.RestoreStep
+	(*RestoreProgress)(nil),     // 27: ringmaster.RestoreProgress
+	(*ReplicaAddress)(nil),      // 28: ringmaster.ReplicaAddress
+	(*Delivered)(nil),           // 29: ringmaster.Delivered
 }
 var file_backup_proto_depIdxs = []int32{
-	17, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
-	1,  // 1: ringmaster.BackupManifest.files:type_name -> ringmaster.BackupFile
-	18, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
-	18, // 3: ringmaster.BackupManifest.served:type_name -> ringmaster.KindVersion
-	19, // 4: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
-	20, // 5: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
-	5,  // 6: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
-	21, // 7: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
-	10, // 8: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
-	22, // 9: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
-	11, // 10: ringmaster.RestoreState.senders:type_name -> ringmaster.Senders
-	23, // 11: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
-	23, // 12: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
-	17, // 13: ringmaster.CopyReports.table:type_name -> ringmaster.Table
-	12, // 14: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
-	15, // 15: ringmaster.RecoverCopy.empty:type_name -> ringmaster.EmptyGroup
-	24, // 16: ringmaster.EmptyGroup.streams:type_name -> ringmaster.Delivered
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	22, // 0: ringmaster.BackupManifest.table:type_name -> ringmaster.Table
+	5,  // 1: ringmaster.BackupManifest.files:type_name -> ringmaster.BackupFile
+	23, // 2: ringmaster.BackupManifest.kinds:type_name -> ringmaster.KindVersion
+	23, // 3: ringmaster.BackupManifest.served:type_name -> ringmaster.KindVersion
+	1,  // 4: ringmaster.BackupManifest.programs:type_name -> ringmaster.ProgramDescription
+	2,  // 5: ringmaster.ProgramDescription.kinds:type_name -> ringmaster.KindDescription
+	3,  // 6: ringmaster.KindDescription.methods:type_name -> ringmaster.MethodDescription
+	3,  // 7: ringmaster.KindDescription.tasks:type_name -> ringmaster.MethodDescription
+	21, // 8: ringmaster.KindDescription.buckets:type_name -> ringmaster.KindDescription.BucketsEntry
+	4,  // 9: ringmaster.KindDescription.workflow:type_name -> ringmaster.WorkflowDescription
+	24, // 10: ringmaster.BackupChunk.rows:type_name -> ringmaster.Row
+	25, // 11: ringmaster.BackupChunk.applied:type_name -> ringmaster.AppliedRow
+	9,  // 12: ringmaster.BackupHeld.partitions:type_name -> ringmaster.HeldPartition
+	26, // 13: ringmaster.RestoreChunk.step:type_name -> ringmaster.RestoreStep
+	14, // 14: ringmaster.RestoreAnswer.partitions:type_name -> ringmaster.RestoreState
+	27, // 15: ringmaster.RestoreState.progress:type_name -> ringmaster.RestoreProgress
+	15, // 16: ringmaster.RestoreState.senders:type_name -> ringmaster.Senders
+	28, // 17: ringmaster.CopyReport.voters:type_name -> ringmaster.ReplicaAddress
+	28, // 18: ringmaster.CopyReport.outgoing:type_name -> ringmaster.ReplicaAddress
+	22, // 19: ringmaster.CopyReports.table:type_name -> ringmaster.Table
+	16, // 20: ringmaster.CopyReports.copies:type_name -> ringmaster.CopyReport
+	19, // 21: ringmaster.RecoverCopy.empty:type_name -> ringmaster.EmptyGroup
+	29, // 22: ringmaster.EmptyGroup.streams:type_name -> ringmaster.Delivered
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_backup_proto_init() }
@@ -1646,14 +2029,14 @@ func file_backup_proto_init() {
 	}
 	file_log_proto_init()
 	file_wire_proto_init()
-	file_backup_proto_msgTypes[14].OneofWrappers = []any{}
+	file_backup_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_backup_proto_rawDesc), len(file_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

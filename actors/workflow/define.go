@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -83,10 +84,12 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	if d.behavior.ExpireAfter() > 0 {
 		d.fail("actors.ExpireAfter would delete runs that wait; use workflow.Retention for those that have ended")
 	}
+	var result Out
 	*d.behavior.Hints() = library.Hints{
 		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
+		Workflow:         &library.Workflow{Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type()},
 	}
 	return d.behavior
 }

@@ -2,7 +2,10 @@
 // workflows, but not to users.
 package library
 
-import "google.golang.org/protobuf/proto"
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
 
 // Turn is a library's access to a turn in progress.
 type Turn interface {
@@ -38,6 +41,17 @@ type Hints struct {
 	EmptyUntilTimers string
 	// NoPut is why admins can't store the data of an actor without a handler; empty: they can.
 	NoPut string
+	// Workflow is nil unless the behavior's actors are runs.
+	Workflow *Workflow
+}
+
+// Workflow describes the function of a workflow.
+type Workflow struct {
+	// Version is that of new runs. Versions are all that the program can replay, sorted.
+	Version  uint32
+	Versions []uint32
+	// Result is the type of a run's result.
+	Result protoreflect.MessageType
 }
 
 // Sized is a value that estimates its memory.
