@@ -259,6 +259,7 @@ var importRules = []importRule{
 	{"cmd/internal/importer/journal", []string{"internal/files"}},
 	{"cmd/internal/rowfile", []string{"internal/english", "internal/files"}},
 	{"cmd/internal/rowmap", []string{"actors"}},
+	{"cmd/internal/sample", []string{"messages", "actors", "actors/replica/rows", "internal/repartition"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
 	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
 	{"cmd/internal/systemd", []string{"cluster"}},
