@@ -32,6 +32,7 @@ var importRules = []importRule{
 	// Index entries and filters, as pure functions.
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
+	{"internal/fielddiff", nil},
 	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "actors/internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
 	{"actors/scenario", []string{"messages", "actors"}},
 	{"actors/fault", nil},
