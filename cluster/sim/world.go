@@ -105,10 +105,9 @@ func (w *World) deploy(behaviors []*actors.Behavior) {
 		for _, task := range b.Works() {
 			copied, _ := observed.Work(task.Name)
 			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
+				end := w.committed.Attempted(actors.RunningTask(ctx), payload)
 				result, err := task.Run(ctx, payload)
-				if err == nil {
-					w.committed.Returned(actors.RunningTask(ctx), result)
-				}
+				end(result, err)
 				return result, err
 			})
 		}

@@ -83,6 +83,7 @@ type Log struct {
 	// ordered has the turns of all actors in the order of their commits.
 	ordered    []*Turn
 	executions map[executionKey][]*execution
+	attempts   []*Attempt
 	// callers has the claims with which clients have sent their requests.
 	callers map[namedRequest][]*messages.CallerClaims
 	// nondeterministic are the kinds that depend on the clock or on random numbers.

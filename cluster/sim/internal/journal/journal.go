@@ -43,13 +43,15 @@ type Culprit struct {
 	At time.Duration
 	// Actors are those that the failed check looked at; none: unknown.
 	Actors []actors.ActorID
+	// Named are those that the error of a check or step names with scenario.Involving.
+	Named []actors.ActorID
 	// Text is the violation without its guarantee.
 	Text string
-	// Check is the user's check that failed; it may be nil.
-	Check *Check
+	// Check is the user's check that failed, Step the step of a workload. Both may be nil.
+	Check, Step *Check
 }
 
-// Check is one run of a user's check: the index of its client, and when it began.
+// Check is one run of a user's check or step: the index of its client, and when it began.
 type Check struct {
 	Client int
 	Since  int64
