@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
 // TaskPolicy says how a task runs; see [DoWith]. The zero value means one attempt without a time

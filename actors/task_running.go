@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
 // run is an attempt whose function has not returned.

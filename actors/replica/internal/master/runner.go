@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/attempt"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/messages"
 )
