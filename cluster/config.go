@@ -232,6 +232,9 @@ type Config struct {
 	// master, so a wrong clock must not lose data. Default 0.
 	DebugClockOffset time.Duration
 	DebugClockDrift  int64
+	// DebugTrustCallers lets Go clients name the actors.Caller of their calls, as the scenarios
+	// of a chaos run do. It has no effect without AllowChaos, or with an access file. Default off.
+	DebugTrustCallers bool
 	// Faults injects faults; see package fault. Nil in production.
 	Faults fault.Points
 

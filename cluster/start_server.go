@@ -35,6 +35,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 		Tasks: p.status.Tasks, Pages: dashboard.Handler(p.memberOrigins, p.firstVerdict),
 	}
 	if p.cfg.AllowChaos {
+		cfg.TrustCallers = p.cfg.DebugTrustCallers
 		cfg.NodeFaults = &faults.Cluster{
 			NodeID: p.self.GetNodeId(), Table: p.engine.Table, Others: o.others.Transport, Secure: o.others.Secure,
 			Fail: p.failure.fail, Local: p.cfg.local,

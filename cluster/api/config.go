@@ -43,6 +43,9 @@ type Config struct {
 	Forward http.RoundTripper
 	// Chaos serves /v1/chaos, which injects faults. Default: such requests are forbidden.
 	Chaos http.Handler
+	// TrustCallers lets Go clients name the caller of their calls, for tests. It has no effect
+	// with Access.
+	TrustCallers bool
 	// Tracer records traced calls. Nil: none are.
 	Tracer Tracer
 	// Routes are handlers of other packages, by method and path, such as "POST /v1/join".

@@ -268,7 +268,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 func (s *Server) wireLinks(p *parts) {
 	limits := &s.cfg.Limits
 	s.links = links.NewServer(links.Config{
-		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded,
+		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded, TrustCallers: s.cfg.TrustCallers && p.callers.Policy == nil,
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
 		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
 		Limits: links.Limits{

@@ -171,6 +171,10 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	call := &messages.Call{
 		Kind: inv.Actor.Kind, Key: inv.Actor.Key, Method: inv.Method, Payload: inv.Payload, Query: inv.Query, Trace: inv.Trace,
 	}
+	// The scenarios of a chaos run name their callers. Only the nodes of such a run accept that.
+	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok {
+		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
+	}
 	if inv.Query && inv.Live != nil {
 		return c.awaitChange(ctx, call, inv.Live)
 	}

@@ -25,7 +25,7 @@ func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *
 		// Each poll has its own call, because an attempt that was given up may still read the last one.
 		call := &messages.Call{
 			Kind: query.GetKind(), Key: query.GetKey(), Method: query.GetMethod(), Payload: query.GetPayload(),
-			Query: true, Trace: query.GetTrace(),
+			Query: true, Trace: query.GetTrace(), Caller: query.GetCaller(), Claims: query.GetClaims(),
 		}
 		at.Prepare(call, pollWait(ctx))
 		reply, err := c.run(ctx, call)

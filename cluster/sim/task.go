@@ -2,17 +2,11 @@ package sim
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"iter"
-	"math/rand/v2"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/pretend"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -32,9 +26,6 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// errPretended is the random failure of a simulated task.
-var errPretended = errors.New("random failure of the simulation")
-
 // PretendWorks replaces the tasks of behaviors, so that a simulation has no effects
 // outside: results and reports are random, and about one task in eight fails for good. Equal requests have
 // equal results, unless the task has retries: then one attempt in eight fails, too. In a workflow,
@@ -43,48 +34,19 @@ func PretendWorks(behaviors ...*actors.Behavior) {
 	for _, b := range behaviors {
 		isStep := runlist.IsWorkflow(b)
 		for _, w := range b.Works() {
-			w.Replace(func(ctx context.Context, payload []byte) ([]byte, error) { return pretend(ctx, w, payload, isStep) })
+			w.Replace(func(ctx context.Context, payload []byte) ([]byte, error) { return pretendTask(ctx, w, payload, isStep) })
 		}
 	}
 }
 
-func pretend(ctx context.Context, w *actors.WorkMethod, payload []byte, isStep bool) ([]byte, error) {
-	seed, task := xxhash.Sum64(payload), actors.RunningTask(ctx)
-	retries := w.Policy.MaxAttempts > 1 || w.Policy.MaxAttempts == actors.UnlimitedAttempts
-	if c, ok := task.Client.(*taskClient); ok && isStep { // a compensation is retried until it succeeds
-		seed += xxhash.Sum64String(fmt.Sprint(task.Actor, task.Label, task.Attempt, c.pool.env.committed.EarlierTasks(task.ID)))
-	} else if retries {
-		seed = xxhash.Sum64String(task.ID) + uint64(task.Attempt)
-	}
-	r := rand.New(rand.NewPCG(seed, xxhash.Sum64String(w.Name)))
-	if err := pretendReports(ctx, r); err != nil {
-		return nil, err
-	}
-	switch n := r.IntN(8); {
-	case n == 0:
-		return nil, actors.Permanent(errPretended) // or the command of IfFailed would almost never run
-	case n == 1 && retries:
-		return nil, errPretended
-	}
-	return explore.RandomMessage(r, w.Result), nil
-}
-
-// pretendReports makes a few reports if the task has a progress command. It returns the context's error.
-func pretendReports(ctx context.Context, r *rand.Rand) error {
-	const reportsMax = 3
+func pretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, isStep bool) ([]byte, error) {
+	var known pretend.Known
 	task := actors.RunningTask(ctx)
-	c, ok := task.Client.(*taskClient)
-	if !ok {
-		return ctx.Err()
+	if c, ok := task.Client.(*taskClient); ok {
+		log := c.pool.env.committed
+		known = pretend.Known{Step: isStep, Retry: log.EarlierTasks(task.ID), Progress: log.ProgressCommand(task.ID)}
 	}
-	if m := c.pool.env.committed.ProgressCommand(task.ID); m != nil {
-		for range r.IntN(reportsMax + 1) {
-			if report := m.Request.New().Interface(); proto.Unmarshal(explore.RandomMessage(r, m.Request), report) == nil {
-				_ = actors.Report(ctx, report) // the actor may reject a random report
-			}
-		}
-	}
-	return ctx.Err()
+	return pretend.Run(ctx, w, payload, known)
 }
 
 // taskClient is the client of the tasks in one life of a node. Each attempt calls through a [Client] of

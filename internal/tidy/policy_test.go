@@ -103,7 +103,7 @@ var importRules = []importRule{
 	{"cluster/audit", []string{"messages", "actors", "actors/replica", "actors/replica/rows", "cluster/coverage", "internal/declared"}},
 	// The Go client. The format of its link, and the queries that read many partitions, are
 	// packages of their own because cluster/api uses them, too.
-	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport", "internal/window", "internal/follow", "internal/sleep", "internal/claims"}},
+	{"cluster/client", []string{"messages", "actors", "actors/ring", "cluster/client/...", "cluster/hostport", "internal/window", "internal/follow", "internal/sleep"}},
 	{"cluster/client/wire", []string{"messages"}},
 	{"cluster/client/directory", []string{"messages", "actors", "actors/index", "actors/ring", "cluster/internal/gate", "internal/sleep"}},
 	{"cluster/internal/gate", nil},
@@ -163,13 +163,14 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
 	{"cluster/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/internal/rules", "internal/declared", "internal/runlist"}},
 	{"cluster/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/workflows", "internal/declared", "internal/runlist"}},
 	// It does not import actors/workflow, so that it shares no mistake with it.
+	{"cluster/internal/pretend", []string{"actors", "cluster/internal/explore"}},
 	{"cluster/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "internal/runlist"}},
 	{"cluster/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},

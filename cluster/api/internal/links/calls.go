@@ -87,7 +87,9 @@ func (l *link) submit(c *messages.Call) {
 		l.reply(problem, 0, nil)
 		return
 	}
-	auth.SetCaller(c, caller)
+	if !l.cfg.TrustCallers {
+		auth.SetCaller(c, caller)
+	}
 	if isLive(c) {
 		l.submitLive(c, caller)
 		return

@@ -61,6 +61,8 @@ type Config struct {
 	Callers  auth.Callers
 	Timeouts parse.Timeouts
 	Limits   Limits
+	// TrustCallers keeps the caller that a call names.
+	TrustCallers bool
 	// Open counts the links.
 	Open   prometheus.Gauge
 	Logger *slog.Logger
