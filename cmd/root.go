@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/schedulecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
@@ -119,7 +120,7 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		operatecmd.Pause(env), operatecmd.Resume(env),
 		operatecmd.Export(env), operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
-	add(groupVerify, simCommand(env), chaosCommand(env), auditCommand(env))
+	add(groupVerify, simCommand(env), chaosCommand(env), rehearsecmd.Command(env), auditCommand(env))
 	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))
 	root.AddCommand(versionCommand(env), explainCommand(env))
 	root.SetFlagErrorFunc(flagError)

@@ -1,0 +1,72 @@
+package rehearsal
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Check looks at the data of a backup. Each function may be nil. All but Finish are called
+// concurrently, and none sees the actors and sends of the cluster's own kinds.
+type Check struct {
+	// Actor is called for each actor, for one check after the other.
+	Actor func(*Actor)
+	// Send is called for each undelivered send.
+	Send func(*messages.Send)
+	// Subscription is called for each subscription.
+	Subscription func(*messages.Subscription)
+	// Index is called for each index of each partition, before the partition's actors.
+	Index func(partition uint64, row *messages.IndexRow)
+	// Event is called for each stored event.
+	Event func(*messages.EventRow)
+	// Finish is called after the whole backup was read.
+	Finish func(*Report)
+}
+
+// Actor is all that a backup has of one actor. Checks must neither modify its data nor keep it.
+type Actor struct {
+	ID        actors.ActorID
+	Partition uint64
+	// Row has the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
+	Row *messages.ActorRow
+	// Timers include those of declared schedules and of the expiry; see package declared.
+	Timers  []*messages.TimerChange
+	Tasks   []*messages.Work
+	Buckets Buckets
+
+	// Behavior is nil if the program lacks the kind.
+	Behavior *actors.Behavior
+	// Activation is nil if the program cannot activate the actor, which is then reported already.
+	// Checks may run turns on it, within [Actor.Limit]. Later checks see their results.
+	Activation *actors.Activation
+	// Upgraded is the state after the program's upgrades, if there is an Activation.
+	Upgraded []byte
+
+	worker *worker
+	// reported are the findings that count the actor.
+	reported []*finding
+}
+
+// Stored returns the actor as [actors.Behavior.Activate] takes it.
+func (a *Actor) Stored() actors.Stored {
+	return actors.Stored{State: a.Row.GetState(), Version: a.Row.GetBehaviorVersion(), Timers: a.Timers}
+}
+
+// Report records that the actor has a problem. detail is what is particular to this actor, such as an
+// error. The problem's Kind is set to the actor's. An actor counts once for each problem.
+func (a *Actor) Report(p Problem, detail string) {
+	p.Kind = a.ID.Kind
+	all := &a.worker.scan.rehearsal.findings
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if f := all.of(p); !slices.Contains(a.reported, f) {
+		a.reported = append(a.reported, f)
+		f.add(Example{a.ID.Key, detail})
+	}
+}
+
+// Limit calls f, which runs code of the program, and returns the value that it panicked with. If f
+// exceeds the behavior's turn limit, the actor has the problem hangs, its remaining checks are skipped,
+// and Limit does not return. After a few such actors, the rest of the kind gets no Activation.
+func (a *Actor) Limit(hangs Problem, f func()) (panicked any) { return a.worker.limit(a, hangs, f) }

@@ -1,0 +1,127 @@
+package rehearsal
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Severity says whether a problem fails the rehearsal.
+type Severity string
+
+// The severities.
+const (
+	Breaks Severity = "breaks"
+	Note   Severity = "note"
+)
+
+// Problem is something that a check has found. Equal problems form one [Finding], so its texts must
+// not mention a single actor.
+type Problem struct {
+	// Check is one word, such as "timer".
+	Check string `json:"check"`
+	Kind  string `json:"kind"`
+	// Subject is the method, step, field or index, if the problem has one.
+	Subject  string   `json:"subject"`
+	Severity Severity `json:"severity"`
+	// Text says what would happen, and Advice what to do about it. Both are complete sentences.
+	Text   string `json:"text"`
+	Advice string `json:"advice"`
+	// AlreadyFailing means that the problem exists without the release.
+	AlreadyFailing bool `json:"already_failing"`
+}
+
+// Finding is a problem with the actors that have it.
+type Finding struct {
+	Problem
+	// Actors is 0 if the problem is not one of particular actors.
+	Actors int `json:"actors"`
+	// Examples are the actors with the first keys.
+	Examples []Example `json:"examples"`
+}
+
+// Example is an actor that has a problem.
+type Example struct {
+	Key    string `json:"key"`
+	Detail string `json:"detail"`
+}
+
+const (
+	examplesMax = 3
+	// detailBytesMax cuts errors that quote a whole state.
+	detailBytesMax = 400
+	// findingsMax limits the findings of one check and kind, because subjects may come from the data.
+	findingsMax = 100
+)
+
+// findings groups and counts problems.
+type findings struct {
+	mu        sync.Mutex
+	byProblem map[Problem]*finding
+	// counts has the number of findings for each check and kind.
+	counts map[[2]string]int
+}
+
+type finding struct {
+	Finding
+	// counted has the hashes of the keys that addOnce has seen.
+	counted map[uint64]struct{}
+}
+
+var keySeed = maphash.MakeSeed()
+
+// of returns the finding of a problem. The caller holds the lock.
+func (all *findings) of(p Problem) *finding {
+	if f := all.byProblem[p]; f != nil {
+		return f
+	}
+	if all.byProblem == nil {
+		all.byProblem, all.counts = map[Problem]*finding{}, map[[2]string]int{}
+	}
+	group := [2]string{p.Check, p.Kind}
+	if all.counts[group] >= findingsMax {
+		p = Problem{Check: p.Check, Kind: p.Kind, Severity: p.Severity, Text: "The check has more findings than the report can list."}
+	}
+	if all.byProblem[p] == nil {
+		all.byProblem[p] = &finding{Finding: Finding{Problem: p}, counted: map[uint64]struct{}{}}
+		all.counts[group]++
+	}
+	return all.byProblem[p]
+}
+
+// addOnce counts an actor unless an earlier call has.
+func (all *findings) addOnce(p Problem, e Example) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	f, hash := all.of(p), maphash.String(keySeed, e.Key)
+	if _, counted := f.counted[hash]; counted {
+		f.Actors--
+	}
+	f.counted[hash] = struct{}{}
+	f.add(e)
+}
+
+// add counts an actor. The examples don't depend on the order of the calls.
+func (f *finding) add(e Example) {
+	f.Actors++
+	if len(e.Detail) > detailBytesMax {
+		e.Detail = strings.ToValidUTF8(e.Detail[:detailBytesMax], "") + "..."
+	}
+	i, found := slices.BinarySearchFunc(f.Examples, e.Key, func(x Example, key string) int { return strings.Compare(x.Key, key) })
+	switch {
+	case found:
+		f.Examples[i].Detail = min(f.Examples[i].Detail, e.Detail)
+	case i < examplesMax:
+		f.Examples = slices.Insert(f.Examples, i, e)[:min(len(f.Examples)+1, examplesMax)]
+	}
+}
+
+func (all *findings) list() (list []Finding) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, f := range all.byProblem {
+		list = append(list, f.Finding)
+	}
+	return list
+}

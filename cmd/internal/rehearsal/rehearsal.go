@@ -1,0 +1,82 @@
+// Package rehearsal checks a program against the data in a backup, before the program is deployed.
+//
+// [Run] reads the backup once, and shows each actor and each undelivered send to a list of [Check]s.
+// The checks report [Problem]s, which the [Report] groups and counts.
+//
+// It guarantees:
+//
+//  1. No task runs, and no effect of a turn leaves the process.
+//  2. Memory does not grow with the states, buckets and timers. It grows by about 64 bytes for each
+//     task of the partitions that are being read.
+//  3. The same program and backup give the same report, unless the program's code hangs.
+package rehearsal
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Config describes a rehearsal.
+type Config struct {
+	Backup    backup.Source
+	Behaviors []*actors.Behavior
+	// Checks run after the built-in ones.
+	Checks []Check
+	// Progress, if set, is called several times per second, by the goroutine of Run.
+	Progress func(Progress)
+}
+
+// Progress is how far a rehearsal has come.
+type Progress struct {
+	// Actors counts the checked actors, and Percent the share of the backup's rows that were read.
+	Actors, Percent int
+}
+
+// Rehearsal is what the checks of one run share. Its methods may be called concurrently.
+type Rehearsal struct {
+	Manifest *messages.BackupManifest
+	// Behaviors are those of the program, by kind.
+	Behaviors map[string]*actors.Behavior
+	// Now is the time of the backup, which the program's code sees as the current one.
+	Now time.Time
+
+	checks   []Check
+	findings findings
+}
+
+// Run checks the program against the backup. It returns an error if the backup cannot be read.
+func Run(ctx context.Context, cfg Config) (*Report, error) {
+	m := cfg.Backup.Manifest()
+	r := &Rehearsal{Manifest: m, Behaviors: map[string]*actors.Behavior{}, Now: time.Unix(0, m.GetTime()).UTC()}
+	for _, b := range cfg.Behaviors {
+		r.Behaviors[b.Kind()] = b
+	}
+	r.checks = slices.Concat(r.dataChecks(), r.releaseChecks(), cfg.Checks)
+	if err := newScan(r, cfg.Backup).run(ctx, cfg.Progress); err != nil {
+		return nil, err
+	}
+	report := newReport(m)
+	for _, c := range r.checks {
+		if c.Finish != nil {
+			c.Finish(report)
+		}
+	}
+	report.Add(r.findings.list()...)
+	return report, nil
+}
+
+// dataChecks returns the checks that the program can use the stored data.
+func (r *Rehearsal) dataChecks() []Check {
+	return []Check{r.activationCheck()}
+}
+
+// Report records that an actor of the problem's kind has the problem. It remembers the actor to count
+// it once, so use [Actor.Report] where possible.
+func (r *Rehearsal) Report(p Problem, key, detail string) {
+	r.findings.addOnce(p, Example{key, detail})
+}

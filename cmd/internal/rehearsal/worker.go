@@ -1,0 +1,115 @@
+package rehearsal
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/spill"
+)
+
+const (
+	// turnLimitDefault is that of nodes.
+	turnLimitDefault = 10 * time.Second
+	// hangsMax is the number of hanging actors after which a kind's code no longer runs. Each of them
+	// takes the time limit, and may occupy a core from then on.
+	hangsMax = 2
+)
+
+// batch is a list of actors of one partition.
+type batch struct {
+	actors []*Actor
+	// rows has their buckets.
+	rows *spill.Table
+	// done is closed when all are checked.
+	done chan struct{}
+}
+
+// worker is a goroutine that checks actors. Go cannot stop a function that hangs, so the scan abandons
+// the worker instead, and another one continues its batch.
+type worker struct {
+	scan *scan
+	// rest has the actors of the current batch that follow the current one.
+	rest batch
+
+	mu sync.Mutex
+	// running is the actor whose code runs, if any. It has the problem hangs if that lasts past deadline.
+	running   *Actor
+	hangs     Problem
+	deadline  time.Time
+	abandoned bool
+}
+
+// startWorker starts a worker, with the rest of a batch unless that is nil.
+func (s *scan) startWorker(ctx context.Context, rest *batch) *worker {
+	w := &worker{scan: s}
+	go func() {
+		if rest != nil {
+			w.check(ctx, rest)
+		}
+		for {
+			select {
+			case b := <-s.batches:
+				w.check(ctx, b)
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return w
+}
+
+func (w *worker) check(ctx context.Context, b *batch) {
+	r, reader := w.scan.rehearsal, b.rows.Reader()
+	for w.rest = *b; len(w.rest.actors) > 0 && ctx.Err() == nil; {
+		a := w.rest.actors[0]
+		w.rest.actors[0], w.rest.actors = nil, w.rest.actors[1:]
+		a.worker, a.Behavior, a.Buckets.reader, a.Buckets.fail = w, r.Behaviors[a.ID.Kind], reader, w.scan.fail
+		for _, c := range r.checks {
+			if c.Actor != nil {
+				c.Actor(a)
+			}
+		}
+		w.scan.actors.Add(1)
+	}
+	close(b.done)
+}
+
+func turnLimit(a *Actor) time.Duration { return cmp.Or(a.Behavior.TurnLimit(), turnLimitDefault) }
+
+func (w *worker) limit(a *Actor, hangs Problem, f func()) (panicked any) {
+	w.mu.Lock()
+	w.running, w.hangs, w.deadline = a, hangs, time.Now().Add(turnLimit(a))
+	w.mu.Unlock()
+	defer func() {
+		panicked = recover()
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.running = nil; w.abandoned {
+			runtime.Goexit()
+		}
+	}()
+	f()
+	return nil
+}
+
+// abandonIfHung reports an actor whose code has exceeded its limit, and returns the rest of its batch.
+// Otherwise it returns nil.
+func (w *worker) abandonIfHung() *batch {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	a := w.running
+	if a == nil || time.Now().Before(w.deadline) {
+		return nil
+	}
+	w.abandoned = true
+	w.scan.hangs[a.ID.Kind].Add(1)
+	a.Report(w.hangs, fmt.Sprintf("still running after %v", turnLimit(a)))
+	return new(w.rest)
+}
+
+// runsCode reports whether the scan still runs the code of the actor's kind.
+func (w *worker) runsCode(a *Actor) bool { return w.scan.hangs[a.ID.Kind].Load() < hangsMax }
