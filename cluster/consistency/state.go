@@ -2,6 +2,7 @@ package consistency
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -22,6 +23,8 @@ import (
 type ActorState struct {
 	// State is the encoded state message.
 	State []byte
+	// Version is that of the behavior that wrote State in a committed turn; 0: unknown.
+	Version uint64
 	// Timers are sorted by name.
 	Timers []*messages.TimerChange
 
@@ -98,11 +101,16 @@ func (s *ActorState) put(e bucketEntry) {
 
 // Clone returns an independent copy.
 func (s *ActorState) Clone() *ActorState {
-	c := &ActorState{State: s.State, Timers: s.Timers}
+	c := &ActorState{State: s.State, Version: s.Version, Timers: s.Timers}
 	if s.buckets != nil {
 		c.buckets = s.buckets.Clone()
 	}
 	return c
+}
+
+// Stored returns what a behavior activates the actor with. It upgrades the state of an older version.
+func (s *ActorState) Stored(b *actors.Behavior) actors.Stored {
+	return actors.Stored{State: s.State, Version: cmp.Or(s.Version, b.Version()), Timers: s.Timers}
 }
 
 // Buckets visits all bucket entries in order.
@@ -172,6 +180,9 @@ func (s *ActorState) Apply(t *messages.Turn) bool {
 	} else if change != nil {
 		s.State = change.GetWhole()
 	}
+	if change != nil {
+		s.Version = t.GetBehaviorVersion()
+	}
 	s.writeBuckets(t.GetBuckets())
 	s.changeTimers(t.GetTimers())
 	return true
@@ -233,7 +244,9 @@ func (s *ActorState) Run(b *actors.Behavior, actor actors.ActorID, op *Op) (resu
 		*s = ActorState{}
 		return Step{changed: true}
 	}
-	a, err := b.Activate(actor, actors.Stored{State: s.State, Version: b.Version(), Timers: op.timers(s)}, s)
+	stored := s.Stored(b)
+	stored.Timers = op.timers(s)
+	a, err := b.Activate(actor, stored, s)
 	if err != nil || !op.timerSet(s) {
 		return failed
 	}
@@ -263,7 +276,7 @@ func (s *ActorState) apply(e actors.Effects) bool {
 	case !e.Changed && len(e.Buckets)+len(e.Timers) == 0:
 		return false
 	case e.Changed:
-		s.State = e.State
+		s.State, s.Version = e.State, 0
 	}
 	s.writeBuckets(e.Buckets)
 	s.changeTimers(withoutTimes(e.Timers))

@@ -14,7 +14,7 @@ import (
 func (l *Log) Describe(r *Turn, before, after []byte) (text string, effects []string) {
 	t, kind := r.handled(), r.Actor.Kind
 	if !bytes.Equal(before, after) {
-		state := l.behavior(kind).State()
+		state := l.BehaviorOf(r).State()
 		effects = append(effects, "before {"+consistency.MessageText(state, before)+"}", "after  {"+consistency.MessageText(state, after)+"}")
 	}
 	if t.GetState().GetDeleted() {
@@ -65,9 +65,12 @@ func (l *Log) headline(r *Turn) string {
 		cause = "task " + r.task.GetName() + stepText(t.GetCause())
 	}
 	what := "a turn of " + r.Actor.String() + " without a handler"
-	if m := l.method(r.Actor.Kind, r.Method); m != nil && !t.GetFenced() {
+	if m := l.methodOf(r); m != nil && !t.GetFenced() {
 		what = fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, consistency.MessageText(m.Request, r.payload),
 			answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
+	}
+	if r.release != "" {
+		cause += ", in the " + string(r.release)
 	}
 	return fmt.Sprintf("committed: %s, by %s, entry %d of partition %d", what, cause, r.Index, r.Partition)
 }

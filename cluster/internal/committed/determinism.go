@@ -33,9 +33,9 @@ func (l *Log) Mistake(guarantee string, actor actors.ActorID, method string, at 
 func (l *Log) IsChecked(kind string) bool { return !slices.Contains(l.Unchecked, kind) }
 
 // IsSearchable reports whether a kind's answers follow from state and request alone, so that a
-// search can order its operations without the log.
+// search can order its operations without the log. During a deploy, they also depend on the release.
 func (l *Log) IsSearchable(kind string) bool {
-	return l.IsChecked(kind) && !slices.Contains(l.nondeterministic, kind) &&
+	return len(l.Previous) == 0 && l.IsChecked(kind) && !slices.Contains(l.nondeterministic, kind) &&
 		!slices.ContainsFunc(l.mistakes, func(m [3]string) bool { return m[1] == kind })
 }
 
@@ -55,8 +55,9 @@ func (l *Log) repeats(m *actors.Method) int {
 	if len(l.ordered) < shortRun {
 		most = 64
 	}
-	l.repeated[m]++
-	return max(1, most/l.repeated[m])
+	key := [2]string{m.Kind, m.Name}
+	l.repeated[key]++
+	return max(1, most/l.repeated[key])
 }
 
 // repeatable runs a turn again and reports whether it has the same effects each time.

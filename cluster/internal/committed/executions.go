@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/rules"
-	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 // The log has neither the time nor the random numbers that a handler saw. The simulation
@@ -50,9 +49,6 @@ func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 	}
 	e := &execution{l.World.Now(), b, x.Input, x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection.GetCode()}
 	e.input.Payload, e.input.Span = bytes.Clone(e.input.Payload), nil
-	if !runlist.IsWorkflow(b) { // only a workflow may have other code than Config.Behaviors
-		e.behavior, e.input.Method = l.behavior(b.Kind()), l.method(b.Kind(), x.Input.Method.Name)
-	}
 	key := executionKey{x.Actor, x.Input.Method.Name}
 	l.executions[key] = append(l.executions[key], e)
 }
@@ -101,7 +97,7 @@ func (l *Log) Explains(state *consistency.ActorState, q *consistency.Op) bool {
 func answer(b *actors.Behavior, id actors.ActorID, state *consistency.ActorState, in actors.Input) (s consistency.Step) {
 	s.Failed = true
 	defer func() { _ = recover() }()
-	a, err := b.Activate(id, actors.Stored{State: state.State, Version: b.Version(), Timers: state.Timers}, state)
+	a, err := b.Activate(id, state.Stored(b), state)
 	if err != nil {
 		return s
 	}

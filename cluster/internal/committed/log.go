@@ -36,6 +36,8 @@ type Config struct {
 	// History has the operations of clients. The log adds those that no client requested.
 	History   *consistency.History
 	Behaviors []*actors.Behavior
+	// Previous are the behaviors that a deploy replaces; see [Log.Elected].
+	Previous []*actors.Behavior
 	// Partitions of the ring, without the system partition.
 	Partitions int
 	// Unchecked are the kinds whose histories are not checked.
@@ -61,8 +63,12 @@ type Log struct {
 	Config
 	// Coverage counts what ran.
 	Coverage *coverage.Report
+	// Stranded, if set, selects the work that [Log.Pending] ignores, because no node has its handler.
+	Stranded func(Work) bool
 
-	byKind     map[string]*actors.Behavior
+	byKind, previous map[string]*actors.Behavior
+	// masters has the release of each master during a deploy.
+	masters    map[mastership]Release
 	partitions map[uint64]*partitionLog
 	// The maps follow from the entries so far.
 	streams  map[streamID]*sendStream
@@ -92,7 +98,7 @@ type Log struct {
 	mistakes [][3]string
 	// replayed counts the turns that ran again, repeated the turns and queries by method.
 	replayed int
-	repeated map[*actors.Method]int
+	repeated map[[2]string]int
 	// events are the committed events of each partition.
 	events map[uint64][]*Event
 }
@@ -126,16 +132,6 @@ func (l *Log) Request(partition uint64, id *messages.RequestID) *Turn {
 	return l.asked[requestKey{partition, string(id.GetClient()), id.GetSequence()}]
 }
 
-func (l *Log) behavior(kind string) *actors.Behavior { return l.byKind[kind] }
-
-// method returns a method of the run's behaviors; nil if there is none.
-func (l *Log) method(kind, name string) (m *actors.Method) {
-	if b := l.behavior(kind); b != nil {
-		m, _ = b.Method(name)
-	}
-	return m
-}
-
 // partitionLog is the log of one partition.
 type partitionLog struct {
 	first   uint64
@@ -154,6 +150,7 @@ type Entry struct {
 	before, after int64
 	digest        uint64
 	time          int64
+	release       Release
 }
 
 // Time is the entry's time, in nanoseconds since 1970.
@@ -207,16 +204,13 @@ type requestKey struct {
 
 // New returns an empty log.
 func New(cfg Config) *Log {
-	byKind := map[string]*actors.Behavior{}
-	for _, b := range cfg.Behaviors {
-		byKind[b.Kind()] = b
-	}
 	return &Log{
-		Config: cfg, byKind: byKind, partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
+		Config: cfg, byKind: byKind(cfg.Behaviors), previous: byKind(cfg.Previous), masters: map[mastership]Release{},
+		partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
-		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[*actors.Method]int{},
+		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
 	}
 }
 
@@ -243,7 +237,7 @@ func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
 			l.World.Violate("the terms of a partition never fall", "entry %d of partition %d has term %d, the one before it %d", index, partition, term, b.entries[n-1].Term)
 		}
 		h := l.History
-		e := &Entry{Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(), before: h.Tick()}
+		e := &Entry{Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(), before: h.Tick(), release: l.masters[mastership{partition, term}]}
 		b.entries = append(b.entries, e)
 		known := len(h.Internal())
 		if len(data) > 0 {
@@ -273,7 +267,7 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 	b.time, e.time = m.GetTime(), m.GetTime()
 	l.World.Stamped(e.time)
 	for i, t := range m.GetTurns() {
-		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod(), receivers: l.byKind}
+		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod(), receivers: l.BehaviorsOf(e.release)}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 		l.turn(b, r)
@@ -407,7 +401,7 @@ const internalClient = -1
 
 // internal adds a turn without a client to the history.
 func (l *Log) internal(r *Turn) {
-	b := l.behavior(r.Actor.Kind)
+	b := l.BehaviorOf(r)
 	if b == nil || r.Method == "" {
 		return
 	}

@@ -10,12 +10,11 @@ import (
 // CheckOverflows reports turns whose state, reply, sends or steps have a number that overflowed.
 func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 	for _, id := range sortedActors(paths) {
-		b := l.behavior(id.Kind)
-		state := rules.Message{Type: b.State()}
+		var state rules.Message
 		for _, r := range paths[id] {
-			before := state
-			state.Encoded = r.State.State
-			m := l.method(id.Kind, r.Method)
+			b, m := l.BehaviorOf(r.Turn), l.methodOf(r.Turn)
+			before := rules.Message{Type: b.State(), Encoded: state.Encoded}
+			state = rules.Message{Type: b.State(), Encoded: r.State.State}
 			if m == nil || r.Message.GetRejection() != nil {
 				continue
 			}

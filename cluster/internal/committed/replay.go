@@ -25,8 +25,8 @@ func (l *Log) Replay() map[actors.ActorID][]TurnState {
 	l.FindPayloads()
 	paths := map[actors.ActorID][]TurnState{}
 	for _, id := range sortedActors(l.turns) {
-		if b := l.behavior(id.Kind); b != nil {
-			paths[id] = l.replayActor(b, id)
+		if l.behavior(id.Kind) != nil {
+			paths[id] = l.replayActor(id)
 		}
 	}
 	l.repeatQueries(paths)
@@ -52,10 +52,11 @@ func (l *Log) FindPayloads() {
 	}
 }
 
-func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID) []TurnState {
+func (l *Log) replayActor(id actors.ActorID) []TurnState {
 	s := &consistency.ActorState{}
 	var path []TurnState
 	for _, r := range l.turns[id] {
+		b := l.BehaviorOf(r)
 		l.checkSchedule(b, s, r)
 		if l.rerun(b, s, r) {
 			l.replayed++
@@ -71,7 +72,7 @@ func (l *Log) replayActor(b *actors.Behavior, id actors.ActorID) []TurnState {
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.
 func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn) bool {
-	if l.method(b.Kind(), r.Method) == nil || r.Message.GetFenced() {
+	if l.methodOf(r) == nil || r.Message.GetFenced() {
 		return false
 	}
 	after := r.whole(before)
@@ -145,8 +146,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 			got = result{failure: fmt.Sprint("it panics: ", p)}
 		}
 	}()
-	stored := actors.Stored{State: before.State, Version: r.Message.GetBehaviorVersion(), Timers: before.Timers}
-	a, err := b.Activate(r.Actor, stored, before)
+	a, err := b.Activate(r.Actor, before.Stored(b), before)
 	if err != nil {
 		return result{failure: err.Error()}
 	}

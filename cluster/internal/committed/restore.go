@@ -103,6 +103,9 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			r.Message.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: v.GetState()}}
 			r.Message.Version, r.Message.BehaviorVersion = v.GetVersion(), v.GetBehaviorVersion()
 			l.versions[r.Actor] = v.GetVersion()
+			if b := l.behavior(p.Kind); b != nil && max(v.GetBehaviorVersion(), 1) < b.Version() {
+				l.markNondeterministic(p.Kind) // a search runs no upgrade functions
+			}
 		case *messages.TimerChange:
 			r.Message.Timers = []*messages.TimerChange{v}
 			if l.timers[r.Actor] == nil {

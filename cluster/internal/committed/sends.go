@@ -185,7 +185,7 @@ func (l *Log) openSends() string {
 			continue
 		}
 		for _, s := range st.sends {
-			if s.taken == nil {
+			if s.taken == nil && !l.stranded(st.queues[s.pair()][0].work()) { // later sends wait behind a stranded one
 				return fmt.Sprintf("send %d of partition %d to %d, %s for %s, is not delivered", s.send.GetSequence(), id.from, id.to, s.send.GetMethod(), s.pair()[1])
 			}
 		}

@@ -65,7 +65,7 @@ func (l *Log) attemptFailed(r *Turn, record *taskRecord, u *messages.TaskUpdate)
 	if before.GetNode() == "" || u.GetAttempt() != before.GetAttempt() || u.GetFailures() != before.GetFailures()+1 || u.GetLastError() == nil {
 		l.World.Violate(guaranteeAttempts, "%s records {%v}; the task is at {%v}", r.Place(), u, before)
 	}
-	if most := l.policy(record).MaxAttempts; most != actors.UnlimitedAttempts && int(u.GetFailures()) >= most {
+	if most := l.policy(r, record).MaxAttempts; most != actors.UnlimitedAttempts && int(u.GetFailures()) >= most {
 		l.World.Violate("a task is retried as its policy allows", "%s schedules a retry after %d failures; MaxAttempts is %d", r.Place(), u.GetFailures(), most)
 	}
 }
@@ -100,8 +100,8 @@ func (t *taskRecord) setState(state *messages.TaskState) {
 	t.task.State = state
 }
 
-func (l *Log) policy(t *taskRecord) actors.TaskPolicy {
-	if b := l.behavior(t.by.Actor.Kind); b != nil {
+func (l *Log) policy(r *Turn, t *taskRecord) actors.TaskPolicy {
+	if b := l.BehaviorOf(r); b != nil {
 		if method, ok := b.Work(t.task.GetName()); ok {
 			return method.Policy
 		}

@@ -209,7 +209,7 @@ func (l *Log) retries(visit func(at int64)) {
 func (l *Log) openTasks() string {
 	var ids []taskID
 	for id, record := range l.tasks {
-		if record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() {
+		if record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() && !l.stranded(record.work()) {
 			ids = append(ids, id)
 		}
 	}

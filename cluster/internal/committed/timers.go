@@ -132,7 +132,7 @@ func (l *Log) openTimers(since int64) string {
 	for _, timers := range l.timers {
 		for _, set := range timers {
 			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) || set.due() <= since
-			if open && (first == nil || cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
+			if open && !l.stranded(set.work()) && (first == nil || cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
 				first = set
 			}
 		}

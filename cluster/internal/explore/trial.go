@@ -96,7 +96,7 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 	b := e.behaviors[id.Kind]
 	s = step{behavior: b, method: in.Method, before: state.State, failed: true}
 	defer func() { s.panicked = recover() != nil }()
-	a, err := b.Activate(id, actors.Stored{State: state.State, Version: b.Version(), Timers: state.Timers}, state)
+	a, err := b.Activate(id, state.Stored(b), state)
 	if err != nil {
 		return s
 	}

@@ -43,9 +43,9 @@ func Check(log *committed.Log, parks bool) {
 	log.FindPayloads()
 	runs := map[actors.ActorID]*run{}
 	for _, t := range log.Ordered() {
-		if b := workflowOf(log, t.Actor); b != nil {
+		if workflowOf(log, t.Actor) != nil {
 			if runs[t.Actor] == nil {
-				runs[t.Actor] = &run{log: log, behavior: b, parks: parks, model: newModel()}
+				runs[t.Actor] = &run{log: log, parks: parks, releases: map[committed.Release]bool{}, model: newModel()}
 			}
 			runs[t.Actor].take(t)
 		}
@@ -68,6 +68,8 @@ type run struct {
 	log      *committed.Log
 	behavior *actors.Behavior
 	parks    bool
+	// releases are those that have run its turns.
+	releases map[committed.Release]bool
 	stored   consistency.ActorState
 	model
 	// restored: it is from a backup, so other code may have started it. unread: the model lacks those rows.
@@ -114,6 +116,7 @@ func violated(guarantee, format string, args ...any) *violation {
 
 // take applies a turn and checks it.
 func (r *run) take(t *committed.Turn) {
+	r.behavior, r.releases[t.Release()] = r.log.BehaviorOf(t), true
 	if r.unread && !t.Restored() {
 		r.readBackup()
 	}
@@ -199,7 +202,7 @@ func (r *run) checkParked(c *change) *violation {
 		return nil
 	case len(r.steps) > len(c.steps) || c.continued:
 		return violated(guaranteeParkedIdle, "is parked (%s), and its journal goes from %d to %d steps", p.GetCode(), len(c.previous), len(r.steps))
-	case r.parks:
+	case r.parks, len(r.releases) > 1: // the checks of the deploy know which release is to blame
 		return nil
 	case c.before.GetInfo().GetParked() != nil:
 		r.log.Coverage.Warnings[fmt.Sprintf("a parked run of %s in the backup did not continue (%s)", c.Actor.Kind, p.GetCode())] = 1
