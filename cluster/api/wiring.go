@@ -256,7 +256,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		},
 		&admin.Backup{
 			Operations: cfg.Operations, Views: s.backupViews, Names: p.names, Timeouts: p.timeouts,
-			ChunkBytes: cfg.Limits.RestoreChunkBytes,
+			ChunkBytes: cfg.Limits.RestoreChunkBytes, Behaviors: cfg.Engine.Kinds(),
 		},
 	} {
 		s.add(subject.Endpoints())

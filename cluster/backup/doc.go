@@ -3,7 +3,7 @@
 //
 // A backup is a directory, a tar archive, or a prefix in an S3-compatible store, with these files:
 //
-//	manifest.json            messages.BackupManifest: the cluster, the time and the files
+//	manifest.json            messages.BackupManifest: the cluster, its programs, the time and the files
 //	partition-00000.rows ... one file per partition: a list of messages.BackupChunk,
 //	                         each after its length as a uvarint
 //	SHA256SUMS               the checksums of all files, in the format of sha256sum

@@ -116,6 +116,8 @@ type snapshot struct {
 	topology *topology
 	// kinds are those of the cluster's program.
 	kinds []api.KindView
+	// programs describe the programs of all nodes.
+	programs []*messages.ProgramDescription
 	// masters has the partitions by the address of their master.
 	masters  map[string][]uint64
 	at       time.Time
@@ -137,7 +139,7 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{id: randomID(), kinds: kinds.Kinds, topology: t, masters: masters, attempts: attempt}
+	s := &snapshot{id: randomID(), kinds: kinds.Kinds, programs: o.programs(ctx, t), topology: t, masters: masters, attempts: attempt}
 	err = o.take(ctx, cfg, s)
 	if err == nil {
 		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data", len(t.status.Partitions)-len(t.status.LostPartitions), len(masters), float64(s.paused.Microseconds())/1000)

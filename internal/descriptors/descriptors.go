@@ -1,14 +1,9 @@
-// Package descriptors describes the messages of a kind with protobuf's own descriptors, so that a
-// program without the kind's code can read and write its data.
+// Package descriptors describes the messages of a kind or a whole program with protobuf's own
+// descriptors, so that a program without that code can read and write its data.
 package descriptors
 
 import (
 	"fmt"
-
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protodesc"
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/declared"
@@ -37,31 +32,20 @@ func Of(b *actors.Behavior) (*Kind, error) {
 		Kind: b.Kind(), Version: b.Version(), State: string(b.State().Descriptor().FullName()),
 		Buckets: map[string]string{}, Requests: map[string]string{},
 	}
-	set, seen := &descriptorpb.FileDescriptorSet{}, map[string]bool{}
-	var add func(f protoreflect.FileDescriptor)
-	add = func(f protoreflect.FileDescriptor) {
-		if f.IsPlaceholder() || seen[f.Path()] {
-			return
-		}
-		seen[f.Path()] = true
-		for i := range f.Imports().Len() {
-			add(f.Imports().Get(i).FileDescriptor)
-		}
-		set.File = append(set.File, protodesc.ToFileDescriptorProto(f))
-	}
-	add(b.State().Descriptor().ParentFile())
+	var files fileSet
+	files.add(b.State().Descriptor().ParentFile())
 	for _, m := range b.Methods() {
-		add(m.Request.Descriptor().ParentFile())
-		add(m.Reply.Descriptor().ParentFile())
+		files.add(m.Request.Descriptor().ParentFile())
+		files.add(m.Reply.Descriptor().ParentFile())
 		if !m.Query && !m.Internal {
 			k.Requests[m.Name] = string(m.Request.Descriptor().FullName())
 		}
 	}
-	for bucket, md := range declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return seen[md.ParentFile().Path()] }) {
+	for bucket, md := range declared.BucketTypes(files.has) {
 		k.Buckets[bucket] = string(md.FullName())
 	}
 	var err error
-	if k.Files, err = (proto.MarshalOptions{Deterministic: true}).Marshal(set); err != nil {
+	if k.Files, err = files.encode(); err != nil {
 		return nil, fmt.Errorf("encode the descriptors of %s: %w", b.Kind(), err)
 	}
 	return k, nil

@@ -173,6 +173,7 @@ var table = []Route{
 	{"POST /v1/rebalance/cancel", Operate, "cancel moves", "Cancels the applied plan; running moves continue."},
 	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup."},
 	{"POST /v1/backup/release", Operate, "", "Ends the pause of a backup."},
+	{"GET /v1/backup/program", Operate | ReadState, "", "Describes this node's kinds, methods, tasks and messages for the manifest of a backup."},
 	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs."},
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},

@@ -94,7 +94,7 @@ var importRules = []importRule{
 	{"internal/s3", []string{"internal/sleep"}},
 	{"internal/s3/s3test", nil},
 	// It reaches nodes through their API, as any client does.
-	{"cluster/operator", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "internal/repartition"}},
+	{"cluster/operator", []string{"internal/descriptors", "messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "internal/repartition"}},
 	{"internal/repartition", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "actors/subscription", "internal/taskid"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
@@ -132,7 +132,7 @@ var importRules = []importRule{
 	{"cluster/api/internal/calls", []string{"messages", "actors", "actors/index", "cluster/api/internal/catalog", "cluster/api/internal/hub", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/unary", "cluster/api/internal/views", "cluster/api/openapi", "cluster/api/service", "cluster/client/directory", "cluster/client/wire", "internal/declared", "internal/descriptors"}},
 	{"cluster/api/internal/batch", []string{"messages", "messages/batchpb", "actors", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/internal/gate"}},
 	{"cluster/api/internal/workflows", []string{"messages", "messages/runpb", "actors", "actors/index", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/calls", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/follow", "internal/routes", "internal/runlist"}},
-	{"cluster/api/internal/admin", []string{"internal/erasures", "messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english", "internal/paused"}},
+	{"cluster/api/internal/admin", []string{"internal/descriptors", "internal/erasures", "messages", "actors", "cluster/internal/tickets", "actors/ring", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/headers", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/api/internal/views", "cluster/client/directory", "internal/english", "internal/paused"}},
 	{"cluster/api/internal/links", []string{"messages", "actors", "cluster/api/internal/hub", "cluster/access", "cluster/api/internal/auth", "cluster/api/internal/catalog", "cluster/api/internal/dispatch", "cluster/api/internal/parse", "cluster/api/internal/respond", "cluster/api/internal/routing", "cluster/api/internal/streams", "cluster/client/wire", "cluster/internal/gate"}},
 	{"cluster/api/openapi", []string{"actors", "messages/runpb", "internal/runlist"}},
 	{"cluster/api/service", []string{"actors"}},
@@ -216,7 +216,7 @@ var importRules = []importRule{
 	{"internal/ringstore", []string{"messages", "actors"}},
 	{"internal/backupplan", []string{"actors/cron"}},
 	{"internal/declared", []string{"messages"}},
-	{"internal/descriptors", []string{"actors", "internal/declared"}},
+	{"internal/descriptors", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
 	{"internal/taskid", []string{"messages"}},
 	{"internal/paused", []string{"messages"}},
 	{"internal/english", nil},

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/descriptors"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -75,6 +76,8 @@ type Backup struct {
 	Timeouts   parse.Timeouts
 	// ChunkBytes limits the body of a request.
 	ChunkBytes int
+	// Behaviors are those of this node's program.
+	Behaviors []*actors.Behavior
 }
 
 // Endpoints returns the paths of the operations.
@@ -84,10 +87,11 @@ func (b *Backup) Endpoints() routing.Endpoints {
 		return nil
 	}
 	return routing.Endpoints{
-		BackupHoldPath:    operation(b, b.holdAll),
-		BackupReleasePath: operation(b, b.releaseAll),
-		BackupRowsPath:    routing.GetOnly(b.serveRows),
-		RestorePath:       operation(b, ops.Restoring),
+		BackupHoldPath:          operation(b, b.holdAll),
+		BackupReleasePath:       operation(b, b.releaseAll),
+		BackupRowsPath:          routing.GetOnly(b.serveRows),
+		descriptors.ProgramPath: routing.GetOnly(b.serveProgram),
+		RestorePath:             operation(b, ops.Restoring),
 		RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
 			state := ops.Restore(ctx, m.GetStep().GetPartition(), m.GetStep())
 			return &messages.RestoreAnswer{Partitions: []*messages.RestoreState{state}}, nil
@@ -228,6 +232,15 @@ func (b *Backup) serveCopies(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeMessage(w, copies, r.Header.Get("Accept") == "application/json")
+}
+
+func (b *Backup) serveProgram(w http.ResponseWriter, r *http.Request) {
+	program, err := descriptors.Describe(b.Behaviors)
+	if err != nil {
+		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, err.Error()).Write(w)
+		return
+	}
+	writeMessage(w, program, r.Header.Get("Accept") == "application/json")
 }
 
 // serveRows streams the view of a partition in the format of a backup's files.
