@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/compiler/protogen"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/protochange"
+	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
 // goNames maps generated Go names to their declarations, so that a collision is reported in

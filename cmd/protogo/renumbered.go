@@ -1,6 +1,6 @@
 package protogo
 
-import "github.com/ringmaster/ringmaster/cmd/internal/protochange"
+import "github.com/ringmaster/ringmaster/internal/protochange"
 
 // Renumbered compares two versions of generated code, and describes the fields and enum values
 // whose numbers differ. Stored messages have only the numbers, so they would be misread.

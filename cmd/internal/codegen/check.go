@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/protochange"
 	"github.com/ringmaster/ringmaster/cmd/internal/prototree"
+	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
 // checkReplaced compares new code with the module's existing code. It rejects changes that break

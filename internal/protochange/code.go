@@ -1,5 +1,5 @@
-// Package protochange compares two versions of generated Go code, and finds the changes after
-// which stored data would be misread. It reads the descriptors that the code embeds, so a project
+// Package protochange compares two versions of messages, and finds the changes after which stored
+// data would be misread. It can read the descriptors that generated Go code embeds, so a project
 // needs no other record of its proto files.
 package protochange
 

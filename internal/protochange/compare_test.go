@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/protochange"
 	"github.com/ringmaster/ringmaster/cmd/protogo"
+	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
 // generate returns the code of proto files, which are separated by |.
