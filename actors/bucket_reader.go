@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,8 +17,9 @@ type bucketReader struct {
 	ended bool
 	// timeRead is set once a query has read the time.
 	timeRead bool
-	// err is the error that ended the reads.
-	err error
+	// err is the error that ended the reads. unavailable is the same, if the store caused it.
+	err         error
+	unavailable *Error
 }
 
 // readerOf returns the bucketReader of a Tx or View.
@@ -39,6 +41,21 @@ func (r *bucketReader) fail(format string, args ...any) {
 	}
 	if r.turn != nil {
 		r.turn.fail("%w", r.err)
+	}
+	panic(abort{r.err})
+}
+
+// storeFailed is fail for an error of the store. If the store is unavailable, the handler is not to
+// blame: the request keeps that code, so that it is retried and does not count as failed.
+func (r *bucketReader) storeFailed(err error, format string, args ...any) {
+	what := fmt.Sprintf(format, args...)
+	e, ok := errors.AsType[*Error](err)
+	if !ok || e.Code != CodeUnavailable || r.err != nil {
+		r.fail("%s: %w", what, err)
+	}
+	r.unavailable = &Error{Code: e.Code, Message: what + ": " + e.Message, Err: err}
+	if r.err = r.unavailable; r.turn != nil {
+		r.turn.refuse(r.unavailable)
 	}
 	panic(abort{r.err})
 }
@@ -80,7 +97,7 @@ func (r *bucketReader) get(bucket, key string) ([]byte, bool) {
 	}
 	data, found, err := store.Get(bucket, []byte(key))
 	if err != nil {
-		r.fail("bucket %q: the entry %q cannot be read: %w", bucket, key, err)
+		r.storeFailed(err, "bucket %q: the entry %q cannot be read", bucket, key)
 	}
 	return data, found
 }
@@ -97,7 +114,7 @@ func (r *bucketReader) scan(bucket, low, high string, reverse bool, visit func(k
 	}
 	if store := r.store(); store != nil {
 		if err := store.Scan(bucket, []byte(low), []byte(high), reverse, m.visitStored); err != nil {
-			r.fail("bucket %q cannot be scanned: %w", bucket, err)
+			r.storeFailed(err, "bucket %q cannot be scanned", bucket)
 		}
 	}
 	for len(m.recent) > 0 && !m.ended {

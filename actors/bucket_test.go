@@ -12,7 +12,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 func text(s string) *wrapperspb.StringValue { return &wrapperspb.StringValue{Value: s} }
@@ -176,9 +175,10 @@ func (p brokenPort) Scan(_ string, _, _ []byte, _ bool, visit func(key, value []
 }
 
 // A failed read ends the handler at once, so it cannot continue as if the entry were missing.
-// The turn fails without a panic.
+// The turn fails without a panic. If the store is unavailable, so is the turn.
 func TestBucketReadErrors(t *testing.T) {
 	cause := errors.New("disk on fire")
+	unavailable := &actors.Error{Code: actors.CodeUnavailable, Message: cause.Error(), Err: cause}
 	get := func(r actors.Reader) { shelf.Get(r, "k") }
 	scan := func(r actors.Reader) { entries(shelf.All(r)) }
 	for _, test := range []struct {
@@ -190,6 +190,8 @@ func TestBucketReadErrors(t *testing.T) {
 		{"get", brokenPort{cause}, get, `the entry "k" cannot be read: disk on fire`},
 		{"has", brokenPort{cause}, func(r actors.Reader) { shelf.Has(r, "k") }, "disk on fire"},
 		{"scan", brokenPort{cause}, scan, `bucket "shelf" cannot be scanned: disk on fire`},
+		{"get, unavailable", brokenPort{unavailable}, get, `the entry "k" cannot be read: disk on fire`},
+		{"scan, unavailable", brokenPort{unavailable}, scan, `bucket "shelf" cannot be scanned: disk on fire`},
 		{"value of get", brokenPort{}, get, `the entry "k" is not a google.protobuf.StringValue`},
 		{"value of scan", brokenPort{}, scan, `the entry "k" is not a google.protobuf.StringValue`},
 	} {
@@ -200,10 +202,14 @@ func TestBucketReadErrors(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.live = live
+			code := actors.CodeFailed
+			if errors.Is(test.port.err, unavailable) {
+				code = actors.CodeUnavailable
+			}
 			check := func(what string, err error) {
 				t.Helper()
-				if actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(fmt.Sprint(err), test.want) || !strings.Contains(fmt.Sprint(err), "crate/box") {
-					t.Errorf("%s: got %v, want CODE_FAILED with %q", what, err, test.want)
+				if actors.CodeOf(err) != code || !strings.Contains(fmt.Sprint(err), test.want) || !strings.Contains(fmt.Sprint(err), "crate/box") {
+					t.Errorf("%s: got %v, want %v with %q", what, err, code, test.want)
 				}
 				if test.port.err != nil && !errors.Is(err, cause) {
 					t.Errorf("%s: %v does not wrap its cause", what, err)

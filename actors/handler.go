@@ -54,6 +54,9 @@ func Read[S, Req, Rep proto.Message](q Query[Req, Rep], handle func(v View[S], m
 				if read.err != nil && recover() != nil {
 					effects, err = a.finishQuery(m, nil, read.err)
 				}
+				if read.unavailable != nil {
+					err = refusal(m, a.id, read.unavailable)
+				}
 			}()
 			rep, err := handle(View[S]{State: a.state.(S), actor: a.id, now: in.Now, read: read}, req)
 			if read.err != nil {

@@ -100,7 +100,7 @@ func (t *turn) checkEffects(m *Method) error {
 		return nil
 	}
 	if e := p.refused; e != nil {
-		return &Error{Code: e.Code, Message: fmt.Sprintf("%s of %s: %s", m.Name, a.id, e.Message), RetryAfter: e.RetryAfter}
+		return refusal(m, a.id, e)
 	}
 	if p.err != nil {
 		return failed(p.err, "%s of %s: %v", m.Name, a.id, p.err)
@@ -112,6 +112,11 @@ func (t *turn) checkEffects(m *Method) error {
 		return failed(nil, "%s of %s: the actor would have %d timers, more than the %d that actors.MaxTimers allows", m.Name, a.id, n, limit)
 	}
 	return nil
+}
+
+// refusal returns the error of a handler that the engine has ended.
+func refusal(m *Method, id ActorID, e *Error) *Error {
+	return &Error{Code: e.Code, Message: fmt.Sprintf("%s of %s: %s", m.Name, id, e.Message), RetryAfter: e.RetryAfter, Err: e.Err}
 }
 
 // moveTo moves the effects into e, and applies them to the activation.

@@ -1,11 +1,14 @@
 package sim
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
@@ -75,6 +78,44 @@ func TestDisksFillUpAmidOtherFaults(t *testing.T) {
 	for _, seed := range seeds(t, 2) {
 		if r := Run(swarm(seed), fillDisks); !r.OK() {
 			t.Errorf("%s", r)
+		}
+	}
+}
+
+// A handler that reads a damaged block has not failed: its node has.
+func TestDamagedBlockIsNoFailureOfAHandler(t *testing.T) {
+	cfg := Config{Behaviors: []*actors.Behavior{shelf()}, Nodes: 1, Partitions: 1}
+	r := Run(cfg, func(w *World) {
+		c, disk := w.Client(), w.fleet.Hosts[0].Disk
+		c.Typical()
+		put := func() error {
+			_, err := shelfPut.Call(c.Context(), c, "s", &trialpb.PutRequest{Key: "k"})
+			return err
+		}
+		scan := func() error {
+			_, err := shelfRange.Call(c.Context(), c, "s", &trialpb.RangeRequest{})
+			return err
+		}
+		for _, call := range []func() error{put, scan} {
+			_ = put()
+			w.Sleep(catchUpTime) // until the entry is a row
+			for damaged := false; !damaged; {
+				disk.Repair()
+				_, from := disk.Damage(c.Rand())
+				damaged = bytes.HasSuffix(from, []byte("k")) && bytes.Contains(from, []byte("items"))
+			}
+			w.scheduler.After(100*time.Millisecond, disk.Repair)
+			if err := call(); err != nil {
+				w.Fail("%v", err)
+			}
+		}
+	})
+	if !r.OK() || r.Probes[machine.ProbeDamage] != 2 {
+		t.Fatalf("%d reads of damaged blocks, want 2: %v", r.Probes[machine.ProbeDamage], r)
+	}
+	for name, m := range r.Coverage.Methods {
+		if m.Failed > 0 {
+			t.Errorf("%s counts as failed:\n%s", name, r.Coverage)
 		}
 	}
 }
