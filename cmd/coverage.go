@@ -27,6 +27,7 @@ func requireComplete(strict bool, missing []string) error {
 // coverageText prints the outcomes of each method, and what is missing.
 func coverageText(p *term.Page, r *coverage.Report) {
 	paragraph(p, r.Table())
+	paragraph(p, r.Basis())
 	paragraph(p, r.Findings())
 }
 

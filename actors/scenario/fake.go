@@ -2,10 +2,12 @@ package scenario
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
 // Fake replaces the function of one task. The task keeps its [actors.TaskPolicy]. Create it with
@@ -45,8 +47,27 @@ func TasksOf(behaviors ...*actors.Behavior) []Fake {
 	var fakes []Fake
 	for _, b := range behaviors {
 		for _, task := range b.Works() {
-			fakes = append(fakes, Fake{Kind: task.Kind, Task: task.Name, Run: task.Run})
+			fakes = append(fakes, Fake{Kind: task.Kind, Task: task.Name, Run: unprotected(task)})
 		}
 	}
 	return fakes
 }
+
+// unprotected returns the function of a task. It does not hide a panic as a failed attempt.
+func unprotected(task *actors.WorkMethod) func(ctx context.Context, payload []byte) ([]byte, error) {
+	return func(ctx context.Context, payload []byte) ([]byte, error) {
+		result, err := task.Run(ctx, payload)
+		if e, ok := errors.AsType[*attempt.Error](err); ok && e.Stack != nil {
+			panic(taskPanic{e, e.Stack})
+		}
+		return result, err
+	}
+}
+
+// taskPanic is a panic with the stack at which it first occurred.
+type taskPanic struct {
+	error
+	stack []byte
+}
+
+func (p taskPanic) Stack() []byte { return p.stack }

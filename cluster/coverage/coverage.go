@@ -25,6 +25,10 @@ type Report struct {
 	Warnings map[string]int `json:"warnings"`
 	// Invariants counts how often each rule of the application was checked and held.
 	Invariants map[string]int `json:"invariants"`
+	// Steps counts the successful steps of workloads, by scenario/workload.
+	Steps map[string]int `json:"steps"`
+	// MadeUp counts the attempts of tasks that got a random result instead of running, by kind.Task.
+	MadeUp map[string]int `json:"madeUp"`
 }
 
 // Method counts the outcomes of one method.
@@ -45,7 +49,7 @@ type Method struct {
 func New(behaviors ...*actors.Behavior) *Report {
 	r := &Report{
 		Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{},
-		Invariants: map[string]int{},
+		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{},
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
@@ -114,20 +118,22 @@ func (r *Report) Add(other *Report) {
 		m.Failed += o.Failed
 		m.Panicked += o.Panicked
 		m.Error = cmp.Or(m.Error, o.Error)
-		addCounts(m.Rejected, o.Rejected)
+		addCounts(&m.Rejected, o.Rejected)
 	}
-	addCounts(r.Effects, other.Effects)
-	addCounts(r.Warnings, other.Warnings)
-	if r.Invariants == nil {
-		r.Invariants = map[string]int{}
-	}
-	addCounts(r.Invariants, other.Invariants)
+	addCounts(&r.Effects, other.Effects)
+	addCounts(&r.Warnings, other.Warnings)
+	addCounts(&r.Invariants, other.Invariants)
+	addCounts(&r.Steps, other.Steps)
+	addCounts(&r.MadeUp, other.MadeUp)
 	maps.Copy(r.Unchecked, other.Unchecked)
 }
 
-func addCounts(sum, more map[string]int) {
+func addCounts(sum *map[string]int, more map[string]int) {
+	if *sum == nil {
+		*sum = map[string]int{}
+	}
 	for name, n := range more {
-		sum[name] += n
+		(*sum)[name] += n
 	}
 }
 
@@ -146,6 +152,16 @@ func (r *Report) Missing() []string {
 	for _, name := range sorted(r.Effects) {
 		if r.Effects[name] == 0 {
 			missing = append(missing, name+" never happened")
+		}
+	}
+	for _, name := range sorted(r.Steps) {
+		if r.Steps[name] == 0 {
+			missing = append(missing, "no step of workload "+name+" succeeded")
+		}
+	}
+	for _, name := range sorted(r.Invariants) {
+		if r.Invariants[name] == 0 {
+			missing = append(missing, fmt.Sprintf("invariant %q was never checked", name))
 		}
 	}
 	for _, kind := range sorted(r.Unchecked) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -32,7 +33,7 @@ func (c *Client) WatchEvents(ctx context.Context, kind, key string, from actors.
 					return
 				}
 			}
-			if follows && unreachable(err) {
+			if follows && scenario.Transient(err) {
 				err = nil
 			}
 			switch err = cmp.Or(err, ctx.Err()); {

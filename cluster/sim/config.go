@@ -8,10 +8,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // Config describes a run. The zero value of a field means its default; the zero
@@ -52,6 +54,13 @@ type Config struct {
 	Unjudged []string
 	// Workload is what each client does until c.Running returns false; default: Explore.
 	Workload func(c *Client)
+	// Scenario adds fakes, a setup, workloads and invariants; each run calls its New. Its workloads, if
+	// it has any, replace Workload and Clients. Faults begin after the restore of Backup and the setup.
+	// A test's body starts the workloads with [World.RunWorkload].
+	Scenario *scenario.Scenario
+	// PretendTasks is [PretendWorks] without changing the behaviors. A Scenario implies it for the
+	// tasks that have no fake.
+	PretendTasks bool
 	// Hints give Explore values that it cannot guess: "order.Place.coupon=SPRING" for a
 	// field of a request, "stock=tea" for the key of an actor.
 	Hints []string
@@ -122,9 +131,16 @@ type Config struct {
 	seeds *seedsCoverage
 }
 
-// Validate returns an error if Hints or Requests don't fit the behaviors. A run reports that
+// Validate returns an error if Scenario, Hints or Requests don't fit the behaviors. A run reports that
 // as a violation.
-func (c Config) Validate() error { return c.parse() }
+func (c Config) Validate() error {
+	if c.Scenario != nil {
+		if _, err := scenarios.Trial(*c.Scenario, c.Behaviors); err != nil {
+			return err
+		}
+	}
+	return c.parse()
+}
 
 func (c *Config) parse() (err error) {
 	c.hints, err = explore.ParseHints(c.Behaviors, c.Hints)
@@ -161,6 +177,7 @@ func (c Config) withDefaults() Config {
 	set(&c.OwnerLimits.SplitAfter, 3*time.Second)
 	set(&c.OwnerLimits.LoadInterval, 5*time.Second)
 	set(&c.OwnerLimits.BackoffMax, 8*time.Second)
+	c.stableChoices = c.stableChoices || c.Scenario != nil
 	if c.Workload == nil {
 		c.Workload = Explore
 	}

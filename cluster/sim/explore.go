@@ -51,8 +51,18 @@ const jumpOneIn = 400
 
 // timerWaits returns the times by which the clocks can advance to make a timer due, sorted.
 func (env *clientEnv) timerWaits(periodic bool) []time.Duration {
+	if env.scenario != nil {
+		return env.scenario.waits(periodic)
+	}
 	return env.committed.Waits(env.fleet.Clocks.Latest(), min(jumpMax, advanceMax-env.fleet.Clocks.Advanced()), periodic)
 }
+
+// jumpsClocks reports whether the run reaches distant timers by advancing the clocks.
+func (env *clientEnv) jumpsClocks() bool { return env.explorer != nil || env.scenario != nil }
+
+// findsMistakes reports whether overflows and runtime errors in handlers are violations. A test
+// with its own clients may cause them on purpose.
+func (env *clientEnv) findsMistakes() bool { return env.explorer != nil || env.scenario != nil }
 
 func (env *clientEnv) startExplorer() {
 	if env.explorer == nil {

@@ -41,6 +41,9 @@ type finalChecks struct {
 func (f *finalChecks) conclude() {
 	f.faults.Stop()
 	f.settler.operate(graceTime)
+	if f.scenario != nil {
+		f.scenario.healthy = true
+	}
 	before := make([]int, len(f.clients.all))
 	for i, c := range f.clients.all {
 		before[i] = c.acked
@@ -57,7 +60,7 @@ func (f *finalChecks) conclude() {
 	f.clients.env.draining = true
 	f.finishClients()
 	f.fleet.SettleClocks()
-	if f.clients.env.explorer != nil {
+	if f.clients.env.jumpsClocks() {
 		f.settler.expireTimers()
 	} else {
 		f.settler.settle()
@@ -70,7 +73,7 @@ func (f *finalChecks) conclude() {
 	f.finishWatchers()
 	f.checkDirectory()
 	f.fleet.FreezeClocks()
-	if f.clients.env.explorer != nil {
+	if f.clients.env.jumpsClocks() {
 		f.settler.awaitPending(catchUpTime) // timers may have started tasks until now
 	}
 	f.awaitCatchUp()
@@ -169,7 +172,7 @@ func (f *finalChecks) checkHistories() {
 	}
 	workflows.Check(f.committed, f.cfg.parks) // first, because it names the step
 	paths := f.committed.Replay()
-	if f.clients.env.explorer != nil && !f.cfg.AllowOverflow {
+	if f.clients.env.findsMistakes() && !f.cfg.AllowOverflow {
 		f.committed.CheckOverflows(paths)
 	}
 	for _, kind := range f.cfg.Unjudged {

@@ -1,11 +1,11 @@
 package sim
 
 import (
+	"fmt"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Invariant runs a check repeatedly while clients work and faults occur, and once more at
@@ -19,7 +19,7 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 	w.Go(func(c *Client) {
 		for c.Running() {
 			c.Sleep(every)
-			if seen, err := c.check(check); err != nil && !unreachable(err) {
+			if seen, err := c.check(name, check); err != nil && !scenario.Transient(err) {
 				w.journal.Blame(seen)
 				w.journal.Violate(name, "%v", err)
 				return
@@ -28,38 +28,45 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 	})
 }
 
+// finalRetries limits how often a final check runs again after a transient error.
+const finalRetries = 10
+
 // Finally runs a check at the end, when the cluster is healthy and all sends between actors
 // have arrived. An error is a violation.
 func (w *World) Finally(name string, check func(c *Client) error) {
+	w.committed.Coverage.Invariants[name] += 0
 	w.AtEnd(func(c *Client) {
-		seen, err := c.check(check)
-		for tries := 0; err != nil && unreachable(err) && tries < 10; tries++ {
+		if w.scenario != nil {
+			c.Typical()
+		}
+		seen, err := c.check(name, check)
+		for tries := 0; scenario.Transient(err) && tries < finalRetries; tries++ {
 			w.Sleep(5 * time.Second)
-			seen, err = c.check(check)
+			seen, err = c.check(name, check)
 		}
-		if err != nil {
-			w.journal.Blame(seen)
-			w.journal.Violate(name, "%v", err)
+		if err == nil {
+			return
 		}
+		note := ""
+		if scenario.Transient(err) {
+			note = fmt.Sprintf(" (the check failed %d times on a healthy cluster)", finalRetries+1)
+		} else if w.scenario != nil {
+			note = w.scenario.unsettled()
+		}
+		w.journal.Blame(seen)
+		w.journal.Violate(name, "%v%s", err, note)
 	})
 }
 
-// check runs a user's check, and returns what it looked at.
-func (c *Client) check(f func(c *Client) error) (journal.Culprit, error) {
+// check runs a user's check, counts it if it holds, and returns what it looked at.
+func (c *Client) check(name string, f func(c *Client) error) (journal.Culprit, error) {
 	since := c.env.scheduler.Now()
 	c.checks, c.used = true, nil
 	err := f(c)
-	return journal.Culprit{At: c.env.scheduler.Elapsed(), Actors: c.used, Check: &journal.Check{Client: c.index, Since: since}}, err
-}
-
-// unreachable reports whether an error only means that no node answered, or that an actor
-// backs off after panics.
-func unreachable(err error) bool {
-	switch actors.CodeOf(err) {
-	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED, messages.Code_CODE_OUTCOME_UNKNOWN,
-		messages.Code_CODE_NOT_MASTER, messages.Code_CODE_FAILED:
-		return true
-	default:
-		return false
+	if err == nil {
+		c.env.committed.Coverage.Invariants[name]++
 	}
+	return journal.Culprit{
+		At: c.env.scheduler.Elapsed(), Actors: c.used, Named: scenario.Involved(err), Check: &journal.Check{Client: c.index, Since: since},
+	}, err
 }

@@ -3,10 +3,16 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // EachSeed runs test as a subtest for each of n seeds, or for one with -short. The Config
@@ -29,6 +35,20 @@ func EachSeed(t *testing.T, n int, test func(t *testing.T, cfg Config)) {
 	}
 }
 
+// TestScenario runs a scenario with a minute of faults for each of n seeds. For other settings, use
+// [EachSeed] and [Config].Scenario.
+func TestScenario(t *testing.T, n int, s scenario.Scenario, behaviors ...*actors.Behavior) {
+	t.Helper()
+	if _, err := scenarios.Trial(s, behaviors); err != nil {
+		t.Fatal(err)
+	}
+	EachSeed(t, n, func(t *testing.T, cfg Config) {
+		t.Helper()
+		cfg.Scenario, cfg.Behaviors, cfg.Duration = &s, scenarios.Behaviors(s, behaviors), time.Minute
+		Test(t, cfg, nil)
+	})
+}
+
 // seedsCoverage is the coverage of several seeds, which may run as parallel tests.
 type seedsCoverage struct {
 	mu     sync.Mutex
@@ -46,14 +66,15 @@ func (s *seedsCoverage) add(r *Result) {
 // log reports the verdict of a test that has not failed.
 func (s *seedsCoverage) log(t testing.TB) {
 	t.Helper()
+	text := strings.Join(slices.Concat([]string{s.report.Scope()}, s.report.Table(), s.report.Basis(), s.report.Findings()), "\n")
 	switch {
 	case t.Failed() || len(s.report.Methods) == 0:
 	case len(s.report.Missing()) == 0:
-		t.Logf("SOUND\n%s", s.report)
+		t.Logf("SOUND  %s", text)
 	case s.strict:
-		t.Errorf("INCOMPLETE\n%s", s.report)
+		t.Errorf("INCOMPLETE  %s", text)
 	default:
-		t.Logf("INCOMPLETE\n%s", s.report)
+		t.Logf("INCOMPLETE  %s", text)
 	}
 }
 

@@ -68,10 +68,14 @@ const (
 	timerRounds = 12
 )
 
-// expireTimers is settle for generated requests, whose timers may be months away. It advances
-// the clocks instead of waiting.
+// expireTimers is settle for generated requests and scenarios, whose timers may be months away. It
+// advances the clocks instead of waiting.
 func (s *settler) expireTimers() {
-	for round := 0; s.requireIdle(pendingTime) && round < timerRounds; round++ {
+	rounds := timerRounds
+	if s.scenario != nil {
+		rounds = horizonRounds
+	}
+	for round := 0; s.requireIdle(pendingTime) && round < rounds; round++ {
 		waits := s.clients.env.timerWaits(false)
 		if len(waits) == 0 {
 			return

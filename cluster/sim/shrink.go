@@ -69,6 +69,9 @@ func (s *shrinker) run() {
 	if s.cfg.Nodes > 3 {
 		s.fails(s.cfg.smaller("nodes", func(c *Config) string { c.Nodes, c.Replicas = 3, min(c.Replicas, 3); return "3" }))
 	}
+	if s.cfg.Scenario != nil && len(s.best.Coverage.Steps) > 0 {
+		return // its workloads have their own clients
+	}
 	for s.cfg.Clients > 1 && s.fails(s.cfg.smaller("clients", func(c *Config) string { c.Clients /= 2; return fmt.Sprint(c.Clients) })) {
 	}
 }

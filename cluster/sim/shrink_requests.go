@@ -18,7 +18,7 @@ func (s *shrinker) fewerRequests() {
 
 func (s *shrinker) reduceScript() {
 	own := slices.ContainsFunc(s.best.script, func(step script.Step) bool { return step.Number > 0 })
-	if own {
+	if own && !s.cfg.stableChoices {
 		stable := s.cfg
 		if stable.stableChoices = true; !s.fails(stable) {
 			return

@@ -115,6 +115,9 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	defer lazyCollector()()
 	invalid := cfg.parse()
 	w := newWorld(cfg, program)
+	if invalid == nil {
+		invalid = w.startScenario()
+	}
 	if invalid != nil {
 		w.journal.Violate("the configuration is valid", "%v", invalid)
 		return w.result()
@@ -133,12 +136,8 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 		body = (*World).RunWorkload
 	}
 	w.director = w.scheduler.Spawn(func(*virtual.Process) {
-		w.faults.Begin()
-		if cfg.Moves {
-			startChurn(w)
-		}
-		if cfg.Backup != nil {
-			restore(w.Client(), cfg.Backup)
+		if !w.begin() {
+			return
 		}
 		startLookups(w)
 		startFollowers(w)
@@ -149,6 +148,9 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	if o := w.scheduler.Run(func() bool { return w.director.Done() || failedFast() }, cfg.Duration+virtualMax); o != nil {
 		w.journal.Violate(o.Guarantee, "%s", o.Text)
 	}
+	if w.scenario != nil {
+		w.scenario.over = true
+	}
 	w.scheduler.Stop()
 	w.fleet.Close()
 	if !failedFast() {
@@ -157,6 +159,29 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	r := w.result()
 	r.Wall = time.Since(start)
 	return r
+}
+
+// begin starts the faults and restores the backup. With a scenario, the faults start last, after its
+// setup. It reports whether the run can continue.
+func (w *World) begin() bool {
+	startFaults := func() {
+		if w.faults.Begin(); w.cfg.Moves {
+			startChurn(w)
+		}
+	}
+	if w.scenario == nil {
+		startFaults()
+	}
+	if w.cfg.Backup != nil {
+		restore(w.Client(), w.cfg.Backup)
+	}
+	if w.scenario != nil {
+		if !w.scenario.setUp() {
+			return false
+		}
+		startFaults()
+	}
+	return true
 }
 
 // watchHealth asks one node after the other for its status, once a second, and checks its claims.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,7 +30,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 // PretendWorks replaces the tasks of behaviors, so that a simulation has no effects
 // outside: results and reports are random, and about one task in eight fails for good. Equal requests have
 // equal results, unless the task has retries: then one attempt in eight fails, too. In a workflow,
-// each step and each of its retries has its own result. Call it before the behaviors are used.
+// each step and each of its retries has its own result. Call it before the behaviors are used, or set
+// [Config].PretendTasks.
 func PretendWorks(behaviors ...*actors.Behavior) {
 	for _, b := range behaviors {
 		isStep := runlist.IsWorkflow(b)
@@ -44,6 +46,7 @@ func pretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, isSt
 	task := actors.RunningTask(ctx)
 	if c, ok := task.Client.(*taskClient); ok {
 		log := c.pool.env.committed
+		log.Coverage.MadeUp[scenarios.TaskName(w.Kind, w.Name)]++
 		known = pretend.Known{Step: isStep, Retry: log.EarlierTasks(task.ID), Progress: log.ProgressCommand(task.ID)}
 	}
 	return pretend.Run(ctx, w, payload, known)

@@ -40,6 +40,8 @@ type core struct {
 	history   *consistency.History
 	// committed has all entries that partitions committed.
 	committed *committed.Log
+	// scenario is nil without [Config].Scenario.
+	scenario *scenarioRun
 	// director runs the test's body, and then the second phase.
 	director *virtual.Process
 }
@@ -106,7 +108,7 @@ func (w *World) deploy(behaviors []*actors.Behavior) {
 			copied, _ := observed.Work(task.Name)
 			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
 				end := w.committed.Attempted(actors.RunningTask(ctx), payload)
-				result, err := task.Run(ctx, payload)
+				result, err := w.runTask(ctx, task, payload)
 				end(result, err)
 				return result, err
 			})
@@ -119,7 +121,7 @@ func (w *World) deploy(behaviors []*actors.Behavior) {
 func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 	w.committed.Executed(b, x)
 	m := x.Input.Method
-	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.env.explorer != nil {
+	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.env.findsMistakes() {
 		w.committed.Mistake("handlers have no runtime errors", x.Actor, m.Name, w.scheduler.Now(), "%s{%s} of %s panics at %s: %v",
 			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, rules.PanicSite(), x.Panic)
 	}

@@ -16,11 +16,15 @@ const testGuarantee = "test"
 // Fail records a violation that the test found.
 func (w *World) Fail(format string, args ...any) { w.journal.Violate(testGuarantee, format, args...) }
 
-// RunWorkload starts the clients of the Config and waits for its Duration, as a test without a
-// body does. Call it at the end of a body that only adds checks.
+// RunWorkload starts the clients of the Config or of its Scenario and waits for its Duration, as a
+// test without a body does. Call it at the end of a body that only adds checks.
 func (w *World) RunWorkload() {
-	for range w.cfg.Clients {
-		w.Go(w.cfg.Workload)
+	if w.scenario != nil && len(w.scenario.Workloads) > 0 {
+		w.scenario.startWorkloads()
+	} else {
+		for range w.cfg.Clients {
+			w.Go(w.cfg.Workload)
+		}
 	}
 	w.Sleep(w.cfg.Duration)
 }

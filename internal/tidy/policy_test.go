@@ -34,7 +34,7 @@ var importRules = []importRule{
 	{"actors/cron", nil},
 	{"internal/fielddiff", nil},
 	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
-	{"actors/scenario", []string{"messages", "actors"}},
+	{"actors/scenario", []string{"messages", "actors", "internal/attempt"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
 	{"actors/ring", []string{"messages", "internal/english"}},
@@ -163,7 +163,7 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist", "internal/scenarios"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
@@ -187,7 +187,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual", "internal/declared"}},
 	{"cluster/sim/internal/faults", []string{"actors", "cluster/sim/internal/launch", "cluster/sim/internal/machine", "cluster/sim/internal/network", "cluster/sim/internal/random"}},
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal"}},
-	{"cluster/coverage", []string{"messages", "actors"}},
+	{"cluster/coverage", []string{"messages", "actors", "internal/english"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 
@@ -212,6 +212,7 @@ var importRules = []importRule{
 	{"internal/window", nil},
 	{"internal/follow", []string{"messages"}},
 	{"internal/runlist", []string{"messages", "messages/runpb", "actors"}},
+	{"internal/scenarios", []string{"actors", "actors/scenario"}},
 	{"internal/claims", []string{"messages"}},
 	{"internal/ringstore", []string{"messages", "actors"}},
 	{"internal/backupplan", []string{"actors/cron"}},

@@ -164,28 +164,34 @@ func (l *Log) NextDue(horizon int64) int64 {
 // Waits returns the times from now until timers and retries are due, sorted. It leaves out those
 // beyond the limit, and those in which a timer that fires for each missed time would miss many.
 func (l *Log) Waits(now int64, limit time.Duration, periodic bool) []time.Duration {
+	waits, most := l.waits(now, limit, func(_ actors.ActorID, set *timerSet) bool { return periodic || !repeats(set.change.GetTimer()) })
+	return slices.DeleteFunc(waits, func(d time.Duration) bool { return d > most })
+}
+
+// waits returns the times until retries and the wanted timers, up to the limit and sorted, and the
+// longest jump in which no timer misses many times.
+func (l *Log) waits(now int64, limit time.Duration, wanted func(actors.ActorID, *timerSet) bool) (waits []time.Duration, most time.Duration) {
 	const missedMax = 10
-	most := limit
-	var waits []time.Duration
+	most = limit
 	l.retries(func(at int64) {
-		if at > now {
+		if at > now && time.Duration(at-now) <= limit {
 			waits = append(waits, time.Duration(at-now))
 		}
 	})
-	for _, timers := range l.timers {
+	for id, timers := range l.timers {
 		for _, set := range timers {
 			t, wait := set.change.GetTimer(), time.Duration(set.due()-now)
 			if t.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL {
 				period := time.Duration(stepOf(t)(t.GetDue()) - t.GetDue())
 				most = min(most, min(limit, wait)+missedMax*min(limit, period))
 			}
-			if wait > 0 && (periodic || !repeats(t)) {
+			if wait > 0 && wait <= limit && wanted(id, set) {
 				waits = append(waits, wait)
 			}
 		}
 	}
 	slices.Sort(waits)
-	return slices.DeleteFunc(waits, func(d time.Duration) bool { return d > most })
+	return waits, most
 }
 
 // setTimers visits the timers that a partition's rows must hold.
