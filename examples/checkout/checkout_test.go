@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"sync"
 	"testing"
 
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -16,45 +15,11 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/checkout/checkoutpb"
 )
 
-// bank is a provider that declines more than 10.00. Like a real one, it recognizes a repeated
-// charge only by its idempotency key.
-type bank struct {
-	mu       sync.Mutex
-	keys     map[string]bool
-	paid     map[string]int64
-	refunded map[string]bool
-}
-
-func newBank() *bank {
-	return &bank{keys: map[string]bool{}, paid: map[string]int64{}, refunded: map[string]bool{}}
-}
-
-func (b *bank) Charge(ctx context.Context, p *pb.Payment) (*pb.Receipt, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if p.Cents > 1000 || b.refunded[p.Order] {
-		return nil, actors.Reject("declined", "the card was declined")
-	}
-	key := actors.RunningTask(ctx).ID
-	if !b.keys[key] {
-		b.keys[key] = true
-		b.paid[p.Order] += p.Cents
-	}
-	return &pb.Receipt{Payment: key, Cents: p.Cents}, nil
-}
-
-func (b *bank) Refund(_ context.Context, p *pb.Payment) (*emptypb.Empty, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.refunded[p.Order], b.paid[p.Order] = true, 0
-	return &emptypb.Empty{}, nil
-}
-
 // buy runs one order against a stock of ten, and returns its error. Whatever happens, the
 // customer must pay for exactly what ships.
 func buy(t *testing.T, w *actorstest.World, order *pb.Order) error {
 	t.Helper()
-	bank := newBank()
+	bank := checkout.NewBank()
 	actorstest.Fake(w, checkout.Charge, bank.Charge)
 	actorstest.Fake(w, checkout.Refund, bank.Refund)
 	if _, err := checkout.Restock.Call(t.Context(), w, "tea", &pb.Goods{Quantity: 10}); err != nil {
@@ -67,8 +32,8 @@ func buy(t *testing.T, w *actorstest.World, order *pb.Order) error {
 	if failure == nil {
 		shipped, paid = order.Quantity, order.Cents
 	}
-	if err := wantStock(t.Context(), w, 10-shipped, shipped); err != nil || bank.paid["1001"] != paid {
-		t.Errorf("the order ended with %v; paid %d, want %d; stock: %v", failure, bank.paid["1001"], paid, err)
+	if err := wantStock(t.Context(), w, 10-shipped, shipped); err != nil || bank.Paid["1001"] != paid {
+		t.Errorf("the order ended with %v; paid %d, want %d; stock: %v", failure, bank.Paid["1001"], paid, err)
 	}
 	return failure
 }

@@ -1,9 +1,7 @@
 package workflow_test
 
 import (
-	"context"
 	"errors"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,56 +13,16 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/workflow/workflowpb"
 )
 
-// ledger is a payment service that accepts at most limit for an order. Repeated calls get the
-// same answer.
-type ledger struct {
-	limit int64
-
-	mu       sync.Mutex
-	answers  map[string]bool
-	paid     map[string]int64
-	canceled map[string]bool
-	// calls counts all calls, including repeated ones.
-	calls int
-}
-
-func newLedger(limit int64) *ledger {
-	return &ledger{limit: limit, answers: map[string]bool{}, paid: map[string]int64{}, canceled: map[string]bool{}}
-}
-
-func (l *ledger) Charge(_ context.Context, order string, cents int64) (bool, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.calls++
-	if paid, again := l.answers[order]; again {
-		return paid, nil
-	}
-	paid := !l.canceled[order] && cents <= l.limit
-	if l.answers[order] = paid; paid {
-		l.paid[order] = cents
-	}
-	return paid, nil
-}
-
-func (l *ledger) Cancel(_ context.Context, order string) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.calls++
-	l.canceled[order] = true
-	delete(l.paid, order)
-	return nil
-}
-
 // shop is a stock, a payment service and orders, in memory.
 type shop struct {
 	*testing.T
 	world    *actorstest.World
-	payments *ledger
+	payments *workflow.Ledger
 }
 
 func start(t *testing.T, stock int64) shop {
 	t.Helper()
-	payments := newLedger(1000)
+	payments := workflow.NewLedger(1000)
 	s := shop{t, actorstest.New(t, workflow.Order(payments), workflow.Stock()), payments}
 	if _, err := workflow.Restock.Call(t.Context(), s.world, "tea", &pb.RestockRequest{Quantity: stock}); err != nil {
 		t.Fatal(err)
@@ -134,7 +92,7 @@ func TestShips(t *testing.T) {
 	s.has(7, 0, 3)
 	s.world.Advance(time.Hour)
 	s.went("1", "", reserving, charging, shipped)
-	if got := s.payments.paid["1"]; got != 900 {
+	if got := s.payments.Paid["1"]; got != 900 {
 		t.Errorf("paid %d, want 900", got)
 	}
 }
@@ -145,8 +103,8 @@ func TestOutOfStock(t *testing.T) {
 	s.run()
 	s.went("1", "out of stock", reserving, canceled)
 	s.has(2, 0, 0)
-	if s.payments.calls != 0 {
-		t.Errorf("the payment service was asked %d times", s.payments.calls)
+	if s.payments.Calls != 0 {
+		t.Errorf("the payment service was asked %d times", s.payments.Calls)
 	}
 }
 
@@ -181,14 +139,14 @@ func TestLatePayment(t *testing.T) {
 	s.has(7, 3, 0)
 	s.world.RunTask(slow)
 	s.went("1", "not done in time", reserving, charging, refunding)
-	if s.payments.paid["1"] != 900 {
+	if s.payments.Paid["1"] != 900 {
 		t.Errorf("the late payment did not go through")
 	}
 	s.run()
 	s.went("1", "not done in time", reserving, charging, refunding, canceled)
 	s.has(10, 0, 0)
-	if len(s.payments.paid) != 0 {
-		t.Errorf("still paid: %v", s.payments.paid)
+	if len(s.payments.Paid) != 0 {
+		t.Errorf("still paid: %v", s.payments.Paid)
 	}
 }
 

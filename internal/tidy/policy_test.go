@@ -292,7 +292,7 @@ var importRules = []importRule{
 	{"examples/approval/approvalpb", nil},
 	{"examples/billing", []string{"actors", "actors/workflow", "examples/billing/billingpb"}},
 	{"examples/billing/billingpb", nil},
-	{"examples/checkout", []string{"actors", "actors/workflow", "examples/checkout/checkoutpb"}},
+	{"examples/checkout", []string{"actors", "actors/workflow", "examples/checkout/checkoutpb", "actors/scenario"}},
 	{"examples/checkout/checkoutpb", nil},
 	{"examples/chat", []string{"actors", "cluster", "cluster/access", "cmd", "examples/chat/..."}},
 	{"examples/chat/chatpb", nil},
@@ -314,7 +314,7 @@ var importRules = []importRule{
 	{"examples/steps", []string{"actors", "actors/workflow"}},
 	{"examples/users", []string{"actors", "examples/users/userspb"}},
 	{"examples/users/userspb", nil},
-	{"examples/workflow", []string{"actors", "examples/workflow/workflowpb"}},
+	{"examples/workflow", []string{"actors", "examples/workflow/workflowpb", "actors/scenario"}},
 	{"examples/workflow/workflowpb", nil},
 	{"examples/masterslave", []string{"actors", "actors/ring", "cluster", "cluster/api", "cluster/client", "examples/register/..."}},
 }
