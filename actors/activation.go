@@ -68,6 +68,8 @@ type Activation struct {
 	callerRead bool
 	// cache belongs to a library; see [library.Turn].
 	cache any
+	// hookPanic is for HookPanic.
+	hookPanic any
 }
 
 // Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their

@@ -75,6 +75,12 @@ func (b *Behavior) TurnLimit() time.Duration { return b.turnLimit }
 // IdleAfter is the value of [IdleAfter], or 0.
 func (b *Behavior) IdleAfter() time.Duration { return b.idleAfter }
 
+// MaxState is the value of [MaxState], or its default.
+func (b *Behavior) MaxState() int { return b.stateBytesMax }
+
+// MaxTimers is the value of [MaxTimers], or its default.
+func (b *Behavior) MaxTimers() int { return b.timersMax }
+
 // HasOnPassivate reports whether the behavior has an [OnPassivate] function.
 func (b *Behavior) HasOnPassivate() bool { return b.passivated != nil }
 
@@ -115,11 +121,15 @@ func addHook[S proto.Message](b *Behavior, hook *func(a *Activation), name strin
 // Passivate runs the function of OnPassivate.
 func (a *Activation) Passivate() { a.hook(a.behavior.passivated) }
 
+// HookPanic returns the value with which the function of [OnActivate] or [OnPassivate] last panicked,
+// or nil. It is for the engine.
+func (a *Activation) HookPanic() any { return a.hookPanic }
+
 func (a *Activation) hook(f func(a *Activation)) {
 	if f == nil || a.running {
 		return // after a panic the state is neither the old one nor a new one
 	}
-	defer func() { _ = recover() }() // see OnActivate
+	defer func() { a.hookPanic = recover() }() // see OnActivate
 	f(a)
 }
 
