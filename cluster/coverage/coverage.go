@@ -23,6 +23,9 @@ type Report struct {
 	Unchecked map[string]string `json:"unchecked"`
 	// Warnings counts events that are allowed but often a mistake.
 	Warnings map[string]int `json:"warnings"`
+	// WarningDetails describes them, sorted by text. Both follow from Evidence.
+	WarningDetails []Warning `json:"warningDetails"`
+	Evidence       *Evidence `json:"evidence,omitempty"`
 	// Invariants counts how often each rule of the application was checked and held.
 	Invariants map[string]int `json:"invariants"`
 	// Steps counts the successful steps of workloads, by scenario/workload.
@@ -41,15 +44,16 @@ type Method struct {
 	// Failed counts errors other than rejections.
 	Failed   int `json:"failed"`
 	Panicked int `json:"panicked"`
-	// Error is the text of the first failure or panic.
-	Error string `json:"error,omitempty"`
+	// Error is the text of the first failure or panic, and ErrorActor its actor, if that is known.
+	Error      string `json:"error,omitempty"`
+	ErrorActor string `json:"errorActor,omitempty"`
 }
 
 // New returns a report that expects all methods and tasks of the behaviors.
 func New(behaviors ...*actors.Behavior) *Report {
 	r := &Report{
 		Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{},
-		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{},
+		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{}, WarningDetails: []Warning{},
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
@@ -117,7 +121,9 @@ func (r *Report) Add(other *Report) {
 		m.Succeeded += o.Succeeded
 		m.Failed += o.Failed
 		m.Panicked += o.Panicked
-		m.Error = cmp.Or(m.Error, o.Error)
+		if m.Error == "" {
+			m.Error, m.ErrorActor = o.Error, o.ErrorActor
+		}
 		addCounts(&m.Rejected, o.Rejected)
 	}
 	addCounts(&r.Effects, other.Effects)
@@ -126,6 +132,9 @@ func (r *Report) Add(other *Report) {
 	addCounts(&r.Steps, other.Steps)
 	addCounts(&r.MadeUp, other.MadeUp)
 	maps.Copy(r.Unchecked, other.Unchecked)
+	if other.Evidence != nil {
+		r.Warn(*other.Evidence)
+	}
 }
 
 func addCounts(sum *map[string]int, more map[string]int) {

@@ -42,18 +42,10 @@ func (m *Method) rejections() string {
 	return strings.Join(list, ", ")
 }
 
-// Findings returns one line for each warning, each method that failed, and each entry of
+// Findings returns the lines for each warning, each method that failed, and each entry of
 // [Report.Missing].
 func (r *Report) Findings() []string {
-	var lines []string
-	for _, text := range sorted(r.Warnings) {
-		lines = append(lines, fmt.Sprintf("warning  %s (%dx)", printable(text), r.Warnings[text]))
-	}
-	for _, name := range sorted(r.Methods) {
-		if m := r.Methods[name]; m.Error != "" {
-			lines = append(lines, fmt.Sprintf("warning  %s failed: %s", name, printable(m.Error)))
-		}
-	}
+	lines := r.warningLines()
 	for _, text := range r.Missing() {
 		lines = append(lines, "missing  "+printable(text))
 	}

@@ -2,9 +2,9 @@ package sim
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,7 +58,7 @@ func (s *settler) discardFailing() {
 			}
 			s.journal.Log("the operator discards %s of %s/%s: %s", f.GetMethod(), f.GetKind(), f.GetKey(), f.GetReason())
 			s.journal.Probe(probeDiscarded)
-			s.committed.Coverage.Warnings[fmt.Sprintf("%s.%s kept failing for a timer, send or task, which needs an operator", f.GetKind(), f.GetMethod())]++
+			warnings.Discarded(s.committed, s.cfg.Seed, f)
 			ask(p, discard)
 		}
 	}

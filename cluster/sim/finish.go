@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -179,4 +180,5 @@ func (f *finalChecks) checkHistories() {
 		f.committed.Coverage.Unchecked[kind] = "Config.Unjudged names the kind"
 	}
 	f.clients.env.audit.Check(paths)
+	warnings.Check(f.committed, f.cfg.Seed)
 }

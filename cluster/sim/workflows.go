@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 )
 
@@ -16,9 +17,9 @@ const stopRounds = 3
 // one that polls forever. It reports whether there were any. A run that is stuck is not among them.
 func (s *settler) stopBusyRuns() bool {
 	busy := workflows.Busy(s.committed)
+	warnings.Busy(s.committed, s.cfg.Seed, busy)
 	for _, stop := range busy {
 		s.journal.Log("the operator sends %s to %s, which is still busy", stop.Method, stop.Run)
-		s.committed.Coverage.Warnings[stop.Warning]++
 		payload, _ := proto.Marshal(stop.Request) // it has no text, so it always encodes
 		c := s.operatorClient()
 		// After an error, the run is busy in the next round.

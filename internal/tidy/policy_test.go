@@ -163,7 +163,7 @@ var importRules = []importRule{
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
 	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/workflows", "internal/follow", "internal/runlist", "internal/scenarios"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/warnings", "cluster/internal/workflows", "internal/follow", "internal/runlist", "internal/scenarios"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
@@ -172,6 +172,7 @@ var importRules = []importRule{
 	// It does not import actors/workflow, so that it shares no mistake with it.
 	{"cluster/internal/pretend", []string{"actors", "cluster/internal/explore"}},
 	{"cluster/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "internal/runlist"}},
+	{"cluster/internal/warnings", []string{"messages", "messages/runpb", "actors", "actors/workflow", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/pretend", "cluster/internal/workflows", "internal/declared", "internal/fielddiff", "internal/runlist"}},
 	{"cluster/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
 	{"cluster/sim/internal/sequence", nil},
@@ -187,7 +188,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/launch", []string{"messages", "actors", "actors/bootstrap", "actors/coordinator", "actors/node", "actors/replica", "actors/replica/turns", "actors/ringowner", "actors/subscription", "actors/supervisor", "cluster/internal/committed", "cluster/sim/internal/endpoint", "cluster/sim/internal/journal", "cluster/sim/internal/machine", "cluster/sim/internal/random", "cluster/sim/internal/ringaudit", "cluster/sim/internal/virtual", "internal/declared"}},
 	{"cluster/sim/internal/faults", []string{"actors", "cluster/sim/internal/launch", "cluster/sim/internal/machine", "cluster/sim/internal/network", "cluster/sim/internal/random"}},
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal"}},
-	{"cluster/coverage", []string{"messages", "actors", "internal/english"}},
+	{"cluster/coverage", []string{"messages", "actors", "internal/fielddiff", "internal/english"}},
 	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 

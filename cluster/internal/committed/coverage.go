@@ -1,8 +1,7 @@
 package committed
 
 import (
-	"fmt"
-
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/internal/declared"
 )
@@ -27,14 +26,14 @@ func (l *Log) cover(r *Turn) {
 		c.Effects[coverage.Timer(kind, r.Method)]++
 	case r.task != nil && t.GetCause().GetWork() != nil:
 		c.Effects[coverage.Task(kind, r.task.GetName())]++
-		if m == nil {
-			c.Warnings[coverage.Task(kind, r.task.GetName())+" failed, and no command handled that"]++
-		}
 	case r.request != nil && r.Origin.Method != "":
-		send := coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)
-		c.Effects[send]++
-		if t.GetRejection() != nil && r.request.GetIfRejected() == nil {
-			c.Warnings[fmt.Sprintf("%s was rejected with %s, and has no IfRejected", send, t.GetRejection().GetCode())]++
-		}
+		c.Effects[coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)]++
+	}
+}
+
+// noteFailed records the actor of a method's first error.
+func (l *Log) noteFailed(x *actors.Execution) {
+	if m := l.Coverage.Method(x.Input.Method.String()); m.ErrorActor == "" {
+		m.ErrorActor = x.Actor.String()
 	}
 }

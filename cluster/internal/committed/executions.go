@@ -38,11 +38,13 @@ func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 	switch m := x.Input.Method; {
 	case x.Panic != nil:
 		l.Coverage.Method(m.String()).Panic(fmt.Sprintf("panic at %s: %v", rules.PanicSite(), x.Panic))
+		l.noteFailed(x)
 		return
 	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
 		return
 	case x.Err != nil:
 		l.Coverage.Method(m.String()).Fail(strings.TrimPrefix(x.Err.Error(), "failed: "))
+		l.noteFailed(x)
 		return
 	case m.Query && x.Input.From.Kind == "": // the others count when they commit
 		l.Coverage.Method(m.String()).Answer(x.Effects.Rejection)

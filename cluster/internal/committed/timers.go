@@ -119,6 +119,16 @@ func (s *timerSet) due() int64 {
 	return s.change.GetTimer().GetDue()
 }
 
+// HasOneTimeTimer reports whether an actor has a timer that fires once, other than its expiry.
+func (l *Log) HasOneTimeTimer(id actors.ActorID) bool {
+	for _, set := range l.timers[id] {
+		if !repeats(set.change.GetTimer()) && !declared.IsExpiry(set.change) {
+			return true
+		}
+	}
+	return false
+}
+
 // behind reports whether a timer still has to fire for missed times.
 func (s *timerSet) behind(now int64) bool {
 	t := s.change.GetTimer()

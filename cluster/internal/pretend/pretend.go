@@ -24,8 +24,10 @@ type Known struct {
 	Progress *actors.Method
 }
 
-// errRandom is the random failure of a task.
-var errRandom = errors.New("random failure of the simulation")
+// Failure is the message of a task's random failure.
+const Failure = "random failure of the simulation"
+
+var errRandom = errors.New(Failure)
 
 // reportsMax limits the reports of one attempt.
 const reportsMax = 3

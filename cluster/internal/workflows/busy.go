@@ -20,8 +20,6 @@ type Stop struct {
 	Run     actors.ActorID
 	Method  string
 	Request proto.Message
-	// Warning explains it to the user.
-	Warning string
 }
 
 // Busy returns a Stop for each open run that has recently taken a step.
@@ -41,9 +39,9 @@ func Busy(log *committed.Log) (stops []Stop) {
 		switch info := State(stored).GetInfo(); {
 		case info == nil || info.GetEnded() || info.GetParked() != nil:
 		case len(info.GetWaiting()) == 1 && info.GetWaiting()[0].GetFailure() != nil:
-			stops = append(stops, Stop{id, Retry, &runpb.RetryRequest{Skip: true}, workEffect(id.Kind, info.GetWaiting()[0]) + " still failed at the end, and was skipped"})
+			stops = append(stops, Stop{id, Retry, &runpb.RetryRequest{Skip: true}})
 		default:
-			stops = append(stops, Stop{id, Cancel, &runpb.CancelRequest{}, "a run of " + id.Kind + " was still busy at the end, and was canceled"})
+			stops = append(stops, Stop{id, Cancel, &runpb.CancelRequest{}})
 		}
 	}
 	return stops

@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"strings"
 
@@ -13,9 +12,6 @@ import (
 )
 
 // Steps count by what they do, because their names may come from the input.
-
-// failuresMax is the number of failed attempts after which a compensation gets a warning.
-const failuresMax = 8
 
 func signalEffect(kind, name string) string { return "signal " + kind + "." + name }
 
@@ -91,13 +87,8 @@ func (r *run) count(c *change) {
 }
 
 func (r *run) countAnswer(c *change, s *runpb.Step) {
-	name := workEffect(c.Actor.Kind, s)
-	switch now := r.step(s.GetId()); {
-	case name == "":
-	case s.GetCompensates() == "" || !c.answer.failed:
+	if name := workEffect(c.Actor.Kind, s); name != "" && (s.GetCompensates() == "" || !c.answer.failed) {
 		r.log.Coverage.Effects[name]++
-	case now.GetAttempts() >= failuresMax:
-		r.log.Coverage.Warnings[fmt.Sprintf("%s kept failing with %s; its run cannot end without an operator", name, now.GetFailure().GetCode())]++
 	}
 }
 
@@ -124,6 +115,5 @@ func cover(log *committed.Log) {
 			return strings.HasPrefix(name, "send "+kind+".") || strings.HasSuffix(name, " -> "+kind+"."+StepEnded) || name == coverage.Timer(kind, Wake)
 		}
 		maps.DeleteFunc(report.Effects, internal)
-		maps.DeleteFunc(report.Warnings, internal)
 	}
 }

@@ -29,6 +29,12 @@ const (
 	cancelChild = "CancelChild"
 )
 
+// IsFromLibrary reports whether only the library sends this method to a run, without a way for the
+// program to handle a rejection.
+func IsFromLibrary(method string) bool {
+	return method == Cancel || method == StepEnded || method == ChildEnded || method == Launch || method == cancelChild
+}
+
 // The types of steps.
 const (
 	// Task runs a task.
