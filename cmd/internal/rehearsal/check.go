@@ -3,6 +3,8 @@ package rehearsal
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -16,12 +18,30 @@ type Check struct {
 	Send func(*messages.Send)
 	// Subscription is called for each subscription.
 	Subscription func(*messages.Subscription)
-	// Index is called for each index of each partition, before the partition's actors.
-	Index func(partition uint64, row *messages.IndexRow)
-	// Event is called for each stored event.
+	// Event is called for each event, once for each subscription that has yet to deliver it.
 	Event func(*messages.EventRow)
 	// Finish is called after the whole backup was read.
 	Finish func(*Report)
+}
+
+// show passes a send, a subscription or an event to the checks that want it.
+func (r *Rehearsal) show(value proto.Message) {
+	for _, c := range r.checks {
+		switch v := value.(type) {
+		case *messages.Send:
+			if c.Send != nil {
+				c.Send(v)
+			}
+		case *messages.Subscription:
+			if c.Subscription != nil {
+				c.Subscription(v)
+			}
+		case *messages.EventRow:
+			if c.Event != nil {
+				c.Event(v)
+			}
+		}
+	}
 }
 
 // Actor is all that a backup has of one actor. Checks must neither modify its data nor keep it.
@@ -34,10 +54,13 @@ type Actor struct {
 	Timers  []*messages.TimerChange
 	Tasks   []*messages.Work
 	Buckets Buckets
+	// Indexes are those that the partition has for the kind.
+	Indexes []*messages.IndexRow
 
 	// Behavior is nil if the program lacks the kind.
 	Behavior *actors.Behavior
-	// Activation is nil if the program cannot activate the actor, which is then reported already.
+	// Activation is nil if the program cannot activate the actor, which is then reported already, or if
+	// the actor has nothing but declared schedules.
 	// Checks may run turns on it, within [Actor.Limit]. Later checks see their results.
 	Activation *actors.Activation
 	// Upgraded is the state after the program's upgrades, if there is an Activation.

@@ -32,14 +32,32 @@ type Problem struct {
 	AlreadyFailing bool `json:"already_failing"`
 }
 
+// existingIf returns the problem as a note if it exists without the release.
+func (p Problem) existingIf(exists bool) Problem {
+	if exists {
+		p.Severity, p.AlreadyFailing = Note, true
+	}
+	return p
+}
+
 // Finding is a problem with the actors that have it.
 type Finding struct {
+	// ID is the check, kind and subject, as in "timer/order/Remind". [Report.Add] sets it. Several findings may share one.
+	ID string `json:"id"`
 	Problem
+	// Accepted is set if the problem breaks something, and the user has accepted that.
+	Accepted bool `json:"accepted"`
 	// Actors is 0 if the problem is not one of particular actors.
 	Actors int `json:"actors"`
 	// Examples are the actors with the first keys.
 	Examples []Example `json:"examples"`
 }
+
+// Matches reports whether a pattern is the finding's ID or its start up to a slash.
+func (f Finding) Matches(pattern string) bool { return strings.HasPrefix(f.ID+"/", pattern+"/") }
+
+// Fails reports whether the finding fails the rehearsal.
+func (f Finding) Fails() bool { return f.Severity == Breaks && !f.Accepted }
 
 // Example is an actor that has a problem.
 type Example struct {
@@ -88,6 +106,13 @@ func (all *findings) of(p Problem) *finding {
 		all.counts[group]++
 	}
 	return all.byProblem[p]
+}
+
+// addGeneral adds a problem that is not one of particular actors.
+func (all *findings) addGeneral(p Problem) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.of(p)
 }
 
 // addOnce counts an actor unless an earlier call has.

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// spillBytes is how much of a partition's buckets, tasks and timers stays in memory.
+	// spillBytes is how much of a partition's buckets, events, tasks and timers stays in memory.
 	spillBytes = 16 << 20
 	// A batch is full with batchActors actors, or batchBytes of states, timers and tasks.
 	batchActors, batchBytes = 128, 1 << 20
@@ -35,6 +35,7 @@ type partition struct {
 	buckets, timers ownedRows
 	tasks           []taskRow
 	taskReader      *spill.Reader
+	indexes         map[string][]*messages.IndexRow
 
 	open      []*Actor
 	openBytes int
@@ -50,7 +51,7 @@ type taskRow struct {
 }
 
 func (s *scan) readPartition(ctx context.Context, number uint64) error {
-	p := &partition{scan: s, number: number, table: spill.New(spillBytes)}
+	p := &partition{scan: s, number: number, table: spill.New(spillBytes), indexes: map[string][]*messages.IndexRow{}}
 	defer p.table.Close()
 	err := s.source.Chunks(number, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
@@ -82,8 +83,8 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 	if err != nil {
 		return err
 	}
-	if actors.ReservedKind(parsed.Kind) {
-		return p.scan.rehearsal.showSubscriptions(parsed)
+	if parsed.Kind == actors.SystemKind {
+		return nil
 	}
 	switch value := parsed.Value.(type) {
 	case *messages.ActorRow:
@@ -91,52 +92,17 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 	case *messages.Work:
 		p.tasks = append(p.tasks, taskRow{parsed.Kind + "\x00" + parsed.Key, parsed.Number})
 		return p.table.Add(row.GetKey(), row.GetValue())
-	case *messages.TimerChange:
+	case *messages.TimerChange, *messages.EventRow:
 		return p.table.Add(row.GetKey(), row.GetValue())
+	case *messages.IndexRow:
+		p.indexes[value.GetKind()] = append(p.indexes[value.GetKind()], value)
+	case *messages.Send:
+		if !actors.ReservedKind(value.GetKind()) {
+			p.scan.rehearsal.show(value)
+		}
 	}
 	if parsed.Sort == "bucket" {
 		return p.table.Add(row.GetKey(), row.GetValue())
-	}
-	p.scan.rehearsal.show(p.number, parsed.Value)
-	return nil
-}
-
-// show passes a row to the checks that want it.
-func (r *Rehearsal) show(partition uint64, value proto.Message) {
-	for _, c := range r.checks {
-		switch v := value.(type) {
-		case *messages.Send:
-			if c.Send != nil {
-				c.Send(v)
-			}
-		case *messages.Subscription:
-			if c.Subscription != nil {
-				c.Subscription(v)
-			}
-		case *messages.IndexRow:
-			if c.Index != nil {
-				c.Index(partition, v)
-			}
-		case *messages.EventRow:
-			if c.Event != nil {
-				c.Event(v)
-			}
-		}
-	}
-}
-
-// showSubscriptions passes on the subscriptions, if the row is their catalog.
-func (r *Rehearsal) showSubscriptions(parsed *rows.Parsed) error {
-	row, ok := parsed.Value.(*messages.ActorRow)
-	if !ok || parsed.Kind != actors.SubscriptionKind {
-		return nil
-	}
-	state := &messages.SubscriptionState{}
-	if err := proto.Unmarshal(row.GetState(), state); err != nil {
-		return fmt.Errorf("the state of %s/%s: %w", parsed.Kind, parsed.Key, err)
-	}
-	for _, s := range state.GetCatalog().GetSubscriptions() {
-		r.show(0, s)
 	}
 	return nil
 }
@@ -185,6 +151,7 @@ func (p *partition) assembleUpTo(ctx context.Context, owner string, state *messa
 func (p *partition) assemble(ctx context.Context, owner string, state *messages.ActorRow) (err error) {
 	a := &Actor{Partition: p.number, Row: state}
 	a.ID.Kind, a.ID.Key, _ = strings.Cut(owner, "\x00")
+	a.Indexes = p.indexes[a.ID.Kind]
 	p.openBytes += len(state.GetState())
 	if p.buckets.owner == owner {
 		a.Buckets.prefix = p.buckets.prefix()
@@ -224,7 +191,7 @@ func (p *partition) takeTimers() (timers []*messages.TimerChange, err error) {
 	return timers, p.timers.next()
 }
 
-// decodeAgain decodes a value that rows.Parse has accepted.
+// decodeAgain decodes a value that rows.Parse or the engine has accepted.
 func decodeAgain[M proto.Message](value []byte, m M) M {
 	_ = proto.Unmarshal(value, m)
 	return m

@@ -8,16 +8,20 @@
 //  1. No task runs, and no effect of a turn leaves the process.
 //  2. Memory does not grow with the states, buckets and timers. It grows by about 64 bytes for each
 //     task of the partitions that are being read.
-//  3. The same program and backup give the same report, unless the program's code hangs.
+//  3. The same program and backup give the same report, unless the program's code hangs or a check
+//     has more findings than the report lists.
 package rehearsal
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,6 +31,8 @@ type Config struct {
 	Behaviors []*actors.Behavior
 	// Checks run after the built-in ones.
 	Checks []Check
+	// Accept has the findings that don't fail the rehearsal; see [Finding.Matches].
+	Accept []string
 	// Progress, if set, is called several times per second, by the goroutine of Run.
 	Progress func(Progress)
 }
@@ -46,13 +52,15 @@ type Rehearsal struct {
 	Now time.Time
 
 	checks   []Check
+	deployed deployed
 	findings findings
+	tally    tally
 }
 
 // Run checks the program against the backup. It returns an error if the backup cannot be read.
 func Run(ctx context.Context, cfg Config) (*Report, error) {
 	m := cfg.Backup.Manifest()
-	r := &Rehearsal{Manifest: m, Behaviors: map[string]*actors.Behavior{}, Now: time.Unix(0, m.GetTime()).UTC()}
+	r := &Rehearsal{Manifest: m, Behaviors: map[string]*actors.Behavior{}, Now: time.Unix(0, m.GetTime()).UTC(), deployed: deployedOf(m)}
 	for _, b := range cfg.Behaviors {
 		r.Behaviors[b.Kind()] = b
 	}
@@ -60,7 +68,7 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 	if err := newScan(r, cfg.Backup).run(ctx, cfg.Progress); err != nil {
 		return nil, err
 	}
-	report := newReport(m)
+	report := newReport(m, cfg.Accept)
 	for _, c := range r.checks {
 		if c.Finish != nil {
 			c.Finish(report)
@@ -72,7 +80,34 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 
 // dataChecks returns the checks that the program can use the stored data.
 func (r *Rehearsal) dataChecks() []Check {
-	return []Check{r.activationCheck()}
+	return []Check{
+		{Actor: r.checkActivation},
+		{Actor: r.checkTimers},
+		{Actor: r.checkTasks},
+		{Send: r.checkSend},
+		{Subscription: r.checkSubscription, Event: r.checkEvent},
+		{Actor: r.checkExpiry},
+		r.scheduleCheck(),
+		r.indexCheck(),
+		{Finish: r.addCounts},
+		{Finish: r.noteGaps},
+	}
+}
+
+// noteGaps reports the circumstances of the backup that limit what a rehearsal can tell.
+func (r *Rehearsal) noteGaps(report *Report) {
+	if lost := r.Manifest.GetLost(); len(lost) > 0 {
+		report.Add(Finding{Problem: Problem{
+			Check: "backup", Subject: "partial", Severity: Note,
+			Text: fmt.Sprintf("The backup lacks the lost %s, whose actors were not checked.", ring.Ranges(lost)),
+		}})
+	}
+	if classes := r.Manifest.GetTable().GetPausedWork().GetClasses(); len(classes) > 0 {
+		report.Add(Finding{Problem: Problem{
+			Check: "backup", Subject: "paused", Severity: Note,
+			Text: fmt.Sprintf("The cluster had paused its %s. They were checked as if they had resumed.", paused.List(classes)),
+		}})
+	}
 }
 
 // Report records that an actor of the problem's kind has the problem. It remembers the actor to count

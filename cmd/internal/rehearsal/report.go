@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -11,13 +12,18 @@ import (
 // Report is the result of a rehearsal.
 type Report struct {
 	Backup Backup `json:"backup"`
-	// Breaks counts the findings with that severity.
+	// Breaks counts the findings that fail the rehearsal.
 	Breaks int `json:"breaks"`
 	// Findings are sorted, those that break first.
 	Findings []Finding `json:"findings"`
+	// Checked is the sum over Kinds.
+	Checked Counts       `json:"checked"`
+	Kinds   []KindCounts `json:"kinds"`
 	Release
 	// Simulation is nil if none ran.
 	Simulation *Simulation `json:"simulation"`
+
+	accept []string
 }
 
 // Backup identifies the backup of a rehearsal.
@@ -30,8 +36,8 @@ type Backup struct {
 	Lost []uint64 `json:"lost_partitions"`
 }
 
-func newReport(m *messages.BackupManifest) *Report {
-	return &Report{Findings: []Finding{}, Backup: Backup{
+func newReport(m *messages.BackupManifest, accept []string) *Report {
+	return &Report{Findings: []Finding{}, Kinds: []KindCounts{}, accept: accept, Backup: Backup{
 		ID: m.GetId(), Time: time.Unix(0, m.GetTime()).UTC(), Partitions: int(m.GetTable().GetPartitionCount()),
 		Lost: append([]uint64{}, m.GetLost()...),
 	}}
@@ -43,7 +49,9 @@ func (r *Report) Add(findings ...Finding) {
 		if f.Examples == nil {
 			f.Examples = []Example{}
 		}
-		if f.Severity == Breaks {
+		f.ID = strings.Join(slices.DeleteFunc([]string{f.Check, f.Kind, f.Subject}, func(part string) bool { return part == "" }), "/")
+		f.Accepted = f.Severity == Breaks && slices.ContainsFunc(r.accept, f.Matches)
+		if f.Fails() {
 			r.Breaks++
 		}
 		r.Findings = append(r.Findings, f)

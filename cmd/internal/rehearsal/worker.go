@@ -8,12 +8,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/spill"
 )
 
 const (
 	// turnLimitDefault is that of nodes.
 	turnLimitDefault = 10 * time.Second
+	// turnLimitMin keeps a busy machine from causing false alarms.
+	turnLimitMin = time.Second
 	// hangsMax is the number of hanging actors after which a kind's code no longer runs. Each of them
 	// takes the time limit, and may occupy a core from then on.
 	hangsMax = 2
@@ -36,11 +39,12 @@ type worker struct {
 	rest batch
 
 	mu sync.Mutex
-	// running is the actor whose code runs, if any. It has the problem hangs if that lasts past deadline.
+	// running is the actor whose code runs, if any. It has the problem hangs if that lasts too long.
 	running   *Actor
 	hangs     Problem
-	deadline  time.Time
 	abandoned bool
+	// elapsed counts the scan's ticks and not the clock, which continues while the process is suspended.
+	elapsed time.Duration
 }
 
 // startWorker starts a worker, with the rest of a batch unless that is nil.
@@ -68,6 +72,12 @@ func (w *worker) check(ctx context.Context, b *batch) {
 		a := w.rest.actors[0]
 		w.rest.actors[0], w.rest.actors = nil, w.rest.actors[1:]
 		a.worker, a.Behavior, a.Buckets.reader, a.Buckets.fail = w, r.Behaviors[a.ID.Kind], reader, w.scan.fail
+		if a.ID.Kind == actors.SubscriptionKind {
+			if err := r.showSubscriptions(a); err != nil {
+				w.scan.fail(err)
+			}
+			continue
+		}
 		for _, c := range r.checks {
 			if c.Actor != nil {
 				c.Actor(a)
@@ -78,11 +88,13 @@ func (w *worker) check(ctx context.Context, b *batch) {
 	close(b.done)
 }
 
-func turnLimit(a *Actor) time.Duration { return cmp.Or(a.Behavior.TurnLimit(), turnLimitDefault) }
+func turnLimit(a *Actor) time.Duration {
+	return max(cmp.Or(a.Behavior.TurnLimit(), turnLimitDefault), turnLimitMin)
+}
 
 func (w *worker) limit(a *Actor, hangs Problem, f func()) (panicked any) {
 	w.mu.Lock()
-	w.running, w.hangs, w.deadline = a, hangs, time.Now().Add(turnLimit(a))
+	w.running, w.hangs, w.elapsed = a, hangs, 0
 	w.mu.Unlock()
 	defer func() {
 		panicked = recover()
@@ -97,12 +109,12 @@ func (w *worker) limit(a *Actor, hangs Problem, f func()) (panicked any) {
 }
 
 // abandonIfHung reports an actor whose code has exceeded its limit, and returns the rest of its batch.
-// Otherwise it returns nil.
+// Otherwise it returns nil. The scan calls it at each tick.
 func (w *worker) abandonIfHung() *batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	a := w.running
-	if a == nil || time.Now().Before(w.deadline) {
+	if w.elapsed += watchInterval; a == nil || w.elapsed <= turnLimit(a) {
 		return nil
 	}
 	w.abandoned = true
