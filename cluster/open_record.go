@@ -1,0 +1,15 @@
+package cluster
+
+import "github.com/ringmaster/ringmaster/cluster/internal/record"
+
+// openRecord makes the node write the record of a chaos run, if Config.ChaosRecord names one.
+func (p *parts) openRecord() (err error) {
+	if p.cfg.ChaosRecord == "" {
+		return nil
+	}
+	if p.record, err = record.NewWriter(p.cfg.ChaosRecord, p.failure.fail); err != nil {
+		return err
+	}
+	p.cfg.Behaviors = p.record.Observed(p.cfg.Behaviors)
+	return nil
+}
