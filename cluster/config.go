@@ -235,6 +235,9 @@ type Config struct {
 	// DebugTrustCallers lets Go clients name the actors.Caller of their calls, as the scenarios
 	// of a chaos run do. It has no effect without AllowChaos, or with an access file. Default off.
 	DebugTrustCallers bool
+	// DebugRecord is a file to which the node appends every turn that it runs or commits, with all
+	// its data, for the checks of a chaos run. It has no effect without AllowChaos. Default: none.
+	DebugRecord string
 	// Faults injects faults; see package fault. Nil in production.
 	Faults fault.Points
 

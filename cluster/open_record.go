@@ -2,12 +2,12 @@ package cluster
 
 import "github.com/ringmaster/ringmaster/cluster/internal/record"
 
-// openRecord makes the node write the record of a chaos run, if Config.ChaosRecord names one.
+// openRecord makes the node write the record of a chaos run, if Config.DebugRecord names one.
 func (p *parts) openRecord() (err error) {
-	if p.cfg.ChaosRecord == "" {
+	if p.cfg.DebugRecord == "" || !p.cfg.AllowChaos {
 		return nil
 	}
-	if p.record, err = record.NewWriter(p.cfg.ChaosRecord, p.failure.fail); err != nil {
+	if p.record, err = record.NewWriter(p.cfg.DebugRecord, p.failure.fail); err != nil {
 		return err
 	}
 	p.cfg.Behaviors = p.record.Observed(p.cfg.Behaviors)

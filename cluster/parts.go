@@ -25,6 +25,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/internal/mount"
+	"github.com/ringmaster/ringmaster/cluster/internal/record"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
@@ -50,6 +51,7 @@ type parts struct {
 	trust   *trust.TLS
 	memory  *memory.Governor
 
+	record  *record.Writer // nil outside chaos runs
 	store   *storage.Store
 	self    *messages.Member
 	members *members.Directory
@@ -112,6 +114,7 @@ func newParts(cfg Config) *parts {
 func (p *parts) open(ctx context.Context, disk storage.FS) error {
 	o := &opening{checked: make(chan struct{})}
 	for _, step := range []func() error{
+		p.openRecord,
 		func() error { return p.openStore(o, disk) },
 		func() error { return p.startTracing(ctx) },
 		p.openAccess,

@@ -128,6 +128,9 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 	if p.tracer != nil {
 		cfg.Tracer = p.tracer
 	}
+	if p.record != nil {
+		cfg.Observer.Applied = p.record.Applied(p.self.GetName())
+	}
 	return cfg
 }
 

@@ -170,6 +170,9 @@ func (p *parts) close(killed bool) error {
 	if l := p.listener.Load(); l != nil {
 		l.queue.Close()
 	}
+	if p.record != nil {
+		errs = append(errs, p.record.Close())
+	}
 	p.watchingCertificates.stop()
 	if p.trust.Policy != nil {
 		p.trust.Policy.Close()

@@ -69,6 +69,7 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.DurationVar(&cfg.Duration, "duration", time.Minute, "duration of the faults")
 	f.Uint64Var(&cfg.Seed, "seed", 0, "seed for the faults; default: random")
 	f.StringSliceVar(&cfg.Workloads, "workload", nil, "workloads to run (see --list); default: all")
+	f.StringArrayVar(&cfg.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
 	f.StringSliceVar(&cfg.Faults, "fault", nil, "faults to inject (see --list); default: all")
 	f.IntVar(&cfg.Clients, "clients", 24, "number of concurrent clients")
 	f.DurationVar(&cfg.Thinking, "thinking", 5*time.Millisecond, "mean pause of a client between two calls")
@@ -177,7 +178,7 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 	if cfg.processes.Program, err = env.Program.Restartable(ctx, "node"); err != nil {
 		return nil, err
 	}
-	cfg.processes.Prefix = env.Program.Prefix
+	cfg.processes.Prefix, cfg.processes.Record = env.Program.Prefix, true
 	temporary := cfg.processes.Dir == ""
 	if temporary {
 		if cfg.processes.Dir, err = os.MkdirTemp("", "ringmaster-chaos-"); err != nil {
@@ -212,6 +213,9 @@ func (cfg *chaosConfig) command() string {
 	}
 	if len(cfg.Workloads) > 0 {
 		parts = append(parts, "--workload "+strings.Join(cfg.Workloads, ","))
+	}
+	for _, hint := range cfg.Hints {
+		parts = append(parts, "--hint "+program.Quote(hint))
 	}
 	if len(cfg.Faults) > 0 {
 		parts = append(parts, "--fault "+strings.Join(cfg.Faults, ","))
@@ -248,6 +252,10 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 	p.Linef("  calls    %s succeeded   %s refused   %s unknown   p50 %.1f ms   p99 %.1f ms", term.Thousands(int64(r.Acked)), term.Thousands(int64(r.Refused)),
 		term.Thousands(int64(r.Unknown)), r.P50Ms, r.P99Ms)
 	p.Linef("  verified %s operations on %s actors; workloads: %s", term.Thousands(int64(r.JudgedOps)), term.Thousands(int64(r.Judged)), strings.Join(r.Workloads, ", "))
+	if r.Replayed > 0 {
+		p.Linef("  log      %s turns replayed; %s updates of live queries and %s stored states compared", term.Thousands(int64(r.Replayed)),
+			term.Thousands(int64(r.LiveUpdates)), term.Thousands(int64(r.StoredStates)))
+	}
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(r.Faults)) {
 		counts = append(counts, fmt.Sprintf("%s %d", name, r.Faults[name]))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 )
 
 // Config configures a run. Target, Behaviors and Duration are required; zero values of
@@ -21,6 +22,8 @@ type Config struct {
 	Seed uint64
 	// Workloads are names from [Workloads]. Default: all that the behaviors allow.
 	Workloads []string
+	// Hints are values for generated requests, as in sim.Config.
+	Hints []string
 	// Faults are names from [Faults]. Default: all that the target allows.
 	Faults []string
 	// Clients is the number of callers, spread over the workloads. Default 24.
@@ -47,6 +50,7 @@ type Config struct {
 
 	// allKinds: Workloads was empty, so the run should cover all behaviors.
 	allKinds bool
+	hints    explore.Hints
 }
 
 func (c Config) withDefaults() (Config, error) {
@@ -62,19 +66,20 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Report == nil {
 		c.Report = func(Event) {}
 	}
-	possible := possibleWorkloads(c.Behaviors)
-	if c.allowsSubscriptions() {
-		possible = append(possible, subscriptionsWorkload)
+	var err error
+	if c.hints, err = explore.ParseHints(c.Behaviors, c.Hints); err != nil {
+		return c, err
 	}
+	possible := possibleWorkloads(c)
 	if len(possible) == 0 {
-		return c, noWorkload(c.Behaviors)
+		return c, noWorkload(c)
 	}
 	if len(c.Workloads) == 0 {
 		c.Workloads, c.allKinds = possible, true
 	}
 	for _, name := range c.Workloads {
 		if !slices.Contains(possible, name) {
-			return c, fmt.Errorf("workload %q is not possible; these behaviors allow %v", name, possible)
+			return c, impossibleWorkload(c, name, possible)
 		}
 	}
 	allowed := allowedFaults(c.Target)

@@ -13,7 +13,7 @@ import (
 
 func TestSkippedKindsMakeARunIncomplete(t *testing.T) {
 	behaviors := []*actors.Behavior{counter.Behavior(), limiter.Behavior(), approval.Behavior(approval.Discard)}
-	c := expectedCoverage(Config{Behaviors: behaviors, Workloads: possibleWorkloads(behaviors), allKinds: true})
+	c := expectedCoverage(Config{Behaviors: behaviors, Workloads: possibleWorkloads(Config{Behaviors: behaviors}), allKinds: true})
 	r := &Result{Sound: true, Coverage: c, Missing: c.Missing()}
 	got := r.Verdict() + "\n" + c.String()
 	for _, want := range []string{

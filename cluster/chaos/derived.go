@@ -25,7 +25,7 @@ type derived struct {
 }
 
 func newDerived(b *bench, behavior *actors.Behavior) (*derived, error) {
-	d := &derived{behavior: behavior, methods: behavior.Methods(), verifier: b.verifier}
+	d := &derived{behavior: behavior, methods: publicMethods(behavior), verifier: b.verifier}
 	d.ring = b.newRing(behavior.Kind(), func(s *subject) { b.verifier.queue <- s })
 	if behavior.Kind() == "set" || behavior.Kind() == "list" {
 		d.unique = new(atomic.Int64)

@@ -33,6 +33,9 @@ type ProcessConfig struct {
 	Nodes, Partitions, Replicas int
 	// Flags are additional flags for each node.
 	Flags []string
+	// Record makes the nodes write their turns to a file in Dir, with which a run checks kinds that have
+	// sends, timers or tasks. It has no effect if Dir has the data of an earlier cluster.
+	Record bool
 	// Namespaces gives each node its own network, where the kernel drops packets; nil:
 	// nodes share loopback, and faults are injected into their own links.
 	Namespaces *Namespaces
@@ -71,6 +74,9 @@ func StartProcesses(ctx context.Context, cfg ProcessConfig) (*Processes, error) 
 	setDefault(&cfg.Partitions, 16)
 	setDefault(&cfg.Replicas, 3)
 	p := &Processes{cfg: cfg}
+	if err := p.startRecord(); err != nil {
+		return p, err
+	}
 	for range cfg.Nodes {
 		if err := p.add(ctx); err != nil {
 			return p, err
@@ -257,6 +263,9 @@ func (p *Processes) flags(n *process) []string {
 		"--partitions", strconv.Itoa(p.cfg.Partitions), "--replicas", strconv.Itoa(p.cfg.Replicas), "--allow-chaos",
 		// Low, so that a run of a minute shows the effects.
 		"--join-stable", "2s", "--replace-after", "20s",
+	}
+	if p.cfg.Record {
+		flags = append(flags, "--chaos-record", p.recordFile())
 	}
 	if p.cfg.Namespaces != nil {
 		flags = append(flags, "--insecure") // nobody else is in these networks

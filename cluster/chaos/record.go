@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -8,9 +9,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // recorder puts the operations of all callers into one order. Its methods may be called
@@ -22,6 +23,8 @@ type recorder struct {
 	mu       sync.Mutex
 	next     int64
 	coverage *coverage.Report
+	// subjects are the actors outside of workloads' own lists that have open calls, or whose last call failed.
+	subjects map[actors.ActorID]*subject
 }
 
 func (r *recorder) now() time.Duration { return time.Since(r.zero) }
@@ -56,33 +59,84 @@ type caller struct {
 	timeout time.Duration
 	// receipt receives the receipts of commands; it may be nil.
 	receipt func(actors.Receipt)
+	// checked is set if the record checks and counts the calls.
+	checked bool
 }
 
 // call runs one method and returns its operation with the outcome. keep adds it to the
 // actor's history.
 func (c *caller) call(s *subject, m *actors.Method, payload []byte, keep bool) *consistency.Op {
+	op, _ := c.invoke(context.Background(), s, m, actors.Invocation{Actor: s.id, Method: m.Name, Payload: payload, Query: m.Query}, keep)
+	return op
+}
+
+// callActor is call for any actor, and also returns the error.
+func (c *caller) callActor(ctx context.Context, m *actors.Method, inv actors.Invocation) (*consistency.Op, error) {
+	r := c.rec
+	r.mu.Lock()
+	if r.subjects == nil {
+		r.subjects = map[actors.ActorID]*subject{}
+	}
+	s := cmp.Or(r.subjects[inv.Actor], &subject{id: inv.Actor})
+	r.subjects[inv.Actor] = s
+	s.open++
+	r.mu.Unlock()
+	op, err := c.invoke(ctx, s, m, inv, false)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s.open--; s.open == 0 && op.Outcome == consistency.Acked {
+		delete(r.subjects, inv.Actor)
+	}
+	return op, err
+}
+
+func (c *caller) invoke(ctx context.Context, s *subject, m *actors.Method, inv actors.Invocation, keep bool) (*consistency.Op, error) {
 	began := c.rec.now()
 	op := &consistency.Op{
-		Client: c.index, Actor: s.id, Method: m, Payload: payload,
+		Client: c.index, Actor: s.id, Method: m, Payload: inv.Payload,
 		Call: c.rec.tick(), Return: math.MaxInt64, CallTime: int64(began), ReturnTime: -1,
 	}
 	s.begin(op, keep)
-	ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
-	var receipt actors.Receipt
-	reply, err := c.client.Invoke(ctx, actors.Invocation{Actor: s.id, Method: m.Name, Payload: payload, Query: m.Query, Receipt: &receipt})
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	inv.Receipt = cmp.Or(inv.Receipt, &actors.Receipt{})
+	reply, err := c.client.Invoke(ctx, inv)
 	cancel()
-	if c.receipt != nil && !m.Query && receipt.Index > 0 {
-		c.receipt(receipt)
+	if c.receipt != nil && !m.Query && inv.Receipt.Index > 0 {
+		c.receipt(*inv.Receipt)
 	}
-	settle(op, reply, err)
-	c.rec.cover(op, err)
+	if settle(op, reply, err); !c.checked {
+		c.rec.cover(op, err)
+	}
 	ended := c.rec.now()
 	op.ReturnTime = int64(ended)
 	if op.Outcome != consistency.Unknown {
 		op.Return = c.rec.tick()
 	}
 	c.rec.timeline.add(op, began, ended, s.end(op, ended), err)
-	return op
+	return op, err
+}
+
+// directory returns a client for scenarios and fakes, whose calls count and are checked as those of workloads.
+// It is safe for concurrent use.
+func (r *run) directory(index int) actors.Directory {
+	return countedClient{Directory: r.checked(index), caller: r.caller(index), cfg: &r.cfg}
+}
+
+type countedClient struct {
+	actors.Directory
+	caller *caller
+	cfg    *Config
+}
+
+// Invoke implements actors.Client. A live query has no time limit and no latency.
+func (c countedClient) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	if b := c.cfg.behavior(inv.Actor.Kind); b != nil && inv.Live == nil {
+		if m, ok := b.Method(inv.Method); ok {
+			op, err := c.caller.callActor(ctx, m, inv)
+			return op.Reply, err
+		}
+	}
+	return c.Directory.Invoke(ctx, inv)
 }
 
 // begin records the start of a call.
@@ -126,18 +180,9 @@ func settle(op *consistency.Op, reply []byte, err error) {
 		op.Outcome, op.Rejection = consistency.Acked, rejection
 		return
 	}
-	failure, known := errors.AsType[*actors.Error](err)
-	if !known {
-		return
-	}
-	switch failure.Code {
-	case messages.Code_CODE_FAILED:
-		op.Outcome, op.Failed = consistency.Acked, true
-	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND,
-		messages.Code_CODE_NOT_MASTER, messages.Code_CODE_FENCED, messages.Code_CODE_TOO_EARLY, messages.Code_CODE_CONFLICT,
-		messages.Code_CODE_FORBIDDEN, messages.Code_CODE_UNAUTHENTICATED:
+	if verify.Refused(err) {
 		op.Outcome = consistency.Refused
-	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_OUTCOME_UNKNOWN, messages.Code_CODE_SESSION_EXPIRED,
-		messages.Code_CODE_UNSPECIFIED:
+	} else if failure, known := errors.AsType[*actors.Error](err); known && failure.Code == actors.CodeFailed {
+		op.Outcome, op.Failed = consistency.Acked, true
 	}
 }

@@ -32,9 +32,14 @@ type Result struct {
 	Acked   int `json:"acked"`
 	Refused int `json:"refused"`
 	Unknown int `json:"unknown"`
-	// Judged counts the actors whose histories were checked, JudgedOps their operations.
+	// Judged counts the actors whose histories were checked, JudgedOps their answered operations.
 	Judged    int `json:"judged_actors"`
 	JudgedOps int `json:"judged_operations"`
+	// Replayed counts the committed turns that ran again. LiveUpdates and StoredStates count the replies of
+	// live queries and the final states that were compared with them. All are 0 without [ProcessConfig].Record.
+	Replayed     int `json:"replayed_turns"`
+	LiveUpdates  int `json:"live_updates"`
+	StoredStates int `json:"stored_states"`
 
 	P50Ms float64 `json:"p50_ms"`
 	P99Ms float64 `json:"p99_ms"`
@@ -74,6 +79,10 @@ func (r *run) result() *Result {
 		Acked: t.totals.Acked, Refused: t.totals.Refused, Unknown: t.totals.Unknown,
 		P50Ms: float64(t.all.ValueAtQuantile(50)) / 1000, P99Ms: float64(t.all.ValueAtQuantile(99)) / 1000, MaxMs: float64(t.all.Max()) / 1000,
 		Faults: r.counts, Events: slices.Clone(r.events), Seconds: t.seconds, Outages: t.gaps, Samples: t.samples, verifier: j,
+	}
+	if s := r.summary; r.checker != nil { // the record has the operations of the other checks, too
+		res.Judged, res.JudgedOps = max(s.Actors, j.actors), s.Calls-s.Updates
+		res.Replayed, res.LiveUpdates, res.StoredStates = s.Turns, s.Updates, s.States
 	}
 	if res.Excerpts = j.excerpts; len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
 		res.Excerpts = []Excerpt{j.waited}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
 	"github.com/ringmaster/ringmaster/cluster/client"
 )
 
@@ -23,6 +24,10 @@ type run struct {
 	rec      *recorder
 	clients  []*client.Client
 	loads    []workload
+	// checker checks the nodes' record until stopChecks, and summary is its result. It is nil if they write none.
+	checker    *verify.Checker
+	stopChecks func()
+	summary    verify.Summary
 
 	// least is the initial number of nodes.
 	least int
@@ -57,6 +62,9 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 			cleanup()
 		}
 	}()
+	if err := r.startChecks(); err != nil {
+		return nil, err
+	}
 	if err := r.prepare(); err != nil {
 		return nil, err
 	}
@@ -71,6 +79,7 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	if failure == nil {
 		r.finish()
+		failure = r.finalChecks()
 	}
 	r.verifier.end()
 	if failure != nil {
@@ -100,7 +109,7 @@ func (r *run) dial() error {
 }
 
 func (r *run) caller(index int) *caller {
-	return &caller{rec: r.rec, client: r.clients[index%len(r.clients)], index: index, timeout: r.cfg.CallTimeout, receipt: r.cfg.Receipt}
+	return &caller{rec: r.rec, client: r.checked(index), index: index, timeout: r.cfg.CallTimeout, receipt: r.cfg.Receipt, checked: r.checker != nil}
 }
 
 // preparer is a workload with a setup before the run.
@@ -384,3 +393,6 @@ func (r *run) finish() {
 	}
 	all.Wait()
 }
+
+// ahead is how far the clocks of all nodes are ahead of the machine's.
+func (r *run) ahead() time.Duration { return 0 }

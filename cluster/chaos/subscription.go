@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -23,7 +22,7 @@ const subscriptionsWorkload = "subscriptions"
 // process's loopback.
 func (c Config) allowsSubscriptions() bool {
 	p, ok := c.Target.(*Processes)
-	return ok && p.cfg.Namespaces == nil && slices.ContainsFunc(c.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == "room" })
+	return ok && p.cfg.Namespaces == nil
 }
 
 // subscriber posts in rooms, and receives the posts through a subscription. A room numbers its

@@ -75,7 +75,13 @@ func (v *verifier) look(s *subject) {
 	}
 	// Each actor gets a new checker: its cache would not help the next one, and would grow.
 	verdict, err := consistency.NewChecker(v.behaviors...).Check(s.ops)
-	v.count(len(s.ops))
+	answered := 0
+	for _, op := range s.ops {
+		if op.Outcome == consistency.Acked && !verdict.Undecided {
+			answered++
+		}
+	}
+	v.count(answered)
 	switch {
 	case err != nil:
 		v.violate("%s: %v", s.id, err)

@@ -3,6 +3,7 @@ package chaos
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -37,7 +38,7 @@ func Workloads() map[string]string {
 		"sends":    "relays of examples/checks: each note once and in order",
 		"timers":   "alarms of examples/checks: each rings once",
 		"cron":     "schedules of examples/checks: each run once, and missed runs by their policy",
-		"KIND":     "random requests to any other kind without sends, timers, tasks or use of the clock, linearizable",
+		"KIND":     "generated requests and live queries for any kind, checked against its committed turns",
 	}
 }
 
@@ -45,6 +46,8 @@ func Workloads() map[string]string {
 type bench struct {
 	cfg      Config
 	verifier *verifier
+	// generator is nil if the nodes write no record.
+	generator *generator
 	// run distinguishes the actors of this run from those of earlier ones.
 	run string
 	// pause waits.
@@ -53,24 +56,33 @@ type bench struct {
 	cleanups []func()
 }
 
-// specialKinds are the workloads with checks of their own, and their kinds.
-var specialKinds = map[string]string{"bank": "account", "lock": "lock", "sends": "relay", "timers": "alarm", "cron": "schedule"} //nolint:gochecknoglobals // constant
-
-// possibleWorkloads returns the workloads that the behaviors allow, sorted.
-func possibleWorkloads(behaviors []*actors.Behavior) []string {
-	var names []string
-	taken := map[string]bool{}
-	for name, kind := range specialKinds {
-		taken[kind] = true
-		if slices.ContainsFunc(behaviors, func(b *actors.Behavior) bool { return b.Kind() == kind }) {
-			names = append(names, name)
+// specialWorkloads returns the workloads with checks of their own that the behaviors allow, and the behavior
+// of each. They are for the examples; a program's own kind of the same name gets generated requests.
+func specialWorkloads(behaviors []*actors.Behavior) map[string]*actors.Behavior {
+	names := map[string]string{
+		"bank/account": "bank", "lock/lock": "lock", "checks/relay": "sends", "checks/alarm": "timers", "checks/schedule": "cron",
+		"room/room": subscriptionsWorkload,
+	}
+	special := map[string]*actors.Behavior{}
+	for _, b := range behaviors {
+		if name := names[string(b.State().Descriptor().ParentFile().Package())+"/"+b.Kind()]; name != "" {
+			special[name] = b
+		} else if isUsersExample(b) {
+			special["indexes"] = b
 		}
 	}
-	if slices.ContainsFunc(behaviors, isUsersExample) {
-		names, taken["email"] = append(names, "indexes"), true
+	return special
+}
+
+// possibleWorkloads returns the workloads that the behaviors and the target allow, sorted.
+func possibleWorkloads(cfg Config) []string {
+	special := specialWorkloads(cfg.Behaviors)
+	if !cfg.allowsSubscriptions() {
+		delete(special, subscriptionsWorkload)
 	}
-	for _, b := range behaviors {
-		if !taken[b.Kind()] && consistency.NotCheckable(b, 1) == "" {
+	names := slices.Collect(maps.Keys(special))
+	for _, b := range cfg.Behaviors {
+		if special[b.Kind()] == nil && whyNoWorkload(cfg, b) == "" {
 			names = append(names, b.Kind())
 		}
 	}
@@ -78,20 +90,39 @@ func possibleWorkloads(behaviors []*actors.Behavior) []string {
 	return names
 }
 
+// whyNoWorkload returns why a kind cannot be a workload; "" if it can.
+func whyNoWorkload(cfg Config, b *actors.Behavior) string {
+	if len(publicMethods(b)) == 0 {
+		return "clients cannot call it"
+	}
+	if cfg.recordFile() != "" {
+		return ""
+	}
+	if reason := consistency.NotCheckable(b, 1); reason != "" {
+		return reason + "; checking it needs new nodes that the run starts"
+	}
+	return ""
+}
+
+// publicMethods returns the methods that clients may call.
+func publicMethods(b *actors.Behavior) []*actors.Method {
+	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal })
+}
+
+// behavior returns the behavior of a kind; nil if there is none.
+func (c Config) behavior(kind string) *actors.Behavior {
+	if i := slices.IndexFunc(c.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == kind }); i >= 0 {
+		return c.Behaviors[i]
+	}
+	return nil
+}
+
 // workload creates a workload by its name.
 func (b *bench) workload(name string) (workload, error) {
-	if name == "indexes" && slices.ContainsFunc(b.cfg.Behaviors, isUsersExample) {
-		return newLookups(b)
+	methods := methodsOf{behavior: specialWorkloads(b.cfg.Behaviors)[name]}
+	if methods.behavior == nil {
+		return b.kindWorkload(b.cfg.behavior(name))
 	}
-	kind, special := specialKinds[name]
-	if !special {
-		kind = name
-	}
-	if name == subscriptionsWorkload {
-		kind = "room"
-	}
-	i := slices.IndexFunc(b.cfg.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == kind })
-	methods := methodsOf{behavior: b.cfg.Behaviors[i]}
 	switch name {
 	case "bank":
 		return newBank(b, &methods)
@@ -106,8 +137,19 @@ func (b *bench) workload(name string) (workload, error) {
 	case "timers":
 		return newAlarms(b, &methods)
 	default:
-		return newDerived(b, methods.behavior)
+		return newLookups(b)
 	}
+}
+
+func (b *bench) kindWorkload(behavior *actors.Behavior) (workload, error) {
+	if b.generator == nil {
+		return newDerived(b, behavior)
+	}
+	if consistency.NotCheckable(behavior, 1) != "" {
+		return b.generator, nil
+	}
+	d, err := newDerived(b, behavior)
+	return both{b.generator, d}, err
 }
 
 // methodsOf looks up methods of a behavior and uses JSON for their messages. It keeps the

@@ -11,12 +11,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/examples/checks"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/lock"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/users"
+	"github.com/ringmaster/ringmaster/examples/workflow"
 )
 
 func behaviors() []*actors.Behavior {
@@ -101,6 +103,55 @@ func trial(t *testing.T, name string, client actors.Client) []string {
 	return append(j.violations, j.undecided...)
 }
 
+// callList notes the methods that are called.
+type callList struct {
+	actors.Client
+	methods map[string]bool
+}
+
+func (l callList) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	l.methods[inv.Method] = true
+	return l.Client.Invoke(ctx, inv)
+}
+
+func TestRandomRequestsSkipInternalMethods(t *testing.T) {
+	b := workflow.Stock()
+	if !slices.ContainsFunc(b.Methods(), func(m *actors.Method) bool { return m.Internal }) {
+		t.Fatal("the test needs a kind with an internal method")
+	}
+	j := newVerifier([]*actors.Behavior{b}, func(string, string) {})
+	w, err := newDerived(&bench{cfg: Config{Actors: 1, OpsPerActor: 1000}, verifier: j, run: "t"}, b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	called := callList{actorstest.New(t, b), map[string]bool{}}
+	c, rng := &caller{rec: &recorder{zero: time.Now(), timeline: newTimeline()}, client: called, timeout: time.Minute}, rand.New(rand.NewPCG(1, 1))
+	for range 60 {
+		w.step(c, rng)
+	}
+	w.finish(c, time.Time{})
+	j.end()
+	for _, m := range b.Methods() {
+		if called.methods[m.Name] == m.Internal {
+			t.Errorf("%s: internal %t, called %t", m, m.Internal, called.methods[m.Name])
+		}
+	}
+}
+
+func TestOnlyAnsweredCallsCountAsVerified(t *testing.T) {
+	b := counter.Behavior()
+	get, _ := b.Method("Get")
+	s := &subject{id: actors.ActorID{Kind: "counter", Key: "a"}}
+	for i, outcome := range []consistency.Outcome{consistency.Acked, consistency.Refused, consistency.Unknown} {
+		s.ops = append(s.ops, &consistency.Op{Actor: s.id, Method: get, Outcome: outcome, Call: int64(2 * i), Return: int64(2*i + 1)})
+	}
+	j := newVerifier([]*actors.Behavior{b}, func(string, string) {})
+	j.queue <- s
+	if j.end(); j.operations != 1 || len(j.violations) > 0 {
+		t.Errorf("%d operations count; violations: %q", j.operations, j.violations)
+	}
+}
+
 // nowhere is a target that allows everything and is never called.
 type nowhere struct{ Target }
 
@@ -109,7 +160,7 @@ func (nowhere) Control() Control { return nil }
 // Each workload detects a cluster that loses, repeats or forgets acknowledged operations,
 // and accepts a correct one.
 func TestWorkloadsFindLies(t *testing.T) {
-	for _, name := range possibleWorkloads(behaviors()) {
+	for _, name := range possibleWorkloads(Config{Behaviors: behaviors()}) {
 		for _, lie := range []string{"", "loses", "repeats", "forgets"} {
 			// A lock is asked nothing, an element that is inserted twice is there once, and
 			// a transfer that is made twice leaves the sum as it was.

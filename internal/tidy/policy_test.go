@@ -189,7 +189,9 @@ var importRules = []importRule{
 	{"cluster/sim/internal/faults", []string{"actors", "cluster/sim/internal/launch", "cluster/sim/internal/machine", "cluster/sim/internal/network", "cluster/sim/internal/random"}},
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors", "internal/fielddiff", "internal/english"}},
-	{"cluster/chaos", []string{"messages", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
+	{"cluster/internal/record", []string{"messages", "actors", "cluster/internal/rules"}},
+	{"cluster/chaos/internal/verify", []string{"messages", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/record", "cluster/internal/workflows", "internal/fielddiff"}},
+	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 
 	// Uses the exported API of each release, which must keep compiling.

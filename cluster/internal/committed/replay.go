@@ -56,18 +56,26 @@ func (l *Log) replayActor(id actors.ActorID) []TurnState {
 	s := &consistency.ActorState{}
 	var path []TurnState
 	for _, r := range l.turns[id] {
-		b := l.BehaviorOf(r)
-		l.checkSchedule(b, s, r)
-		if l.rerun(b, s, r) {
-			l.replayed++
-		}
-		if !s.Apply(r.Message) {
-			l.World.Violate("state deltas fit", "%s: it does not fit the state before, of %d bytes", r.Place(), len(s.State))
-			return path
+		if !l.replayTurn(s, r) {
+			break
 		}
 		path = append(path, TurnState{r, s.Clone()})
 	}
 	return path
+}
+
+// replayTurn runs a turn again on a state, and applies it. It reports whether the turn fits the state.
+func (l *Log) replayTurn(s *consistency.ActorState, r *Turn) bool {
+	b := l.BehaviorOf(r)
+	l.checkSchedule(b, s, r)
+	if l.rerun(b, s, r) {
+		l.replayed++
+	}
+	fits := s.Apply(r.Message)
+	if !fits {
+		l.World.Violate("state deltas fit", "%s: it does not fit the state before, of %d bytes", r.Place(), len(s.State))
+	}
+	return fits
 }
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.

@@ -58,7 +58,7 @@ const (
 )
 
 func (e *Explorer) addKind(b *actors.Behavior) {
-	k := &kind{name: b.Kind(), workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
+	k := &kind{name: b.Kind(), created: e.FirstKey, workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
 	for _, m := range b.Methods() {
 		if !m.Internal {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
@@ -145,6 +145,12 @@ func (e *Explorer) key(k *kind) string {
 	return a.id.Key
 }
 
+// SetState sets the state of an actor whose earlier turns the explorer has missed. It keeps the state.
+func (e *Explorer) SetState(id actors.ActorID, state *consistency.ActorState) {
+	a := e.actor(id)
+	a.state, a.exists, a.current = *state, len(state.State) > 0, false
+}
+
 // Committed learns from a committed turn. It must get the turns of an actor in order.
 func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 	if e.behaviors[id.Kind] == nil {
@@ -157,6 +163,9 @@ func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 		e.runChanged(k, a, t)
 	}
 	for _, s := range t.GetSends() {
+		if b := e.behaviors[s.GetKind()]; b != nil && e.kind(b.Kind()) == nil {
+			e.addKind(b)
+		}
 		k := e.kind(s.GetKind())
 		if k == nil {
 			continue

@@ -22,7 +22,11 @@ import (
 // Config configures an Explorer.
 type Config struct {
 	Behaviors []*actors.Behavior
-	Rand      *rand.Rand
+	// Kinds get requests from the start, and other kinds once a turn sends to them. Default: all.
+	Kinds []string
+	Rand  *rand.Rand
+	// FirstKey is the number in the first generated key of each kind.
+	FirstKey int
 	// Actors of each kind are in use at a time. Each gets at most RequestsMax requests.
 	Actors, RequestsMax int
 	// Keys are used before generated ones, by kind.
@@ -76,7 +80,9 @@ func New(cfg Config) *Explorer {
 	}
 	for _, b := range cfg.Behaviors {
 		e.behaviors[b.Kind()] = b
-		e.addKind(b)
+		if len(cfg.Kinds) == 0 || slices.Contains(cfg.Kinds, b.Kind()) {
+			e.addKind(b)
+		}
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -60,7 +61,7 @@ func (w *Writer) Write(e Event) {
 	numbers(c, &now)
 	e.fields(c)
 	_, err := w.file.Write(frame(c.data))
-	if err = cmp.Or(c.err, err); err != nil {
+	if err = cmp.Or(c.err, err); err != nil && !errors.Is(err, os.ErrClosed) { // a task may outlive its node
 		w.failed(fmt.Errorf("write the record of the chaos run: %w", err))
 	}
 }

@@ -82,7 +82,7 @@ func (x *Execution) fields(c *codec) {
 	numbers(c, &now)
 	numbers(c, &in.Seed)
 	if c.decoding {
-		in.Now = time.Unix(0, now).UTC()
+		in.Now = time.Unix(0, now)
 	}
 	message(c, &x.Rejection)
 	message(c, &in.Failure)
@@ -120,6 +120,8 @@ type Call struct {
 	// Method is empty if the client reads the stored state.
 	Method  string
 	Payload []byte
+	Caller  string
+	Claims  *messages.CallerClaims
 	// Live is set for a step of a live query. Index is then that of the client's cursor.
 	Live  bool
 	Index uint64
@@ -130,7 +132,8 @@ func (*Call) tag() byte { return tagCall }
 func (o *Call) fields(c *codec) {
 	numbers(c, &o.ID, &o.Index)
 	numbers(c, &o.Client)
-	texts(c, &o.Actor.Kind, &o.Actor.Key, &o.Method)
+	texts(c, &o.Actor.Kind, &o.Actor.Key, &o.Method, &o.Caller)
+	message(c, &o.Claims)
 	texts(c, &o.Payload)
 	c.flag(&o.Live)
 }

@@ -41,17 +41,57 @@ func Check(log *committed.Log, parks bool) {
 		return
 	}
 	log.FindPayloads()
-	runs := map[actors.ActorID]*run{}
+	c := NewChecker(log, parks)
 	for _, t := range log.Ordered() {
-		if workflowOf(log, t.Actor) != nil {
-			if runs[t.Actor] == nil {
-				runs[t.Actor] = &run{log: log, parks: parks, releases: map[committed.Release]bool{}, model: newModel()}
-			}
-			runs[t.Actor].take(t)
+		c.Take(t, nil)
+	}
+	c.Cover()
+}
+
+// Checker is [Check] for one turn at a time.
+type Checker struct {
+	log   *committed.Log
+	parks bool
+	runs  map[actors.ActorID]*run
+}
+
+// NewChecker returns a Checker that has seen no turn.
+func NewChecker(log *committed.Log, parks bool) *Checker {
+	return &Checker{log: log, parks: parks, runs: map[actors.ActorID]*run{}}
+}
+
+// Take checks the next turn of any actor. before is the actor's state; only forgotten runs need it.
+func (c *Checker) Take(t *committed.Turn, before *consistency.ActorState) {
+	if workflowOf(c.log, t.Actor) == nil {
+		return
+	}
+	r := c.runs[t.Actor]
+	if r == nil {
+		r = &run{log: c.log, parks: c.parks, releases: map[committed.Release]bool{}, model: newModel()}
+		if before != nil && len(before.State) > 0 {
+			r.stored, r.restored, r.unread = *before.Clone(), true, true
+		}
+		c.runs[t.Actor] = r
+	}
+	r.take(t)
+}
+
+// Forget frees the memory of a run if it has ended and expects no answer.
+func (c *Checker) Forget(id actors.ActorID) {
+	r := c.runs[id]
+	if r == nil || r.broken || r.state.GetInfo() != nil && !r.state.GetInfo().GetEnded() {
+		return
+	}
+	for _, e := range r.effects {
+		if e.running {
+			return
 		}
 	}
-	cover(log)
+	delete(c.runs, id)
 }
+
+// Cover adds the runs to the coverage. Call it after the last turn.
+func (c *Checker) Cover() { cover(c.log) }
 
 // workflowOf returns the workflow of a run; nil for any other actor.
 func workflowOf(log *committed.Log, id actors.ActorID) *actors.Behavior {

@@ -1,0 +1,159 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
+)
+
+// recorded is a target whose nodes may write a record of their turns.
+type recorded interface {
+	// recordFile returns "" if they write none, or if the cluster had data before it.
+	recordFile() string
+}
+
+// startRecord removes the record of an earlier cluster. If that cluster's data is still there, the nodes write none.
+func (p *Processes) startRecord() error {
+	if !p.cfg.Record {
+		return nil
+	}
+	file := p.recordFile()
+	_, err := os.Stat(filepath.Join(p.cfg.Dir, "n1", "data"))
+	p.cfg.Record = err != nil
+	return os.RemoveAll(file)
+}
+
+func (p *Processes) recordFile() string {
+	if !p.cfg.Record {
+		return ""
+	}
+	return filepath.Join(p.cfg.Dir, "turns.record")
+}
+
+func (c Config) recordFile() string {
+	if t, ok := c.Target.(recorded); ok {
+		return t.recordFile()
+	}
+	return ""
+}
+
+// errNoRecord is the error of a question that only the record can answer.
+var errNoRecord = errors.New("the nodes don't record their turns")
+
+// checkEvery is how often the checks read the record. Generated requests build on what they find.
+const checkEvery = 10 * time.Millisecond
+
+// startChecks starts to check the record, if the nodes write one.
+func (r *run) startChecks() (err error) {
+	file := r.cfg.recordFile()
+	if file == "" {
+		return nil
+	}
+	r.bench.generator = newGenerator(r.bench, func() time.Time { return time.Now().Add(r.ahead()) })
+	r.checker, err = verify.Open(verify.Config{
+		File: file, Behaviors: r.cfg.Behaviors, Committed: r.bench.generator.committed,
+		Violation: func(text string) { r.verifier.violate("%s", text) },
+	})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(r.ctx)
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for ctx.Err() == nil && r.checker.CatchUp() == nil { // finalChecks reports the error
+			r.pause(ctx, checkEvery)
+		}
+	})
+	r.stopChecks = func() {
+		cancel()
+		reading.Wait()
+	}
+	r.bench.cleanups = append(r.bench.cleanups, r.stopChecks, r.checker.Close)
+	return nil
+}
+
+// checked returns a client whose calls are compared with the record, if there is one.
+func (r *run) checked(index int) actors.Directory {
+	c := r.clients[index%len(r.clients)]
+	if r.checker == nil {
+		return c
+	}
+	return r.checker.Client(c, index)
+}
+
+// pendingWork is what a cluster has yet to do.
+type pendingWork struct {
+	// Busy describes some sends, tasks and timers that are due.
+	Busy []string
+	// Due is when one-time timers and retries of tasks are due later, by the cluster's clock.
+	Due []time.Time
+}
+
+func (r *run) pending() (p pendingWork, err error) {
+	if r.checker == nil {
+		return p, errNoRecord
+	}
+	now := time.Now().Add(r.ahead())
+	if err := r.checker.CatchUp(); err != nil {
+		return p, err
+	}
+	p.Busy, p.Due = r.checker.Pending(now)
+	return p, nil
+}
+
+// turnsOf describes the newest turns of some actors.
+func (r *run) turnsOf(ids []actors.ActorID, lines int) []string {
+	if r.checker == nil || r.checker.CatchUp() != nil {
+		return nil
+	}
+	return r.checker.Describe(ids, r.rec.zero, lines)
+}
+
+// finalChecks checks that live queries and stored states have reached the end of the log, and counts what
+// the record proves.
+func (r *run) finalChecks() error {
+	if r.checker == nil {
+		return nil
+	}
+	r.bench.generator.finishFollowers()
+	if err := r.checker.CatchUp(); err != nil {
+		return err
+	}
+	r.readAll(r.checker.Actors())
+	r.stopChecks()
+	if err := r.checker.CatchUp(); err != nil {
+		return err
+	}
+	r.summary = r.checker.Summary(r.bench.generator.expected)
+	r.rec.addCoverage(r.cfg, r.summary.Coverage)
+	return nil
+}
+
+// readers is the number of concurrent reads at the end.
+const readers = 16
+
+// readAll reads the stored states of actors, as many as the patience allows.
+func (r *run) readAll(ids []actors.ActorID) {
+	deadline := time.Now().Add(r.cfg.Patience)
+	var all sync.WaitGroup
+	for first := range readers {
+		c := r.checked(first)
+		all.Go(func() {
+			for i := first; i < len(ids) && time.Now().Before(deadline); i += readers {
+				r.bench.await(time.Now().Add(r.cfg.Patience), func() string {
+					if _, err := c.ReadActor(r.ctx, ids[i]); err != nil && actors.CodeOf(err) != actors.CodeNotFound {
+						return "cannot read " + ids[i].String() + ": " + err.Error()
+					}
+					return ""
+				})
+			}
+		})
+	}
+	all.Wait()
+}

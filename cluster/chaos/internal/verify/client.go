@@ -1,0 +1,87 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/record"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Client returns a client whose calls are recorded and checked. All commands of the inner client must pass
+// through such a one. index names it in violations.
+func (c *Checker) Client(inner actors.Directory, index int) actors.Directory {
+	return &client{Directory: inner, checker: c, index: index}
+}
+
+type client struct {
+	actors.Directory
+	checker *Checker
+	index   int
+}
+
+// begin records the start of a call, and returns its unfinished answer.
+func (c *client) begin(call *record.Call) *record.Answer {
+	if c.checker.behind.Load() {
+		_ = c.checker.CatchUp() // the end of the run reports the error
+	}
+	call.ID, call.Client = c.checker.calls.Add(1), c.index
+	c.checker.writer.Write(call)
+	return &record.Answer{ID: call.ID}
+}
+
+// Invoke implements actors.Client. It does not record stale reads.
+func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	if inv.Query && inv.MaxLag > 0 && inv.Live == nil {
+		return c.Directory.Invoke(ctx, inv)
+	}
+	call := &record.Call{Actor: inv.Actor, Method: inv.Method, Payload: inv.Payload, Live: inv.Live != nil}
+	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok { // see client.Client.Invoke
+		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
+	}
+	if call.Live {
+		call.Index = inv.Live.Index
+	}
+	inv.Receipt = cmp.Or(inv.Receipt, &actors.Receipt{})
+	answer := c.begin(call)
+	reply, err := c.Directory.Invoke(ctx, inv)
+	answer.Reply, answer.Rejection, answer.Index = reply, actors.RejectionOf(err), inv.Receipt.Index
+	answer.Acked, answer.Refused = err == nil || answer.Rejection.GetCode() != "", Refused(err)
+	if call.Live {
+		answer.Index = inv.Live.Index
+	} else if inv.IdempotencyKey == "" {
+		answer.Session = inv.Receipt.Client
+	}
+	c.checker.writer.Write(answer)
+	return reply, err
+}
+
+// ReadActor implements actors.Directory.
+func (c *client) ReadActor(ctx context.Context, id actors.ActorID) (*messages.ActorState, error) {
+	if c.checker.behaviors[id.Kind] == nil {
+		return c.Directory.ReadActor(ctx, id)
+	}
+	answer := c.begin(&record.Call{Actor: id})
+	state, err := c.Directory.ReadActor(ctx, id)
+	answer.Reply, answer.Acked = state.GetState(), err == nil || actors.CodeOf(err) == actors.CodeNotFound
+	c.checker.writer.Write(answer)
+	return state, err
+}
+
+// Refused reports whether the error of a call promises that it did not run and never will.
+func Refused(err error) bool {
+	failure, known := errors.AsType[*actors.Error](err)
+	if !known {
+		return false
+	}
+	switch failure.Code {
+	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED, messages.Code_CODE_INVALID, messages.Code_CODE_NOT_FOUND,
+		messages.Code_CODE_NOT_MASTER, messages.Code_CODE_FENCED, messages.Code_CODE_TOO_EARLY, messages.Code_CODE_CONFLICT,
+		messages.Code_CODE_FORBIDDEN, messages.Code_CODE_UNAUTHENTICATED:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,259 @@
+// Package verify checks the record of a chaos run while it grows; see package record.
+//
+// It passes the entries that nodes commit to the checks of simulations, which replay each turn and follow
+// each send, timer, task and run of a workflow. It then compares the answer of each call with the turns
+// between the call's start and its end. The moment of a turn is when the first replica applied it, so
+// answers that pass are linearizable in the order of the log.
+package verify
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/record"
+	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
+)
+
+// Config configures a Checker. Its functions must not call the Checker.
+type Config struct {
+	// File is the record.
+	File      string
+	Behaviors []*actors.Behavior
+	// Violation receives the first violation of each guarantee, and each mistake of a handler.
+	Violation func(text string)
+	// Committed receives each turn, and the actor's state before it.
+	Committed func(t *committed.Turn, before *consistency.ActorState)
+}
+
+// Checker records the calls of clients, and checks the record. Its methods may be called from any goroutine.
+type Checker struct {
+	cfg    Config
+	writer *record.Writer
+	calls  atomic.Uint64
+	// behind is set while the checks work through a large backlog.
+	behind atomic.Bool
+	// failure is the first error of the file.
+	failure atomic.Pointer[error]
+
+	mu        sync.Mutex
+	reader    *record.Reader
+	world     *world
+	stream    *committed.Stream
+	runs      *workflows.Checker
+	answers   *answers
+	behaviors map[string]*actors.Behavior
+	// forgotten is when the checker last forgot old events.
+	forgotten int64
+}
+
+// Open returns the checker of a record that starts with an empty cluster.
+func Open(cfg Config) (*Checker, error) {
+	c := &Checker{cfg: cfg, world: &world{report: cfg.Violation, violated: map[string]bool{}}, behaviors: map[string]*actors.Behavior{}}
+	for _, b := range cfg.Behaviors {
+		c.behaviors[b.Kind()] = b
+	}
+	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
+	c.runs, c.answers = workflows.NewChecker(c.stream.Log, false), newAnswers(c.stream)
+	var err error
+	if c.writer, err = record.NewWriter(cfg.File, c.fail); err != nil {
+		return nil, err
+	}
+	if c.reader, err = record.NewReader(cfg.File); err != nil {
+		_ = c.writer.Close() // it has written nothing
+		return nil, err
+	}
+	return c, nil
+}
+
+// Close closes the record.
+func (c *Checker) Close() { _, _ = c.writer.Close(), c.reader.Close() } // nothing is buffered
+
+func (c *Checker) fail(err error) { c.failure.CompareAndSwap(nil, &err) }
+
+// backlogMax is the number of unchecked bytes above which calls wait for the checks.
+const backlogMax = 4 << 20
+
+// CatchUp checks everything that was recorded until now. After an error, it checks nothing any more.
+func (c *Checker) CatchUp() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.failure.Load(); err != nil {
+		return *err
+	}
+	n, err := c.reader.Unread()
+	if err == nil {
+		c.behind.Store(n > backlogMax)
+		err = c.reader.Read(n, c.check)
+	}
+	if err != nil {
+		c.fail(err)
+	}
+	return err
+}
+
+func (c *Checker) check(event record.Event, at time.Time) {
+	c.world.advance(at)
+	switch e := event.(type) {
+	case *record.Entry:
+		c.stream.Applied(e.Node, e.Partition, e.Index, e.Term, e.Data, c.committed)
+	case *record.Execution:
+		c.executed(e)
+	case *record.Result:
+		c.stream.Returned(e.Task, e.Payload)
+	case *record.Call:
+		c.answers.begin(e, c.method(e.Actor.Kind, e.Method))
+	case *record.Answer:
+		c.answers.end(e)
+	}
+	if c.world.now-c.forgotten > int64(forgetEvery) {
+		c.forget()
+	}
+}
+
+// method returns a method of the behaviors; nil if there is none.
+func (c *Checker) method(kind, name string) (m *actors.Method) {
+	if b := c.behaviors[kind]; b != nil {
+		m, _ = b.Method(name)
+	}
+	return m
+}
+
+func (c *Checker) committed(t committed.TurnState, before *consistency.ActorState) {
+	c.runs.Take(t.Turn, before)
+	c.answers.committed(t.Turn)
+	c.cfg.Committed(t.Turn, before)
+}
+
+func (c *Checker) executed(e *record.Execution) {
+	m := c.method(e.Actor.Kind, e.Method)
+	c.world.sawClock(e.Input.Now.UnixNano())
+	switch e.Input.Method = m; {
+	case m == nil:
+	case e.Panic != "":
+		c.stream.Coverage.Method(m.String()).Panic(e.Panic)
+	case e.Failure != "":
+		c.stream.Coverage.Method(m.String()).Fail(e.Failure)
+	default:
+		effects := actors.Effects{State: e.After, Reply: e.Reply, Rejection: e.Rejection}
+		c.stream.Executed(c.behaviors[m.Kind], &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects})
+	}
+}
+
+// The limits of what a Checker remembers.
+const (
+	forgetEvery = 2 * time.Second
+	// Turns stay for turnsKept, so that late duplicates meet them, and as long as they fit into turnBytes, for reports.
+	turnsKept = 20 * time.Second
+	turnBytes = 48 << 20
+	// queriesKept is longer than a master may reuse the reply of a live query.
+	queriesKept = time.Minute
+	// executionsKept is longer than any fault can delay the commit of a turn.
+	executionsKept = 15 * time.Minute
+)
+
+func (c *Checker) forget() {
+	c.forgotten = c.world.now
+	oldest := c.answers.oldest()
+	c.stream.Forget(oldest-int64(turnsKept), turnBytes, c.runs.Forget)
+	c.stream.ForgetExecutions(oldest-int64(queriesKept), oldest-int64(executionsKept))
+	c.answers.forget(oldest - int64(turnsKept))
+}
+
+// Pending describes the sends, tasks and timers that are due at a time of the cluster's clock and have not
+// ended. It also returns when one-time timers and retries are due later.
+func (c *Checker) Pending(now time.Time) (busy []string, later []time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.world.clock = now.UnixNano()
+	busy, due := c.stream.Open()
+	c.world.clock = 0
+	for _, at := range due {
+		later = append(later, time.Unix(0, at))
+	}
+	return busy, later
+}
+
+// Actors returns the actors that had a turn.
+func (c *Checker) Actors() []actors.ActorID {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stream.Actors()
+}
+
+// Summary is what a Checker has checked.
+type Summary struct {
+	// Coverage counts committed turns, failed handlers, and the queries whose answers were checked.
+	Coverage *coverage.Report
+	// Actors had turns, of which Turns were replayed.
+	Actors, Turns int
+	// Calls were answered, and their answers checked. Updates of them are those of live queries.
+	Calls, Updates int
+	// States is the number of stored states that were compared with the log.
+	States int
+}
+
+// Summary returns what was checked. Call it once, at the end. expected has further effects that the program has.
+func (c *Checker) Summary(expected *coverage.Report) Summary {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stream.Coverage.Add(expected)
+	c.runs.Cover()
+	a := c.answers
+	return Summary{Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(), Calls: a.calls, Updates: a.updates, States: a.states}
+}
+
+// world is the run as the checks of committed entries see it. Its time is that of the current event, in
+// nanoseconds since the first one. It grows with each event, whatever the machine's clock does.
+type world struct {
+	report   func(string)
+	violated map[string]bool
+	// blamed: the next violation is a mistake of a handler, which the log reports only once.
+	blamed    bool
+	zero, now int64
+	// ahead is the most that any node's clock was ahead of the machine's.
+	ahead int64
+	// clock, if it is not 0, is the time of all nodes.
+	clock int64
+}
+
+func (w *world) advance(at time.Time) {
+	if w.zero == 0 {
+		w.zero = at.UnixNano()
+	}
+	w.now = max(w.now+1, at.UnixNano()-w.zero)
+}
+
+func (w *world) sawClock(t int64) { w.ahead = max(w.ahead, t-w.zero-w.now) }
+
+func (w *world) Now() int64 { return w.now }
+
+func (w *world) LatestClock() int64 {
+	if w.clock != 0 {
+		return w.clock
+	}
+	const slack = int64(250 * time.Millisecond) // a node reads its clock before it records an event
+	return w.zero + w.now + w.ahead + slack
+}
+
+func (w *world) Stamped(t int64) { w.sawClock(t) }
+
+func (w *world) Blame(int64, actors.ActorID) { w.blamed = true }
+
+func (w *world) Violate(guarantee, format string, args ...any) {
+	if w.blamed || !w.violated[guarantee] {
+		w.report(guarantee + ": " + fmt.Sprintf(format, args...))
+	}
+	w.blamed, w.violated[guarantee] = false, true
+}
+
+func (*world) MasterSince(uint64, int64) bool { return false }
+
+func (*world) TableChanged(*committed.Turn) {}
+
+func (*world) Reached(string) {}
