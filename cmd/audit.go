@@ -122,5 +122,5 @@ func auditText(p *term.Page, r *audit.Report) {
 			p.Linef("  - %s", text)
 		}
 	}
-	paragraph(p, r.Coverage.Table())
+	p.Paragraphs(r.Coverage.Table())
 }

@@ -24,19 +24,7 @@ func requireComplete(strict bool, missing []string) error {
 	return exit.Errorf(exit.Incomplete, "the coverage is incomplete: %s, and %d more", missing[0], len(missing)-1)
 }
 
-// coverageText prints the outcomes of each method, and what is missing.
+// coverageText prints the outcomes of each method, the invariants, and what is missing.
 func coverageText(p *term.Page, r *coverage.Report) {
-	paragraph(p, r.Table())
-	paragraph(p, r.Basis())
-	paragraph(p, r.Findings())
-}
-
-// paragraph prints indented lines after an empty one.
-func paragraph(p *term.Page, lines []string) {
-	if len(lines) > 0 {
-		p.Linef("")
-	}
-	for _, line := range lines {
-		p.Linef("  %s", line)
-	}
+	p.Paragraphs(r.Table(), r.Basis(), r.Findings())
 }

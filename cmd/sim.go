@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
-	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // simConfig holds the flags of sim.
@@ -32,8 +32,11 @@ type simConfig struct {
 	out        cli.Output
 	listPlants bool
 	listFaults bool
-	worker     bool
-	strict     bool
+	// scenarios are the names of --scenario, and selected those that run.
+	scenarios, selected []string
+	listScenarios       bool
+	worker              bool
+	strict              bool
 }
 
 func simCommand(env *cli.Env) *cobra.Command {
@@ -51,14 +54,20 @@ run. The simulation checks that
   - no command, message, timer or task result is lost or applied twice
   - no handler overflows a number, has a runtime error or starts a goroutine
 
-The verdict is SOUND only if every method succeeded and every send, timer and
-task happened. Otherwise it is INCOMPLETE, with a list of what is missing.
+Each seed runs once with generated requests, and once for each scenario of
+the program, with its workloads, fakes and invariants.
+
+The verdict is SOUND only if every method and workload succeeded and every
+send, timer and task happened. Otherwise it is INCOMPLETE, with a list of what
+is missing. It names the invariants that were checked.
 
 The first failing seed is reduced to the faults and requests that matter, and
 reported with a timeline, a picture and a command that repeats it. Exits with
-8 then. Tasks (actors.Do) do not run: the simulation makes up their results.`,
+8 then. Tasks (actors.Do) do not run: a scenario's fakes replace them, or the
+simulation makes up their results.`,
 		Example: `  ringmaster sim
   ringmaster sim --seeds 1000 --kind counter
+  ringmaster sim --scenario sales
   ringmaster sim --seed 17 --faults crash,split
   ringmaster sim --strict --hint order.Place.item=tea
   ringmaster sim --plant no-dedup
@@ -71,9 +80,11 @@ reported with a timeline, a picture and a command that repeats it. Exits with
 	f.Uint64Var(&cfg.Seed, "seed", 0, "first seed; default: 1")
 	f.DurationVar(&cfg.Duration, "duration", simdriver.DefaultDuration, "virtual time with faults in each run")
 	f.IntVar(&cfg.Nodes, "nodes", 0, "nodes per cluster; default: 3 to 5, depending on the seed")
-	f.IntVar(&cfg.Clients, "clients", simdriver.DefaultClients, "number of clients")
+	f.IntVar(&cfg.Clients, "clients", simdriver.DefaultClients, "number of clients that send generated requests")
 	f.IntVar(&cfg.Actors, "actors", simdriver.DefaultActors, "actors of each kind in use at the same time")
 	f.StringSliceVar(&cfg.Kinds, "kind", nil, "kinds to simulate; default: all kinds of this program")
+	f.StringSliceVar(&cfg.scenarios, "scenario", nil, "scenarios to run, or 'generated' for generated requests; default: all")
+	f.BoolVar(&cfg.listScenarios, "list-scenarios", false, "list the scenarios of this program")
 	f.StringSliceVar(&cfg.Faults, "faults", nil, "faults to inject (see --list-faults), or none; default: depending on the seed")
 	f.StringVar(&cfg.only, "only", "", "inject only these faults, named as in a report, or none")
 	f.StringVar(&cfg.Requests, "requests", "", "make only the requests in this file of a report")
@@ -84,7 +95,7 @@ reported with a timeline, a picture and a command that repeats it. Exits with
 	f.StringSliceVar(&cfg.Plant, "plant", nil, "defects to enable in the engine, to test the simulation (see --list-plants)")
 	f.BoolVar(&cfg.listPlants, "list-plants", false, "list the defects for --plant")
 	f.BoolVar(&cfg.listFaults, "list-faults", false, "list the faults for --faults")
-	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks of the behaviors instead of making up their results")
+	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks that have no fake instead of making up their results")
 	f.BoolVar(&cfg.Tasks, "works", false, "the same as --tasks")
 	_ = f.MarkHidden("works")
 	f.StringVar(&cfg.Backup, "backup", "", "start each run from this backup and call its actors first")
@@ -99,6 +110,7 @@ reported with a timeline, a picture and a command that repeats it. Exits with
 		_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	}
 	complete("kind", env.Kinds())
+	complete("scenario", append(scenarios.Names(env.Scenarios), scenarios.Generated))
 	complete("plant", plantNames())
 	complete("faults", sim.Classes())
 	cfg.out.AddFlags(c)
@@ -108,7 +120,9 @@ reported with a timeline, a picture and a command that repeats it. Exits with
 func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	switch {
 	case cfg.worker:
-		return simdriver.Work(ctx, env.Behaviors)
+		return simdriver.Work(ctx, application(env))
+	case cfg.listScenarios:
+		return simScenarios(env, cfg)
 	case cfg.listPlants:
 		return simPlants(env, cfg)
 	case cfg.listFaults:
@@ -122,7 +136,9 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		return err
 	}
 	worker := slices.Concat([]string{executable}, env.Program.Prefix, []string{"sim", "--worker"})
-	driver := &simdriver.Driver{Behaviors: env.Behaviors, Say: env.Say, Command: worker, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit}
+	driver := &simdriver.Driver{
+		Application: application(env), Selected: cfg.selected, Say: env.Say, Command: worker, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit,
+	}
 	sum, err := driver.Run(ctx, cfg.seeds)
 	if err != nil {
 		return err
@@ -131,11 +147,11 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		driver.Explain(ctx, sum.Failure, cfg.shrink, cfg.report)
 		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
-	if err := env.Print(&cfg.out, sum, func(p *term.Page) { simText(p, sum) }, func() []string { return []string{sum.Verdict} }); err != nil {
+	if err := env.Print(&cfg.out, sum, sum.Print, func() []string { return []string{sum.Verdict} }); err != nil {
 		return err
 	}
 	if sum.Failure != nil {
-		return exit.Errorf(exit.Check, "seed %d failed", sum.Failure.Seed)
+		return exit.Errorf(exit.Check, "%s failed", sum.Failure.Run())
 	}
 	return requireComplete(cfg.strict, sum.Missing)
 }
@@ -173,10 +189,15 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if err != nil {
 		return err
 	}
-	if err := cfg.Config(env.Behaviors, nil).Validate(); err != nil {
+	if err := cfg.Config(application(env), nil).Validate(); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	return nil
+	cfg.selected, err = cfg.Select(application(env), cfg.scenarios)
+	return err
+}
+
+func application(env *cli.Env) simdriver.Application {
+	return simdriver.Application{Behaviors: env.Behaviors, Scenarios: env.Scenarios}
 }
 
 func plantNames() []string {
@@ -199,32 +220,4 @@ func known(what string, names, all []string) error {
 		return exit.Errorf(exit.Usage, "unknown %s %q; use %s", what, name, strings.Join(all, ", "))
 	}
 	return nil
-}
-
-func simPlants(env *cli.Env, cfg *simConfig) error {
-	type plant struct {
-		Name   string `json:"name"`
-		Breaks string `json:"breaks"`
-		Needs  string `json:"needs"`
-	}
-	var list []plant
-	for _, d := range sim.Defects() {
-		list = append(list, plant{d.Name, d.Breaks, string(d.Needs)})
-	}
-	return env.Print(&cfg.out, list, func(p *term.Page) {
-		rows := make([][]string, len(list))
-		for i, d := range list {
-			rows[i] = []string{d.Name, d.Needs, d.Breaks}
-		}
-		p.Table([]string{"DEFECT", "NEEDS", "VIOLATES"}, rows)
-	}, plantNames)
-}
-
-func simFaults(env *cli.Env, cfg *simConfig) error {
-	names := sim.Classes()
-	return env.Print(&cfg.out, names, func(p *term.Page) {
-		for _, name := range names {
-			p.Linef("%s", name)
-		}
-	}, func() []string { return names })
 }

@@ -23,7 +23,7 @@ func (r *Report) Basis() []string {
 		lines = append(lines, fmt.Sprintf("workload   %s (%s)", printable(name), english.Count(r.Steps[name], "step")))
 	}
 	for _, name := range sorted(r.MadeUp) {
-		lines = append(lines, fmt.Sprintf("made up    results of task %s (%s)", printable(name), english.Count(r.MadeUp[name], "attempt")))
+		lines = append(lines, fmt.Sprintf("made up    results of task %s, in runs without a fake for it", printable(name)))
 	}
 	for _, name := range r.Checked() {
 		lines = append(lines, fmt.Sprintf("invariant  %s (%s)", printable(name), english.Count(r.Invariants[name], "check")))

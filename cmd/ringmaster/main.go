@@ -1,8 +1,9 @@
-// Ringmaster runs and operates clusters of actors. This program includes the kinds of the
-// examples. Your own program looks the same, with your kinds.
+// Ringmaster runs and operates clusters of actors. This program includes the kinds and scenarios
+// of the examples. Your own program looks the same, with your kinds.
 package main
 
 import (
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/approval"
 	"github.com/ringmaster/ringmaster/examples/bank"
@@ -26,5 +27,5 @@ func main() {
 		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
 		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),
 		steps.Behavior(), orders.Behavior())
-	cmd.Main(kinds...)
+	cmd.Program{Behaviors: kinds, Scenarios: []scenario.Scenario{workflow.Sales, checkout.Orders}}.Main()
 }

@@ -14,13 +14,18 @@ import (
 
 // All behaviors in the documentation and the examples run on simulated clusters with faults.
 
-// simulated runs a program's behaviors on a few clusters.
+// simulated runs a program's behaviors on a few clusters. Scenarios have their own tests.
 func simulated(t *testing.T, program string) {
 	t.Helper()
-	c := exec.CommandContext(t.Context(), program, "sim", "--seeds", "2", "--duration", "15s", "--quiet", "--report", t.TempDir())
+	c := exec.CommandContext(t.Context(), program, "sim", "--seeds", "2", "--duration", "15s", "--scenario", "generated", "--quiet", "--report", t.TempDir())
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+// isProgram reports whether Go code runs the command line.
+func isProgram(code string) bool {
+	return strings.Contains(code, "cmd.Main(") || strings.Contains(code, "package main") && strings.Contains(code, "cmd.Program{")
 }
 
 // Complete programs on a page are built and simulated. Programs that a page creates as files
@@ -33,7 +38,7 @@ func TestShownProgramsAreSimulated(t *testing.T) {
 	found := 0
 	for page, text := range pages(t) {
 		for line, block := range goBlocks(text) {
-			if !strings.Contains(block, "cmd.Main(") {
+			if !isProgram(block) {
 				continue
 			}
 			found++
@@ -63,7 +68,7 @@ func TestExamplesAreSimulated(t *testing.T) {
 		switch {
 		case s.Path == "cmd/ringmaster/main.go":
 			main = s.Text
-		case strings.HasPrefix(s.Path, "examples/") && path.Base(s.Path) == "main.go" && strings.Contains(s.Text, "cmd.Main("):
+		case strings.HasPrefix(s.Path, "examples/") && path.Base(s.Path) == "main.go" && isProgram(s.Text):
 			programs[path.Dir(s.Path)] = true
 		case strings.HasPrefix(s.Path, "examples/") && !strings.HasSuffix(s.Path, "_test.go") && !s.Generated() && strings.Contains(s.Text, ".Define"):
 			examples[path.Dir(s.Path)] = true

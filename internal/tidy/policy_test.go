@@ -230,7 +230,7 @@ var importRules = []importRule{
 	{"internal/machine", nil},
 	{"internal/memory", []string{"internal/machine"}},
 
-	{"cmd", []string{"messages", "actors", "actors/scenario", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files"}},
+	{"cmd", []string{"messages", "actors", "actors/scenario", "cluster", "cluster/...", "cmd/internal/...", "cmd/scaffold", "internal/files", "internal/scenarios"}},
 	// Families of commands. They don't import each other.
 	{"cmd/internal/actorcmd", []string{"internal/erasures", "internal/english", "internal/sleep", "actors", "cluster/api", "cluster/client/directory", "cluster/delivery", "cluster/webhook", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/settings", "cmd/internal/term", "internal/files", "messages"}},
 	{"cmd/internal/schedulecmd", []string{"cluster/api", "cluster/operator", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/flagvalue", "cmd/internal/nodeapi", "cmd/internal/settings", "cmd/internal/term", "internal/backupplan", "internal/backupstore", "internal/sleep"}},
@@ -270,7 +270,7 @@ var importRules = []importRule{
 	{"cmd/internal/rowmap", []string{"actors"}},
 	{"cmd/internal/sample", []string{"messages", "actors", "actors/replica/rows", "internal/repartition"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
-	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english"}},
+	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english", "actors/scenario", "internal/scenarios"}},
 	{"cmd/internal/systemd", []string{"cluster"}},
 
 	{"cmd/configfile", nil},
@@ -283,7 +283,7 @@ var importRules = []importRule{
 	// It knows package actors by its names, not by importing it.
 	{"cmd/ringvet/analyzer", nil},
 	// The program is a list of kinds and a call of cmd.Main.
-	{"cmd/ringmaster", []string{"cmd", "examples/..."}},
+	{"cmd/ringmaster", []string{"cmd", "examples/...", "actors/scenario"}},
 
 	{"examples/counter", []string{"actors", "examples/counter/counterpb"}},
 	{"examples/counter/counterpb", nil},

@@ -1,4 +1,5 @@
-// Package simdriver runs simulations for many seeds and sums up their results.
+// Package simdriver runs simulations for many seeds and sums up their results. Each seed runs
+// generated requests and the selected scenarios.
 //
 // A simulation controls the random numbers of its process, so a process can run only one at a
 // time. Runs therefore go to worker processes of the same program. This also survives handlers that

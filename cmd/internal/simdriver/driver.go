@@ -7,13 +7,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
 
 // Driver distributes seeds to worker processes.
 type Driver struct {
-	Behaviors []*actors.Behavior
+	Application
+	// Selected names the runs of each seed; see [Job.Select].
+	Selected []string
 	// Job describes every run; its seed is the first one.
 	Job Job
 	// Command is the command line of a process that calls [Work].
@@ -36,19 +37,20 @@ func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	seeds := make([]uint64, count)
-	for i := range seeds {
-		seeds[i] = d.Job.Seed + uint64(i)
+	var runs, again []runID
+	for i := range count {
+		for _, name := range d.Selected {
+			id := runID{d.Job.Seed + uint64(i), name}
+			if runs = append(runs, id); i%repeatedOneIn == 0 {
+				again = append(again, id)
+			}
+		}
 	}
-	sum := newSummary(count, d.Say)
-	again := make([]uint64, 0, len(seeds)/repeatedOneIn+1)
-	for i := 0; i < len(seeds); i += repeatedOneIn {
-		again = append(again, seeds[i])
-	}
+	sum := newSummary(count, d.Selected, d.Say)
 	var workers sync.WaitGroup
 	errs := make([]error, d.Workers+1)
-	next := sum.take(seeds)
-	for i := range min(d.Workers, len(seeds)) {
+	next := sum.take(runs)
+	for i := range min(d.Workers, len(runs)) {
 		workers.Go(func() { errs[i] = d.work(ctx, next, sum.add) })
 	}
 	workers.Go(func() { errs[d.Workers] = d.work(ctx, sum.take(again), sum.compare) })
@@ -60,16 +62,16 @@ func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	return sum, errors.Join(errs...)
 }
 
-// work runs seeds in one worker process.
-func (d *Driver) work(ctx context.Context, next func() (uint64, bool), done func(*result)) error {
+// work does runs in one worker process.
+func (d *Driver) work(ctx context.Context, next func() (runID, bool), done func(*result)) error {
 	w, err := startWorker(ctx, d.Command)
 	if err != nil {
 		return err
 	}
 	defer w.end()
-	for seed, more := next(); more && ctx.Err() == nil; seed, more = next() {
+	for id, more := next(); more && ctx.Err() == nil; id, more = next() {
 		j := d.Job
-		j.Seed = seed
+		j.Seed, j.Scenario = id.seed, id.scenario
 		r := w.run(j, d.TimeLimit)
 		if ctx.Err() != nil {
 			return nil
@@ -84,20 +86,22 @@ func (d *Driver) work(ctx context.Context, next func() (uint64, bool), done func
 
 // Explain reduces a failure in up to shrink runs, and writes its report below dir.
 func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string) {
-	f.Again = d.Job.command(f.run.Repeat)
+	job := d.Job
+	if job.Seed = f.Seed; len(d.Scenarios) > 0 {
+		job.Scenario = f.Scenario
+	}
+	f.Again = job.command(f.run.Repeat)
 	if f.run.Lost {
 		return // the run ended its process, and would end this one
 	}
-	d.Say("seed %d failed: %s", f.Seed, f.Violations[0])
-	job := d.Job
-	job.Seed = f.Seed
+	d.Say("%s failed: %s", f.Run(), f.Violations[0])
 	b, done, err := job.openBackup(ctx)
 	if err != nil {
 		d.Say("%v", err)
 		return
 	}
 	defer done()
-	cfg := job.Config(d.Behaviors, b)
+	cfg := job.Config(d.Application, b)
 	var r *sim.Result
 	if shrink > 0 {
 		d.Say("reducing the failure in up to %d runs", shrink)
@@ -112,7 +116,7 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 	f.FaultsBefore, f.Faults = f.run.faults(), r.Schedule
 	f.RequestsBefore, f.Requests, f.Actors = f.run.Requests, r.Requests, r.Involved()
 	path, err := r.Write(dir)
-	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), d.Job.command(r.Repeat)
+	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), job.command(r.Repeat)
 	if err != nil {
 		d.Say("%v", err)
 		return

@@ -39,6 +39,8 @@ type Job struct {
 	Hints         []string      `json:"hints,omitempty"`
 	Requests      string        `json:"requests,omitempty"`
 	AllowOverflow bool          `json:"overflow,omitempty"`
+	// Scenario names a scenario. With scenarios.Generated or no name, the run has generated requests.
+	Scenario string `json:"scenario,omitempty"`
 	// Identities decrypt the backup. Workers get them through a pipe, so the files may be pipes too.
 	Identities []string `json:"identities,omitempty"`
 	// IdentityFiles are for the command that repeats a run.
@@ -48,6 +50,7 @@ type Job struct {
 // result is the result of a job.
 type result struct {
 	Seed       uint64           `json:"seed"`
+	Scenario   string           `json:"scenario"`
 	Trace      uint64           `json:"trace"`
 	Violations []string         `json:"violations"`
 	Repeat     string           `json:"repeat"`
@@ -76,12 +79,10 @@ func (r *result) faults() int {
 const faultEvery = 10 * time.Second
 
 // Config returns the simulation of the job. The backup may be nil.
-func (j *Job) Config(behaviors []*actors.Behavior, b sim.Backup) sim.Config {
+func (j *Job) Config(app Application, b sim.Backup) sim.Config {
+	behaviors := app.Behaviors
 	if len(j.Kinds) > 0 {
 		behaviors = slices.DeleteFunc(slices.Clone(behaviors), func(b *actors.Behavior) bool { return !slices.Contains(j.Kinds, b.Kind()) })
-	}
-	if !j.Tasks {
-		sim.PretendWorks(behaviors...)
 	}
 	faults := sim.Swarm()
 	if len(j.Faults) > 0 {
@@ -94,10 +95,13 @@ func (j *Job) Config(behaviors []*actors.Behavior, b sim.Backup) sim.Config {
 		}
 	}
 	faults.Only = j.Only
-	return sim.Vary(sim.Config{
+	cfg := sim.Config{
 		Seed: j.Seed, Shuffle: j.Shuffle, Duration: j.Duration, Nodes: j.Nodes, Clients: j.Clients, Actors: j.Actors,
 		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
-	})
+		PretendTasks: !j.Tasks,
+	}
+	j.addScenario(&cfg, app.Scenarios)
+	return sim.Vary(cfg)
 }
 
 // openBackup opens the backup that runs start from; without a path, it returns nil.
@@ -148,6 +152,9 @@ func (j *Job) command(repeat string) string {
 		if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") }) {
 			flags = append(flags, "--"+name+"="+program.Quote(value))
 		}
+	}
+	if j.Scenario != "" {
+		add("scenario", j.Scenario)
 	}
 	if j.Duration != DefaultDuration {
 		add("duration", j.Duration.String())

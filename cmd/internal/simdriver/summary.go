@@ -2,6 +2,7 @@ package simdriver
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,6 +28,9 @@ type Summary struct {
 	Coverage   *coverage.Report `json:"coverage"`
 	Missing    []string         `json:"missing"`
 	Failure    *Failure         `json:"failure,omitempty"`
+	// Scenarios names the runs of each seed, and Invariants the rules that were checked and held.
+	Scenarios  []string `json:"scenarios"`
+	Invariants []string `json:"invariants"`
 
 	mu       sync.Mutex
 	say      func(format string, args ...any)
@@ -34,12 +38,21 @@ type Summary struct {
 	spent    time.Duration
 	passed   time.Duration
 	reported time.Time
-	traces   map[uint64]*result
+	traces   map[runID]*result
+	// ran and repeated are sets of seeds.
+	ran, repeated map[uint64]bool
+}
+
+// runID identifies a run.
+type runID struct {
+	seed     uint64
+	scenario string
 }
 
 // Failure is the failure with the lowest seed.
 type Failure struct {
 	Seed       uint64            `json:"seed"`
+	Scenario   string            `json:"scenario"`
 	Violations []string          `json:"violations"`
 	Faults     []sim.FaultRecord `json:"faults"`
 	Timeline   []string          `json:"timeline"`
@@ -56,21 +69,32 @@ type Failure struct {
 	run *result
 }
 
-func newSummary(seeds int, say func(format string, args ...any)) *Summary {
-	return &Summary{say: say, all: seeds, Coverage: coverage.New(), Faults: map[string]int{}, Probes: map[string]int{}, traces: map[uint64]*result{}, reported: time.Now()}
+// Run names the run that failed: "seed 3", or "seed 3 of scenario sales".
+func (f *Failure) Run() string {
+	if isScenario(f.Scenario) {
+		return fmt.Sprintf("seed %d of scenario %s", f.Seed, f.Scenario)
+	}
+	return fmt.Sprintf("seed %d", f.Seed)
 }
 
-// take returns a function that hands out seeds until one has failed.
-func (s *Summary) take(seeds []uint64) func() (uint64, bool) {
-	return func() (uint64, bool) {
+func newSummary(seeds int, selected []string, say func(format string, args ...any)) *Summary {
+	return &Summary{
+		Scenarios: selected, Coverage: coverage.New(), Faults: map[string]int{}, Probes: map[string]int{},
+		say: say, all: seeds, reported: time.Now(), traces: map[runID]*result{}, ran: map[uint64]bool{}, repeated: map[uint64]bool{},
+	}
+}
+
+// take returns a function that hands out runs until one has failed.
+func (s *Summary) take(runs []runID) func() (runID, bool) {
+	return func() (runID, bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if len(seeds) == 0 || s.Failure != nil {
-			return 0, false
+		if len(runs) == 0 || s.Failure != nil {
+			return runID{}, false
 		}
-		seed := seeds[0]
-		seeds = seeds[1:]
-		return seed, true
+		id := runs[0]
+		runs = runs[1:]
+		return id, true
 	}
 }
 
@@ -81,7 +105,8 @@ const progressEvery = 5 * time.Second
 func (s *Summary) add(r *result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.Seeds++
+	s.ran[r.Seed] = true
+	s.Seeds = len(s.ran)
 	s.Operations += r.Operations
 	s.Replayed += r.Replayed
 	s.Events += r.Events
@@ -104,10 +129,13 @@ func addCounts(sum, more map[string]int) {
 	}
 }
 
-// fail keeps the failure with the lowest seed.
+// fail keeps the failure with the lowest seed, and among its runs the first.
 func (s *Summary) fail(r *result) {
-	if len(r.Violations) > 0 && (s.Failure == nil || r.Seed < s.Failure.Seed) {
-		s.Failure = &Failure{Seed: r.Seed, Violations: r.Violations, run: r}
+	before := func(f *Failure) bool {
+		return r.Seed < f.Seed || r.Seed == f.Seed && slices.Index(s.Scenarios, r.Scenario) < slices.Index(s.Scenarios, f.Scenario)
+	}
+	if len(r.Violations) > 0 && (s.Failure == nil || before(s.Failure)) {
+		s.Failure = &Failure{Seed: r.Seed, Scenario: r.Scenario, Violations: r.Violations, run: r}
 	}
 }
 
@@ -120,11 +148,13 @@ func (s *Summary) compare(r *result) {
 
 // match compares the two runs of a seed once both are complete.
 func (s *Summary) match(r *result) {
-	first := s.traces[r.Seed]
-	if s.traces[r.Seed] = r; first == nil || first.Lost || r.Lost {
+	id := runID{r.Seed, r.Scenario}
+	first := s.traces[id]
+	if s.traces[id] = r; first == nil || first.Lost || r.Lost {
 		return
 	}
-	s.Repeated++
+	s.repeated[r.Seed] = true
+	s.Repeated = len(s.repeated)
 	if first.Trace != r.Trace {
 		r.Violations = append(r.Violations, fmt.Sprintf("not deterministic: two runs of seed %d differ; "+
 			"something other than the seed affects them (docs/guides/simulate.md)", r.Seed))
@@ -138,6 +168,7 @@ func (s *Summary) end(wall time.Duration) {
 	if s.spent > 0 {
 		s.Speed = s.passed.Seconds() / s.spent.Seconds()
 	}
+	s.Invariants = s.Coverage.Checked()
 	switch s.Missing = s.Coverage.Missing(); {
 	case s.Failure != nil:
 		s.Verdict = "broken"

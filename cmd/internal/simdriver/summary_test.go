@@ -8,8 +8,8 @@ import (
 )
 
 func TestLowestFailingSeedIsReported(t *testing.T) {
-	s := newSummary(4, t.Logf)
-	next := s.take([]uint64{1, 2, 3, 4})
+	s := newSummary(4, nil, t.Logf)
+	next := s.take([]runID{{seed: 1}, {seed: 2}, {seed: 3}, {seed: 4}})
 	for _, seed := range []uint64{3, 1, 2} {
 		next()
 		r := &result{Seed: seed, Coverage: coverage.New()}
@@ -18,8 +18,8 @@ func TestLowestFailingSeedIsReported(t *testing.T) {
 		}
 		s.add(r)
 	}
-	if seed, more := next(); more {
-		t.Errorf("seed %d starts after a failure", seed)
+	if id, more := next(); more {
+		t.Errorf("seed %d starts after a failure", id.seed)
 	}
 	if s.end(time.Second); s.Verdict != "broken" || s.Failure.Seed != 2 {
 		t.Errorf("verdict %s, failure %+v; want seed 2", s.Verdict, s.Failure)
@@ -28,7 +28,7 @@ func TestLowestFailingSeedIsReported(t *testing.T) {
 
 func TestRepeatedSeedMustHaveTheSameTrace(t *testing.T) {
 	for trace, broken := range map[uint64]bool{7: false, 8: true} {
-		s := newSummary(1, t.Logf)
+		s := newSummary(1, nil, t.Logf)
 		s.compare(&result{Seed: 1, Trace: trace}) // the second run may finish first
 		s.add(&result{Seed: 1, Trace: 7, Coverage: coverage.New()})
 		if s.Repeated != 1 || (s.Failure != nil) != broken {

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 )
 
@@ -23,9 +22,10 @@ const workerReady = "simulation worker ready\n"
 
 // Work runs jobs from stdin, one per line, until its end. It uses the streams of the
 // process, because those are the ones that its parent holds.
-func Work(ctx context.Context, behaviors []*actors.Behavior) error {
+func Work(ctx context.Context, app Application) error {
 	fmt.Fprint(os.Stdout, workerReady)
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	os.Stdout = os.Stderr // a scenario may print
 	for ctx.Err() == nil {
 		var j Job
 		if err := in.Decode(&j); errors.Is(err, io.EOF) {
@@ -37,10 +37,10 @@ func Work(ctx context.Context, behaviors []*actors.Behavior) error {
 		if err != nil {
 			return err
 		}
-		r := sim.Run(j.Config(behaviors, b), nil)
+		r := sim.Run(j.Config(app, b), nil)
 		done()
 		err = out.Encode(result{
-			Seed: r.Seed, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
+			Seed: r.Seed, Scenario: j.Scenario, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
 			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults, Probes: r.Probes, Requests: r.Requests, Coverage: r.Coverage,
 		})
 		if err != nil {
@@ -89,8 +89,11 @@ func (w *worker) run(j Job, timeLimit time.Duration) *result {
 		why := fmt.Sprintf("the process of the run ended: %v: %s", err, w.stderr)
 		if !late.Stop() {
 			why = fmt.Sprintf("the run did not finish within %v; a handler may never return", timeLimit)
+			if isScenario(j.Scenario) {
+				why += ", or the scenario waits for a channel or a lock"
+			}
 		}
-		return &result{Seed: j.Seed, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true}
+		return &result{Seed: j.Seed, Scenario: j.Scenario, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true}
 	}
 	if err := json.NewEncoder(w.in).Encode(j); err != nil {
 		return lost(errors.Join(err, w.process.Wait()))

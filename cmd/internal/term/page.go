@@ -102,3 +102,15 @@ func Width(s string) int {
 		s = s[:from] + s[from+to+1:]
 	}
 }
+
+// Paragraphs adds each block of lines, indented and after an empty line.
+func (p *Page) Paragraphs(blocks ...[]string) {
+	for _, lines := range blocks {
+		if len(lines) > 0 {
+			p.Linef("")
+		}
+		for _, line := range lines {
+			p.Linef("%s", strings.TrimRight("  "+line, " "))
+		}
+	}
+}

@@ -1,4 +1,4 @@
-package cmd
+package simdriver
 
 import (
 	"fmt"
@@ -6,19 +6,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
-func simText(p *term.Page, s *simdriver.Summary) {
-	tint, verdict := term.Green, "SOUND"
+// Print prints the verdict, and the coverage or the failure.
+func (s *Summary) Print(p *term.Page) {
+	tint, verdict, scope := term.Green, "SOUND", "   "+s.Coverage.Scope()
 	if s.Failure != nil {
-		tint, verdict = term.Red, "BROKEN"
+		tint, verdict, scope = term.Red, "BROKEN", ""
 	} else if len(s.Missing) > 0 {
 		tint, verdict = term.Yellow, "INCOMPLETE"
 	}
-	p.Linef("%s  %s   %s of virtual time   %s operations", p.Paint(tint, verdict), term.Quantity(s.Seeds, "seed"),
-		s.VirtualText(), term.Thousands(int64(s.Operations)))
+	p.Linef("%s  %s   %s of virtual time   %s operations%s", p.Paint(tint, verdict), term.Quantity(s.Seeds, "seed"),
+		s.VirtualText(), term.Thousands(int64(s.Operations)), scope)
+	if slices.ContainsFunc(s.Scenarios, isScenario) {
+		p.Wrapped("  runs     ", "           ", strings.Join(s.Scenarios, ", "))
+	}
 	p.Linef("  speed    %.0f virtual seconds per second and process", s.Speed)
 	p.Linef("  checks   %s turns repeated; %s repeated with the same result", term.Thousands(int64(s.Replayed)), term.Quantity(s.Repeated, "seed"))
 	counts := func(title string, of map[string]int) {
@@ -40,14 +44,14 @@ func simText(p *term.Page, s *simdriver.Summary) {
 		p.Linef("  states   reached %d kinds of rare states; -o wide lists them", len(s.Probes))
 	}
 	if s.Failure != nil {
-		simFailureText(p, s.Failure)
+		s.Failure.print(p)
 		return
 	}
 	if p.Wide {
 		counts("effects", s.Coverage.Effects)
 	}
-	coverageText(p, s.Coverage)
-	if len(s.Missing) > 0 {
+	p.Paragraphs(s.Coverage.Table(), s.Coverage.Basis(), s.Coverage.Findings())
+	if len(s.Missing) > 0 && slices.Contains(s.Scenarios, scenarios.Generated) {
 		p.Linef("")
 		p.Linef("To reach more, raise --seeds, or suggest values: --hint kind.Method.field=value")
 	}
@@ -59,9 +63,9 @@ const timelineShown = 60
 // actorsShown limits the printed names of actors.
 const actorsShown = 8
 
-func simFailureText(p *term.Page, f *simdriver.Failure) {
+func (f *Failure) print(p *term.Page) {
 	p.Linef("")
-	p.Linef("seed %d: %s", f.Seed, f.Violations[0])
+	p.Linef("%s: %s", f.Run(), f.Violations[0])
 	if more := len(f.Actors) - actorsShown; more > 0 {
 		p.Linef("actors involved: %s and %d more", strings.Join(f.Actors[:actorsShown], ", "), more)
 	} else if len(f.Actors) > 0 {
