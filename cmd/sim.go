@@ -99,6 +99,7 @@ simulation makes up their results.`,
 	f.BoolVar(&cfg.Tasks, "works", false, "the same as --tasks")
 	_ = f.MarkHidden("works")
 	f.StringVar(&cfg.Backup, "backup", "", "start each run from this backup and call its actors first")
+	f.IntVar(&cfg.SampleSize, "sample", 0, "use at most this many actors of the backup; default: all")
 	cfg.from.AddFlags(c)
 	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
 	f.DurationVar(&cfg.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
@@ -175,6 +176,9 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if len(env.Behaviors) == 0 {
 		return exit.Errorf(exit.Usage, "this program has no behaviors to simulate")
 	}
+	if cfg.SampleSize < 0 || cfg.SampleSize > 0 && cfg.Backup == "" {
+		return exit.Errorf(exit.Usage, "--sample must be positive, and needs --backup")
+	}
 	if cfg.Backup != "" {
 		found, err := cfg.from.Find(ctx, env, cfg.Backup)
 		if err != nil {
@@ -184,6 +188,9 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	}
 	if err := cfg.CheckBackup(ctx, env.Behaviors); err != nil {
 		return backupflag.Explain(err)
+	}
+	if s := cfg.Sample; s != nil {
+		env.Say("the sample has %s of %s actors", term.Thousands(int64(s.Actors)), term.Thousands(int64(s.Of)))
 	}
 	err := errors.Join(known("kind", cfg.Kinds, env.Kinds()), known("fault", cfg.Faults, append(sim.Classes(), "none")), known("defect", cfg.Plant, plantNames()))
 	if err != nil {

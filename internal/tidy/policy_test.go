@@ -252,7 +252,7 @@ var importRules = []importRule{
 	{"cmd/internal/bench", []string{"messages", "actors", "actors/workflow", "cluster/client", "cmd/internal/exit", "internal/cputime", "internal/sleep"}},
 	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/descriptors"}},
 	{"cmd/internal/kindcopy", []string{"messages", "actors/replica/rows", "cluster/backup", "cmd/internal/actordata", "internal/declared"}},
-	{"cmd/internal/rehearsecmd", []string{"cluster/backup", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/rehearsal", "cmd/internal/term", "internal/english"}},
+	{"cmd/internal/rehearsecmd", []string{"cmd/internal/sample", "cmd/internal/simdriver", "cluster/backup", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/rehearsal", "cmd/internal/term", "internal/english"}},
 	{"cmd/internal/rehearsal", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "cmd/internal/spill", "internal/declared", "internal/english", "internal/paused", "internal/protochange"}},
 	{"cmd/internal/spill", nil},
 	{"cmd/internal/bundle", []string{"cluster/api", "cmd/internal/doctor", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/term", "internal/files"}},
@@ -270,7 +270,7 @@ var importRules = []importRule{
 	{"cmd/internal/rowmap", []string{"actors"}},
 	{"cmd/internal/sample", []string{"messages", "actors", "actors/replica/rows", "internal/repartition"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
-	{"cmd/internal/simdriver", []string{"actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english", "actors/scenario", "internal/scenarios"}},
+	{"cmd/internal/simdriver", []string{"cmd/internal/sample", "actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english", "actors/scenario", "internal/scenarios"}},
 	{"cmd/internal/systemd", []string{"cluster"}},
 
 	{"cmd/configfile", nil},

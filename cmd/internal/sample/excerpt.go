@@ -25,14 +25,15 @@ const (
 // excerpt is a backup with only the rows of some actors, in their original partitions.
 type excerpt struct {
 	repartition.Source
+	served       served
 	size, actors int
 	parts        map[uint64]*messages.BackupChunk
 	// done has the keys of earlier passes.
 	done map[string]bool
 }
 
-func newExcerpt(from repartition.Source, size int) *excerpt {
-	return &excerpt{Source: from, size: size, parts: map[uint64]*messages.BackupChunk{}, done: map[string]bool{}}
+func newExcerpt(from repartition.Source, kinds served, size int) *excerpt {
+	return &excerpt{Source: from, served: kinds, size: size, parts: map[uint64]*messages.BackupChunk{}, done: map[string]bool{}}
 }
 
 // Chunks implements repartition.Source.
@@ -52,7 +53,7 @@ type copied struct {
 	partition uint64
 	rows      []*messages.Row
 	bytes     int
-	// stored is set if the actor has a state, and dropped if its rows exceeded a limit.
+	// stored is set if the actor has a state, and dropped if its rows exceed a limit or the program cannot run it.
 	stored, dropped bool
 	refers          []string
 }
@@ -98,11 +99,11 @@ func (e *excerpt) copy(ctx context.Context, keys map[string]bool) (map[string]bo
 func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.ActorID]*copied, error) {
 	found, first, total := map[actors.ActorID]*copied{}, len(e.done) == 0, 0
 	return found, eachRow(ctx, e.Source, func(partition uint64, row *messages.Row, p *rows.Parsed) {
-		if first && (p.Stream || p.Sort == "index") {
+		if first && (p.Stream || p.Sort == "index" && e.served.has(p.Name, p)) {
 			e.part(partition).Rows = append(e.part(partition).Rows, proto.CloneOf(row))
 		}
 		kind, key := owner(p)
-		if _, wanted := keys[key]; !wanted || actors.ReservedKind(kind) || p.Sort == "event" {
+		if _, wanted := keys[key]; !wanted || kind == "" || p.Sort == "event" {
 			return
 		}
 		id := actors.ActorID{Kind: kind, Key: key}
@@ -115,12 +116,20 @@ func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.Ac
 			return
 		}
 		size := len(row.GetKey()) + len(row.GetValue())
-		if a.bytes, total = a.bytes+size, total+size; a.bytes > actorBytesMax || total > bytesMax {
+		if a.bytes, total = a.bytes+size, total+size; a.bytes > actorBytesMax || total > bytesMax || !e.served.has(kind, p) {
 			total -= a.bytes
 			*a = copied{dropped: true}
 			return
 		}
 		a.rows, a.stored = append(a.rows, proto.CloneOf(row)), a.stored || p.Sort == "actor"
 		a.refers = texts(a.refers, row.GetValue())
-	}, func(partition uint64, applied *messages.AppliedRow) { e.part(partition).Applied = applied })
+	}, func(partition uint64, applied *messages.AppliedRow) {
+		kept := &messages.AppliedRow{Time: applied.GetTime()}
+		for _, k := range applied.GetKinds() {
+			if version := min(k.GetVersion(), e.served[k.GetKind()]); version > 0 {
+				kept.Kinds = append(kept.Kinds, &messages.KindVersion{Kind: k.GetKind(), Version: version})
+			}
+		}
+		e.part(partition).Applied = kept
+	})
 }

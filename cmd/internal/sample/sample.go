@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/messages"
@@ -31,13 +32,18 @@ type Sample struct {
 	Parts  map[uint64][][]byte `json:"parts"`
 }
 
-// Take reads a backup up to three times, and returns a sample of at most size actors.
-func Take(ctx context.Context, from repartition.Source, size int) (*Sample, error) {
-	s := newSelector(size)
+// Take reads a backup up to three times, and returns a sample of at most size actors. It leaves out
+// those whose kind or version the behaviors don't have.
+func Take(ctx context.Context, from repartition.Source, behaviors []*actors.Behavior, size int) (*Sample, error) {
+	versions := served{}
+	for _, b := range behaviors {
+		versions[b.Kind()] = b.Version()
+	}
+	s := newSelector(versions, size)
 	if err := eachRow(ctx, from, s.add, nil); err != nil {
 		return nil, err
 	}
-	e := newExcerpt(from, size)
+	e := newExcerpt(from, versions, size)
 	keys := s.keys()
 	for range 2 {
 		if len(keys) == 0 {
@@ -79,12 +85,12 @@ func (s *Sample) fill(e *excerpt) error {
 	}
 	s.Header, err = proto.Marshal(&messages.BackupManifest{
 		Format: manifest.GetFormat(), Id: manifest.GetId(), ClusterId: manifest.GetClusterId(), Time: manifest.GetTime(),
-		Kinds: manifest.GetKinds(), Table: &messages.Table{PartitionCount: count},
+		Table: &messages.Table{PartitionCount: count},
 	})
 	return err
 }
 
-// Manifest returns the time, kinds and number of partitions.
+// Manifest returns the time and the number of partitions.
 func (s *Sample) Manifest() *messages.BackupManifest {
 	m := &messages.BackupManifest{}
 	_ = proto.Unmarshal(s.Header, m) // fill has encoded it
@@ -126,6 +132,15 @@ func eachRow(ctx context.Context, from repartition.Source, visit func(uint64, *m
 		}
 	}
 	return nil
+}
+
+// served has the version of each kind of the program.
+type served map[string]uint64
+
+// has reports whether the program can run the actor that a row belongs to.
+func (s served) has(kind string, p *rows.Parsed) bool {
+	row, _ := p.Value.(*messages.ActorRow)
+	return s[kind] >= max(row.GetBehaviorVersion(), 1)
 }
 
 // owner returns the kind and key of the actor that a row belongs to. A send belongs to its sender.

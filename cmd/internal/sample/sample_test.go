@@ -62,10 +62,21 @@ func shop(n int) memory {
 	return m
 }
 
+func program(kinds ...string) (behaviors []*actors.Behavior) {
+	for _, kind := range kinds {
+		get := actors.NewQuery[*wrapperspb.StringValue, *wrapperspb.StringValue](kind, "Get")
+		behaviors = append(behaviors, actors.Define(kind, actors.Read(get,
+			func(v actors.View[*wrapperspb.StringValue], _ *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
+				return v.State, nil
+			})))
+	}
+	return behaviors
+}
+
 // take returns a sample and its rows, as "type kind/key".
 func take(t *testing.T, m memory, size int) (*Sample, map[string]bool) {
 	t.Helper()
-	s, err := Take(t.Context(), m, size)
+	s, err := Take(t.Context(), m, program("order", "payment", "customer", "room"), size)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +129,21 @@ func TestSampleLeavesOutLargeActors(t *testing.T) {
 	}
 }
 
+func TestSampleLeavesOutWhatTheProgramCannotRun(t *testing.T) {
+	m := shop(5)
+	m.actor("coupon", "o1", "")
+	newer := actors.ActorID{Kind: "room", Key: "o2"}
+	m.put(newer, rows.BucketKey(0, newer, "posts", []byte("1")), nil)
+	m.put(newer, rows.ActorKey(0, newer), encoded(&messages.ActorRow{BehaviorVersion: 2, Version: 1}))
+	if s, has := take(t, m, 100); s.Actors != 15 || s.Of != 17 || has["actor coupon/o1"] || has["bucket room/o2"] {
+		t.Errorf("got %d of %d actors: %v", s.Actors, s.Of, has)
+	}
+}
+
 func TestTakeStopsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Take(ctx, shop(5), 10); !errors.Is(err, context.Canceled) {
+	if _, err := Take(ctx, shop(5), nil, 10); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }

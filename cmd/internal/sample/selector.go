@@ -30,22 +30,27 @@ type candidate struct {
 
 // selector keeps the candidates with the lowest hashes in each class.
 type selector struct {
+	served      served
 	size, total int
 	classes     map[class][]candidate
 }
 
-func newSelector(size int) *selector { return &selector{size: size, classes: map[class][]candidate{}} }
+func newSelector(kinds served, size int) *selector {
+	return &selector{served: kinds, size: size, classes: map[class][]candidate{}}
+}
 
 func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
 	kind, key := owner(p)
-	if actors.ReservedKind(kind) {
+	if p.Sort == "actor" && !actors.ReservedKind(kind) {
+		s.total++
+	}
+	if !s.served.has(kind, p) {
 		return
 	}
 	c := class{kind: kind}
 	var state []byte
 	switch v := p.Value.(type) {
 	case *messages.ActorRow:
-		s.total++
 		c.version, state = v.GetBehaviorVersion(), v.GetState()
 	case *messages.TimerChange:
 		c.work = v.GetTimer().GetMethod()

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/sample"
 )
 
 // Defaults of a job, which the command that repeats a run leaves out.
@@ -41,6 +42,9 @@ type Job struct {
 	AllowOverflow bool          `json:"overflow,omitempty"`
 	// Scenario names a scenario. With scenarios.Generated or no name, the run has generated requests.
 	Scenario string `json:"scenario,omitempty"`
+	// Sample replaces the backup, if set. SampleSize is for the command that repeats a run.
+	Sample     *sample.Sample `json:"sample,omitempty"`
+	SampleSize int            `json:"-"`
 	// Identities decrypt the backup. Workers get them through a pipe, so the files may be pipes too.
 	Identities []string `json:"identities,omitempty"`
 	// IdentityFiles are for the command that repeats a run.
@@ -109,6 +113,9 @@ func (j *Job) openBackup(ctx context.Context) (b sim.Backup, done func(), err er
 	if j.Backup == "" {
 		return nil, func() {}, nil
 	}
+	if j.Sample != nil {
+		return j.Sample, func() {}, nil
+	}
 	r, err := backup.OpenFrom(ctx, j.Backup, j.Identities...)
 	if err != nil {
 		return nil, nil, err
@@ -116,7 +123,8 @@ func (j *Job) openBackup(ctx context.Context) (b sim.Backup, done func(), err er
 	return r, r.Close, nil
 }
 
-// CheckBackup rejects a damaged backup, and one with kinds that this run does not include.
+// CheckBackup rejects a damaged backup, and one with kinds that this run does not include. With a
+// SampleSize, it takes the sample instead.
 func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) error {
 	if j.Backup == "" {
 		return nil
@@ -126,6 +134,10 @@ func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) err
 		return err
 	}
 	defer r.Close()
+	if j.SampleSize > 0 {
+		j.Sample, err = sample.Take(ctx, r, j.Config(Application{Behaviors: behaviors}, nil).Behaviors, j.SampleSize)
+		return err
+	}
 	report, err := backup.Verify(r)
 	if err != nil {
 		return err
@@ -179,6 +191,9 @@ func (j *Job) command(repeat string) string {
 	}
 	if j.Backup != "" {
 		add("backup", j.Backup)
+	}
+	if j.SampleSize > 0 {
+		add("sample", fmt.Sprint(j.SampleSize))
 	}
 	if len(j.IdentityFiles) > 0 {
 		add("identity-file", strings.Join(j.IdentityFiles, ","))
