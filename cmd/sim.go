@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -102,7 +103,7 @@ simulation makes up their results.`,
 	f.IntVar(&cfg.SampleSize, "sample", 0, "use at most this many actors of the backup; default: all")
 	cfg.from.AddFlags(c)
 	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
-	f.DurationVar(&cfg.timeLimit, "patience", 10*time.Minute, "real time limit of one run")
+	f.DurationVar(&cfg.timeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")
 	f.IntVar(&cfg.shrink, "shrink", 200, "number of runs to reduce a failure")
 	f.StringVar(&cfg.report, "report", "ringmaster-sim", "directory for the failure report")
 	f.BoolVar(&cfg.worker, "worker", false, "run jobs from standard input")
@@ -132,20 +133,14 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if err := simCheck(ctx, env, cfg); err != nil {
 		return err
 	}
-	executable, err := env.Program.Restartable(ctx, "sim")
-	if err != nil {
-		return err
-	}
-	worker := slices.Concat([]string{executable}, env.Program.Prefix, []string{"sim", "--worker"})
 	driver := &simdriver.Driver{
-		Application: application(env), Selected: cfg.selected, Say: env.Say, Command: worker, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit,
+		Application: application(env), Selected: cfg.selected, Say: env.Say, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit,
 	}
-	sum, err := driver.Run(ctx, cfg.seeds)
+	sum, err := driver.Test(ctx, env.Program, cfg.seeds, cfg.shrink, cfg.report)
 	if err != nil {
 		return err
 	}
 	if sum.Failure != nil {
-		driver.Explain(ctx, sum.Failure, cfg.shrink, cfg.report)
 		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
 	if err := env.Print(&cfg.out, sum, sum.Print, func() []string { return []string{sum.Verdict} }); err != nil {

@@ -253,7 +253,7 @@ var importRules = []importRule{
 	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/descriptors"}},
 	{"cmd/internal/kindcopy", []string{"messages", "actors/replica/rows", "cluster/backup", "cmd/internal/actordata", "internal/declared"}},
 	{"cmd/internal/rehearsecmd", []string{"cmd/internal/sample", "cmd/internal/simdriver", "cluster/backup", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/rehearsal", "cmd/internal/term", "internal/english"}},
-	{"cmd/internal/rehearsal", []string{"messages", "actors", "actors/index", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "cmd/internal/spill", "internal/declared", "internal/english", "internal/paused", "internal/protochange"}},
+	{"cmd/internal/rehearsal", []string{"cmd/internal/simdriver", "messages", "actors", "actors/index", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "cmd/internal/spill", "internal/declared", "internal/english", "internal/paused", "internal/protochange"}},
 	{"cmd/internal/spill", nil},
 	{"cmd/internal/bundle", []string{"cluster/api", "cmd/internal/doctor", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/term", "internal/files"}},
 	{"cmd/internal/certdir", []string{"cluster/access", "cluster/certs", "cmd/internal/exit", "cmd/internal/program"}},

@@ -59,17 +59,16 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	if err := f.out.Check(); err != nil {
 		return err
 	}
+	if err := f.simulation.prepare(env); err != nil {
+		return err
+	}
 	source, err := f.from.Open(ctx, env, location)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	checks, err := f.simulation.prepare(env, source)
-	if err != nil {
-		return err
-	}
 	progress := env.Progress()
-	report, err := rehearsal.Run(ctx, rehearsal.Config{Backup: source, Behaviors: env.Behaviors, Checks: checks, Accept: f.accept, Progress: func(p rehearsal.Progress) {
+	report, err := rehearsal.Run(ctx, rehearsal.Config{Backup: source, Behaviors: env.Behaviors, Accept: f.accept, Progress: func(p rehearsal.Progress) {
 		progress.Update(fmt.Sprintf("read %d%% of the backup, checked %s actors", p.Percent, term.Thousands(int64(p.Actors))))
 	}})
 	progress.Clear()
@@ -77,7 +76,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 		return unreadable(ctx, source.Location(), err)
 	}
 	report.Backup.Location = source.Location()
-	if err := f.simulation.run(ctx, env, source, report); err != nil {
+	if err := f.simulation.run(ctx, env, source, f.from.IdentityFiles, report); err != nil {
 		return err
 	}
 	if err := env.Print(&f.out, report, func(p *term.Page) { reportText(p, report) }, func() []string { return failingIDs(report) }); err != nil {

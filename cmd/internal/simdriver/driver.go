@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/program"
 )
 
 // Driver distributes seeds to worker processes.
@@ -25,6 +27,20 @@ type Driver struct {
 	TimeLimit time.Duration
 	// Say reports progress.
 	Say func(format string, args ...any)
+}
+
+// Test runs count seeds in processes of the program, and explains the first failure; see [Driver.Explain].
+func (d *Driver) Test(ctx context.Context, self program.Program, count, shrink int, dir string) (*Summary, error) {
+	executable, err := self.Restartable(ctx, "sim")
+	if err != nil {
+		return nil, err
+	}
+	d.Command = slices.Concat([]string{executable}, self.Prefix, []string{"sim", "--worker"})
+	sum, err := d.Run(ctx, count)
+	if err == nil && sum.Failure != nil {
+		d.Explain(ctx, sum.Failure, shrink, dir)
+	}
+	return sum, err
 }
 
 // repeatedOneIn is the number of seeds for each one that runs twice. It keeps the cost of that

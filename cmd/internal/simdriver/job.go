@@ -23,6 +23,9 @@ const (
 	DefaultActors   = 10
 )
 
+// DefaultTimeLimit is the default of [Driver].TimeLimit.
+const DefaultTimeLimit = 10 * time.Minute
+
 // Job describes one run to a worker.
 type Job struct {
 	Seed          uint64        `json:"seed"`

@@ -44,7 +44,7 @@ func (s *Summary) Print(p *term.Page) {
 		p.Linef("  states   reached %d kinds of rare states; -o wide lists them", len(s.Probes))
 	}
 	if s.Failure != nil {
-		s.Failure.print(p)
+		s.Failure.Print(p)
 		return
 	}
 	if p.Wide {
@@ -63,7 +63,8 @@ const timelineShown = 60
 // actorsShown limits the printed names of actors.
 const actorsShown = 8
 
-func (f *Failure) print(p *term.Page) {
+// Print prints the violation, its timeline and how to repeat it.
+func (f *Failure) Print(p *term.Page) {
 	p.Linef("")
 	p.Linef("%s: %s", f.Run(), f.Violations[0])
 	if more := len(f.Actors) - actorsShown; more > 0 {
