@@ -23,12 +23,14 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/receipts"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // chaosConfig holds the flags of chaos.
 type chaosConfig struct {
 	chaos.Config
 	processes chaos.ProcessConfig
+	scenarios []string
 	addrs     []string
 	report    string
 	receipts  string
@@ -49,12 +51,17 @@ kills, pauses, isolates, slows down, wipes, adds and removes nodes and injects
 disk and clock faults. Then it verifies that every acknowledged command was
 applied exactly once and that all replies are consistent with the handlers.
 
+Each scenario of the program runs on a new cluster, and generated requests run
+last. They share --duration. Tasks run the scenario's fakes or get made-up
+results, so they reach no real service without --tasks.
+
 With --addr, it injects network, disk and clock faults into a running cluster
 whose nodes were started with --allow-chaos.
 
 The seed determines the faults. Exits with 8 if the data is wrong.`,
 		Example: `  ringmaster chaos --nodes 5 --duration 10m
   ringmaster chaos --workload bank,lock --fault kill,split --seed 7
+  ringmaster chaos --scenario sales --duration 5m
   ringmaster chaos --list`,
 		Args: cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return runChaos(c.Context(), env, &cfg) },
@@ -70,6 +77,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.Uint64Var(&cfg.Seed, "seed", 0, "seed for the faults; default: random")
 	f.StringSliceVar(&cfg.Workloads, "workload", nil, "workloads to run (see --list); default: all")
 	f.StringArrayVar(&cfg.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
+	f.StringSliceVar(&cfg.scenarios, "scenario", nil, "scenarios to run (see --list); 'generated': the workloads; default: all, or none with --workload")
+	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks that have no fake instead of making up their results")
 	f.StringSliceVar(&cfg.Faults, "fault", nil, "faults to inject (see --list); default: all")
 	f.IntVar(&cfg.Clients, "clients", 24, "number of concurrent clients")
 	f.DurationVar(&cfg.Thinking, "thinking", 5*time.Millisecond, "mean pause of a client between two calls")
@@ -77,7 +86,7 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.StringVar(&cfg.report, "report", "", "file for the HTML report; default: chaos-SEED.html; '-': none")
 	f.StringVar(&cfg.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.BoolVar(&cfg.networks, "networks", false, "run each node in its own network namespace, so that the kernel drops packets; needs root, ip and nft")
-	f.BoolVar(&cfg.list, "list", false, "list workloads and faults")
+	f.BoolVar(&cfg.list, "list", false, "list scenarios, workloads and faults")
 	strictFlag(c, &cfg.strict)
 	cfg.out.AddFlags(c)
 	return c
@@ -96,6 +105,9 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	}
 	if cfg.networks && len(cfg.addrs) > 0 {
 		return exit.Errorf(exit.Usage, "--networks and --addr are mutually exclusive")
+	}
+	if err := cfg.selectScenarios(env); err != nil {
+		return exit.With(exit.Usage, err)
 	}
 	if cfg.networks {
 		if err := enterNetworks(env, cfg); err != nil {
@@ -145,6 +157,18 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	return requireComplete(cfg.strict, result.Missing)
 }
 
+// selectScenarios applies --scenario.
+func (cfg *chaosConfig) selectScenarios(env *cli.Env) (err error) {
+	if len(cfg.scenarios) == 0 && len(cfg.Workloads) > 0 {
+		return nil
+	}
+	if cfg.Scenarios, err = scenarios.Select(env.Scenarios, cfg.scenarios, nil, env.Behaviors); err != nil {
+		return err
+	}
+	cfg.OnlyScenarios = len(cfg.scenarios) > 0 && len(cfg.Workloads) == 0 && !slices.Contains(cfg.scenarios, scenarios.Generated)
+	return scenarios.Validate(cfg.Scenarios, env.Behaviors)
+}
+
 // routerVariable passes the name of the router's namespace to the process that runs in it.
 const routerVariable = "RINGMASTER_CHAOS_ROUTER"
 
@@ -178,7 +202,7 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 	if cfg.processes.Program, err = env.Program.Restartable(ctx, "node"); err != nil {
 		return nil, err
 	}
-	cfg.processes.Prefix, cfg.processes.Record = env.Program.Prefix, true
+	cfg.processes.Prefix, cfg.processes.Record, cfg.processes.ForwardTasks = env.Program.Prefix, true, true
 	temporary := cfg.processes.Dir == ""
 	if temporary {
 		if cfg.processes.Dir, err = os.MkdirTemp("", "ringmaster-chaos-"); err != nil {
@@ -210,6 +234,12 @@ func (cfg *chaosConfig) command() string {
 	}
 	if cfg.networks {
 		parts = append(parts, "--networks")
+	}
+	if len(cfg.scenarios) > 0 {
+		parts = append(parts, "--scenario "+strings.Join(cfg.scenarios, ","))
+	}
+	if cfg.Tasks {
+		parts = append(parts, "--tasks")
 	}
 	if len(cfg.Workloads) > 0 {
 		parts = append(parts, "--workload "+strings.Join(cfg.Workloads, ","))
@@ -265,6 +295,9 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 		o := r.Outages[0]
 		p.Linef("  outage   at most %d ms, for %s at %.1f s", o.For.Milliseconds(), o.Actor, o.From.Seconds())
 	}
+	for _, text := range r.Skipped {
+		p.Linef("  %s", text)
+	}
 	const shown = 3
 	all := append(slices.Clone(r.Violations), r.Undecided...)
 	for _, v := range all[:min(len(all), shown)] {
@@ -281,16 +314,25 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 	p.Linef("  repeat   %s", cfg.command())
 }
 
-// chaosList lists workloads and faults.
+// chaosList lists scenarios, workloads and faults.
 func chaosList(env *cli.Env, cfg *chaosConfig) error {
 	type item struct {
 		Name  string `json:"name"`
 		About string `json:"about"`
 	}
 	lists := struct {
+		Scenarios []item `json:"scenarios"`
 		Workloads []item `json:"workloads"`
 		Faults    []item `json:"faults"`
-	}{}
+	}{Scenarios: []item{}}
+	for _, s := range env.Scenarios {
+		run, err := scenarios.Trial(s, env.Behaviors)
+		if err != nil {
+			return exit.With(exit.Usage, err)
+		}
+		lists.Scenarios = append(lists.Scenarios, item{s.Name, fmt.Sprintf("%s, %s, %s", term.Quantity(len(run.Workloads), "workload"),
+			term.Quantity(len(run.Invariants), "invariant"), term.Quantity(len(run.Fakes), "fake"))})
+	}
 	for name, about := range chaos.Workloads() {
 		lists.Workloads = append(lists.Workloads, item{name, about})
 	}
@@ -301,6 +343,12 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 	slices.SortFunc(lists.Workloads, byName)
 	slices.SortFunc(lists.Faults, byName)
 	return env.Print(&cfg.out, lists, func(p *term.Page) {
+		if len(lists.Scenarios) > 0 {
+			p.Linef("scenarios")
+		}
+		for _, i := range lists.Scenarios {
+			p.Linef("  %-11s %s", i.Name, i.About)
+		}
 		p.Linef("workloads")
 		for _, i := range lists.Workloads {
 			p.Linef("  %-11s %s", i.Name, i.About)
@@ -311,7 +359,7 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 		}
 	}, func() []string {
 		var names []string
-		for _, i := range slices.Concat(lists.Workloads, lists.Faults) {
+		for _, i := range slices.Concat(lists.Scenarios, lists.Workloads, lists.Faults) {
 			names = append(names, i.Name)
 		}
 		return names

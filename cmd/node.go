@@ -84,6 +84,8 @@ changed. The commands below manage the nodes of a running cluster.`,
 	f.BoolVar(&n.AllowChaos, "allow-chaos", false, "let clients inject network, disk and clock faults; for test clusters only")
 	f.StringVar(&n.DebugRecord, "chaos-record", "", "with --allow-chaos, append every turn to this file")
 	_ = f.MarkHidden("chaos-record") // the flag exists
+	f.StringVar(&n.ChaosTasks, "chaos-tasks", "", "file that names the chaos run that runs this node's tasks")
+	_ = f.MarkHidden("chaos-tasks")
 	f.DurationVar(&n.DebugClockOffset, "debug-clock-offset", 0, "clock offset, for tests")
 	flagvalue.MayBeNegative(f, "debug-clock-offset")
 	f.Int64Var(&n.DebugClockDrift, "debug-clock-drift", 0, "clock drift in parts per million, for tests")

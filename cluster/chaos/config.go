@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 )
 
@@ -24,6 +25,13 @@ type Config struct {
 	Workloads []string
 	// Hints are values for generated requests, as in sim.Config.
 	Hints []string
+	// Scenarios run before the workloads; see [Run]. Their fakes need ProcessConfig.ForwardTasks.
+	// OnlyScenarios leaves out the workloads.
+	Scenarios     []scenario.Scenario
+	OnlyScenarios bool
+	// Tasks lets the tasks without a fake run their own functions. Otherwise they get made-up
+	// results, or, if the nodes don't forward them, the run skips what could start one.
+	Tasks bool
 	// Faults are names from [Faults]. Default: all that the target allows.
 	Faults []string
 	// Clients is the number of callers, spread over the workloads. Default 24.
@@ -51,6 +59,12 @@ type Config struct {
 	// allKinds: Workloads was empty, so the run should cover all behaviors.
 	allKinds bool
 	hints    explore.Hints
+	// scenario is that of one part of a run; nil for the workloads.
+	scenario *scenario.Scenario
+	// part gives each scenario its own faults; 0 for the workloads.
+	part uint64
+	// announce: an event names the part.
+	announce bool
 }
 
 func (c Config) withDefaults() (Config, error) {
@@ -70,6 +84,20 @@ func (c Config) withDefaults() (Config, error) {
 	if c.hints, err = explore.ParseHints(c.Behaviors, c.Hints); err != nil {
 		return c, err
 	}
+	allowed := allowedFaults(c.Target)
+	if len(c.Faults) == 0 {
+		c.Faults = allowed
+	}
+	for _, name := range c.Faults {
+		if !slices.Contains(allowed, name) {
+			return c, fmt.Errorf("fault %q is not possible; this cluster allows %v", name, allowed)
+		}
+	}
+	return c, nil
+}
+
+// withWorkloads checks the workloads, or chooses all that are possible.
+func (c Config) withWorkloads() (Config, error) {
 	possible := possibleWorkloads(c)
 	if len(possible) == 0 {
 		return c, noWorkload(c)
@@ -80,15 +108,6 @@ func (c Config) withDefaults() (Config, error) {
 	for _, name := range c.Workloads {
 		if !slices.Contains(possible, name) {
 			return c, impossibleWorkload(c, name, possible)
-		}
-	}
-	allowed := allowedFaults(c.Target)
-	if len(c.Faults) == 0 {
-		c.Faults = allowed
-	}
-	for _, name := range c.Faults {
-		if !slices.Contains(allowed, name) {
-			return c, fmt.Errorf("fault %q is not possible; this cluster allows %v", name, allowed)
 		}
 	}
 	c.Clients = max(c.Clients, len(c.Workloads))
@@ -107,7 +126,7 @@ type Event struct {
 	// none, or has not ended.
 	At  time.Duration `json:"at_ns"`
 	For time.Duration `json:"for_ns"`
-	// Kind is a fault's name, "heal", "violation" or "note".
+	// Kind is a fault's name, "start", "jump", "heal", "violation" or "note".
 	Kind string `json:"kind"`
 	Text string `json:"text"`
 	// Outage is the longest outage of an actor that began during the fault, known at the

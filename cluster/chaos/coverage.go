@@ -48,7 +48,7 @@ func testedKinds(cfg Config) map[string]bool {
 func (r *recorder) addCoverage(cfg Config, covered *coverage.Report) {
 	tested, generated := testedKinds(cfg), generatedKinds(cfg)
 	for _, b := range cfg.Behaviors {
-		if cfg.allKinds || slices.Contains(generated, b.Kind()) {
+		if cfg.allKinds || slices.Contains(generated, b.Kind()) || cfg.scenarioNeeds(b.Kind()) {
 			continue
 		}
 		for _, m := range b.Methods() {

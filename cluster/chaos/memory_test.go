@@ -14,7 +14,7 @@ import (
 func TestMemoryDoesNotGrow(t *testing.T) {
 	slow.Test(t)
 	const part, perCallMost = 4000, 150
-	for _, name := range possibleWorkloads(behaviors()) {
+	for _, name := range possibleWorkloads(Config{Target: nowhere{}, Behaviors: behaviors()}) {
 		t.Run(name, func(t *testing.T) {
 			cfg, err := Config{Target: nowhere{}, Behaviors: behaviors(), Duration: time.Second, Actors: 3, OpsPerActor: 60}.withDefaults()
 			if err != nil {

@@ -99,6 +99,9 @@ func (n *Namespaces) Remove() error {
 
 func (n *Namespaces) host(i int) string { return fmt.Sprintf("%s-%d", n.router, i) }
 
+// routerAddress is where all hosts reach the router. No fault drops those packets.
+const routerAddress = "10.213.1.1"
+
 // hostAddress is the address of a host.
 func hostAddress(i int) string { return fmt.Sprintf("10.213.%d.2", i) }
 

@@ -12,11 +12,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/internal/portblock"
+	"github.com/ringmaster/ringmaster/internal/taskrelay"
 )
 
 // ProcessConfig configures a cluster of processes.
@@ -36,6 +38,9 @@ type ProcessConfig struct {
 	// Record makes the nodes write their turns to a file in Dir, with which a run checks kinds that have
 	// sends, timers or tasks. It has no effect if Dir has the data of an earlier cluster.
 	Record bool
+	// ForwardTasks makes the nodes pass each attempt of a task to the run, which has the fakes. It
+	// also lets the run move their clocks ahead. The program must be of this release.
+	ForwardTasks bool
 	// Namespaces gives each node its own network, where the kernel drops packets; nil:
 	// nodes share loopback, and faults are injected into their own links.
 	Namespaces *Namespaces
@@ -45,6 +50,13 @@ type ProcessConfig struct {
 // any goroutine.
 type Processes struct {
 	cfg ProcessConfig
+	// tasks accepts the attempts of tasks, and served names the part of a run that has handled them.
+	tasks  *taskrelay.Host
+	served string
+	// hadData is set if the cluster did not start empty.
+	hadData bool
+	// ahead is the sum of the jumps of all clocks.
+	ahead atomic.Int64
 
 	mu    sync.Mutex
 	nodes []*process
@@ -61,6 +73,8 @@ type process struct {
 	dir               string
 	// host is the number of its network namespace; 0: none.
 	host int
+	// aheadAtStart is the part of Processes.ahead that the process got as a flag.
+	aheadAtStart atomic.Int64
 
 	mu sync.Mutex
 	// cmd is nil while the node is down; ended is closed when the process has ended.
@@ -74,21 +88,10 @@ func StartProcesses(ctx context.Context, cfg ProcessConfig) (*Processes, error) 
 	setDefault(&cfg.Partitions, 16)
 	setDefault(&cfg.Replicas, 3)
 	p := &Processes{cfg: cfg}
-	if err := p.startRecord(); err != nil {
-		return p, err
-	}
-	for range cfg.Nodes {
-		if err := p.add(ctx); err != nil {
-			return p, err
-		}
-	}
-	for _, n := range p.nodes {
-		if err := p.Start(ctx, n.name); err != nil {
-			return p, err
-		}
-	}
-	return p, nil
+	return p, p.create(ctx)
 }
+
+func nodeName(number int) string { return "n" + strconv.Itoa(number) }
 
 // add creates a node that is down.
 func (p *Processes) add(ctx context.Context) error {
@@ -111,7 +114,7 @@ func (p *Processes) add(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count++
-	n.name = "n" + strconv.Itoa(p.count)
+	n.name = nodeName(p.count)
 	n.dir = filepath.Join(p.cfg.Dir, n.name)
 	p.nodes = append(p.nodes, n)
 	return os.MkdirAll(n.dir, 0o700)
@@ -180,7 +183,7 @@ func (p *Processes) Disturb(ctx context.Context, node string, u cluster.Injected
 		}
 		u.Links = delays
 	}
-	return disturbAt(ctx, n.api, u)
+	return disturbAt(ctx, n.api, p.withClock(n, u))
 }
 
 // hostsOf returns the addresses of a node, or of all others.
@@ -225,6 +228,7 @@ func (p *Processes) Start(_ context.Context, node string) error {
 		return err
 	}
 	defer log.Close()
+	n.aheadAtStart.Store(p.ahead.Load())
 	program, flags := p.cfg.Program, slices.Concat(p.cfg.Prefix, p.flags(n))
 	if spaces := p.cfg.Namespaces; spaces != nil {
 		program, flags = "ip", append([]string{"netns", "exec", spaces.host(n.host), program}, flags...)
@@ -266,6 +270,9 @@ func (p *Processes) flags(n *process) []string {
 	}
 	if p.cfg.Record {
 		flags = append(flags, "--chaos-record", p.recordFile())
+	}
+	if p.cfg.ForwardTasks {
+		flags = append(flags, "--chaos-tasks", filepath.Join(p.cfg.Dir, tasksFile), "--debug-clock-offset", time.Duration(n.aheadAtStart.Load()).String())
 	}
 	if p.cfg.Namespaces != nil {
 		flags = append(flags, "--insecure") // nobody else is in these networks
@@ -464,6 +471,7 @@ func (p *Processes) Close() error {
 	for _, name := range p.Nodes() {
 		errs = append(errs, p.Kill(name))
 	}
+	errs = append(errs, p.closeTasks())
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, release := range p.releases {

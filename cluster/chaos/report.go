@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 //go:embed report.html
@@ -80,6 +82,8 @@ func length(d time.Duration) string {
 // Verdict summarizes the result in a sentence.
 func (r *Result) Verdict() string {
 	switch {
+	case len(r.Failures) > 0:
+		return fmt.Sprintf("%s: %s of scenario %s failed", english.Count(len(r.Violations), "violation"), r.Failures[0].Rule, r.Failures[0].Scenario)
 	case len(r.Violations) == 1:
 		return "1 violation: the data contradicts acknowledged calls"
 	case len(r.Violations) > 0:
@@ -89,16 +93,27 @@ func (r *Result) Verdict() string {
 	case len(r.Undecided) > 0:
 		return fmt.Sprintf("sound for %d of %d histories; checking the others timed out", r.Judged-len(r.Undecided), r.Judged)
 	case len(r.Missing) > 0:
-		return "incomplete: the data is correct, but parts of the program never ran or were not checked"
+		return "incomplete: the data is correct, but parts of the program never ran or were not checked" + r.scope()
 	default:
-		return "sound: every acknowledged command took effect once, and all answers are consistent"
+		return "sound: every acknowledged command took effect once, and all answers are consistent" + r.scope()
 	}
+}
+
+// scope says how many rules of the application the verdict covers.
+func (r *Result) scope() string {
+	if len(r.Invariants) == 0 {
+		return "; no invariants were checked"
+	}
+	return "; " + english.Count(len(r.Invariants), "invariant") + " held"
 }
 
 // checked describes what each workload of the run checks.
 func (r *Result) checked() []string {
 	about := Workloads()
-	var all []string
+	all := slices.Clone(r.Skipped)
+	for _, name := range r.Scenarios {
+		all = append(all, "scenario "+name+": its workloads and invariants")
+	}
 	for _, name := range r.Workloads {
 		text := about[name]
 		if text == "" {

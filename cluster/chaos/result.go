@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 )
 
@@ -16,6 +18,11 @@ type Result struct {
 	Nodes     int           `json:"nodes"`
 	Workloads []string      `json:"workloads"`
 	Clients   int           `json:"clients"`
+	// Scenarios are those that ran, and Invariants those of theirs that were checked and held.
+	// Skipped explains the parts of the run that did not run.
+	Scenarios  []string `json:"scenarios"`
+	Invariants []string `json:"invariants"`
+	Skipped    []string `json:"skipped,omitempty"`
 
 	// Sound: the data is correct, and there was enough of it to prove that.
 	Sound bool `json:"sound"`
@@ -24,6 +31,8 @@ type Result struct {
 	// Violations describes wrong data, Undecided the histories whose check timed out.
 	Violations []string `json:"violations"`
 	Undecided  []string `json:"undecided"`
+	// Failures are those of the violations that a scenario has found.
+	Failures []Failure `json:"failures,omitempty"`
 	// Coverage counts the outcomes of calls by method. Missing describes what never ran or was
 	// not checked; Sound is about the rest.
 	Coverage *coverage.Report `json:"coverage"`
@@ -58,6 +67,8 @@ type Result struct {
 	Excerpts []Excerpt `json:"excerpts"`
 
 	verifier *verifier
+	// latencies are in microseconds.
+	latencies *hdrhistogram.Histogram
 }
 
 // ackedMin is how many calls per second must succeed for a run to prove anything.
@@ -77,12 +88,20 @@ func (r *run) result() *Result {
 		Seed: r.cfg.Seed, Duration: r.rec.now(), Nodes: r.least, Workloads: r.cfg.Workloads, Clients: r.cfg.Clients,
 		Violations: j.violations, Undecided: j.undecided, Judged: j.actors, JudgedOps: j.operations,
 		Acked: t.totals.Acked, Refused: t.totals.Refused, Unknown: t.totals.Unknown,
-		P50Ms: float64(t.all.ValueAtQuantile(50)) / 1000, P99Ms: float64(t.all.ValueAtQuantile(99)) / 1000, MaxMs: float64(t.all.Max()) / 1000,
+		Scenarios: []string{}, Failures: r.failures, latencies: t.all,
 		Faults: r.counts, Events: slices.Clone(r.events), Seconds: t.seconds, Outages: t.gaps, Samples: t.samples, verifier: j,
 	}
 	if s := r.summary; r.checker != nil { // the record has the operations of the other checks, too
 		res.Judged, res.JudgedOps = max(s.Actors, j.actors), s.Calls-s.Updates
 		res.Replayed, res.LiveUpdates, res.StoredStates = s.Turns, s.Updates, s.States
+	}
+	res.setLatencies()
+	least := int(r.cfg.Duration.Seconds() * ackedMin)
+	if r.cfg.scenario != nil {
+		res.Scenarios = []string{r.cfg.scenario.Name}
+		if len(r.loads) == 0 { // the scenario sets the pace, and its steps are part of the coverage
+			res.Clients, least = r.driver.Clients(), 0
+		}
 	}
 	if res.Excerpts = j.excerpts; len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
 		res.Excerpts = []Excerpt{j.waited}
@@ -91,13 +110,20 @@ func (r *run) result() *Result {
 	res.outages()
 	maps.Copy(r.rec.coverage.Unchecked, j.timedOut)
 	res.Coverage, res.Missing = r.rec.coverage, r.rec.coverage.Missing()
-	if least := int(r.cfg.Duration.Seconds() * ackedMin); res.Acked < least {
+	if r.noVerdict != "" {
+		res.NoVerdict = r.noVerdict
+	} else if res.Acked < least {
 		res.NoVerdict = fmt.Sprintf("%d calls succeeded, and a verdict needs %d", res.Acked, least)
 	} else if j.open*undecidedShare > j.actors {
 		res.NoVerdict = fmt.Sprintf("checking %d of %d histories timed out", j.open, j.actors)
 	}
 	res.Sound = len(res.Violations) == 0 && res.NoVerdict == ""
 	return res
+}
+
+func (r *Result) setLatencies() {
+	ms := func(us int64) float64 { return float64(us) / 1000 }
+	r.P50Ms, r.P99Ms, r.MaxMs = ms(r.latencies.ValueAtQuantile(50)), ms(r.latencies.ValueAtQuantile(99)), ms(r.latencies.Max())
 }
 
 // outages finds the longest outage that began in each fault.

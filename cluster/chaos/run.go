@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/chaos/internal/driver"
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
 	"github.com/ringmaster/ringmaster/cluster/client"
 )
 
-// run is the state of a run.
+// run is the state of one part of a run.
 type run struct {
 	cfg      Config
 	ctx      context.Context //nolint:containedctx // the life of the run
@@ -28,6 +29,11 @@ type run struct {
 	checker    *verify.Checker
 	stopChecks func()
 	summary    verify.Summary
+	driver     *driver.Driver
+	clock      driver.Clock
+	failures   []Failure
+	// noVerdict is why the scenario proves nothing.
+	noVerdict string
 
 	// least is the initial number of nodes.
 	least int
@@ -37,14 +43,8 @@ type run struct {
 	counts map[string]int
 }
 
-// Run injects faults into a cluster under load and checks its data. The error means that
-// the run was not possible; violations are in the result. A canceled context ends the run
-// early, and the operations until then are checked.
-func Run(ctx context.Context, cfg Config) (*Result, error) {
-	cfg, err := cfg.withDefaults()
-	if err != nil {
-		return nil, err
-	}
+// runPart runs one scenario, or the workloads.
+func runPart(ctx context.Context, cfg Config) (*Result, error) {
 	r := &run{
 		cfg: cfg, ctx: context.WithoutCancel(ctx), target: cfg.Target, control: cfg.Target.Control(), least: len(cfg.Target.Nodes()),
 		rec: &recorder{zero: time.Now(), timeline: newTimeline(), coverage: expectedCoverage(cfg)}, counts: map[string]int{},
@@ -71,14 +71,8 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 	weighing := make(chan struct{})
 	defer close(weighing)
 	go r.recordMemory(weighing)
-	stop := r.load()
-	failure := r.injectFaults(ctx)
-	stop()
+	failure := r.play(ctx)
 	if failure == nil {
-		failure = r.heal()
-	}
-	if failure == nil {
-		r.finish()
 		failure = r.finalChecks()
 	}
 	r.verifier.end()
@@ -86,6 +80,28 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		return nil, fmt.Errorf("the run failed: %w", failure)
 	}
 	return r.result(), nil
+}
+
+// play runs the setup, the faults under load, and the final checks.
+func (r *run) play(ctx context.Context) error {
+	defer r.reportScenario()
+	if r.accompany(ctx, "the setup", r.driver.SetUp()); r.driver.Failed() || r.noVerdict != "" {
+		return nil
+	}
+	ctx, cancel := r.untilFailure(ctx)
+	defer cancel()
+	stop, steps := r.load(), r.driver.Start()
+	err := r.injectFaults(ctx)
+	if stop(); err == nil {
+		err = r.heal()
+	}
+	if err != nil {
+		return err
+	}
+	r.stopWorkloads()
+	r.finish()
+	r.conclude(steps)
+	return nil
 }
 
 // clientsMax is the number of connections that callers share. One per caller would measure
@@ -118,6 +134,12 @@ type preparer interface {
 }
 
 func (r *run) prepare() error {
+	if r.cfg.announce {
+		r.tell("start", fmt.Sprintf("%s, for %v", r.cfg.title(), r.cfg.Duration.Round(100*time.Millisecond)), 0)
+	}
+	if err := r.startDriver(); err != nil {
+		return err
+	}
 	for _, name := range r.target.Nodes() {
 		if err := r.awaitReady(name); err != nil {
 			return err
@@ -142,7 +164,7 @@ func (r *run) prepare() error {
 func (r *run) load() (stop func()) {
 	done := make(chan struct{})
 	var callers sync.WaitGroup
-	for i := range r.cfg.Clients {
+	for i := 0; i < r.cfg.Clients && len(r.loads) > 0; i++ {
 		w, c := r.loads[i%len(r.loads)], r.caller(i)
 		rng := rand.New(rand.NewPCG(r.cfg.Seed, uint64(i)+1000))
 		callers.Go(func() {
@@ -165,7 +187,7 @@ func (r *run) load() (stop func()) {
 
 // injectFaults injects faults until the run's duration has passed.
 func (r *run) injectFaults(ctx context.Context) error {
-	rng := rand.New(rand.NewPCG(r.cfg.Seed, 0xfa))
+	rng, jumps := rand.New(rand.NewPCG(r.cfg.Seed, 0xfa+r.cfg.part<<8)), rand.New(rand.NewPCG(r.cfg.Seed, 0xc1))
 	end := time.Now().Add(r.cfg.Duration)
 	r.pause(ctx, min(2*time.Second, r.cfg.Duration/10))
 	for time.Now().Before(end) && ctx.Err() == nil {
@@ -173,6 +195,9 @@ func (r *run) injectFaults(ctx context.Context) error {
 			return err
 		}
 		r.pause(ctx, min(time.Until(end), time.Duration(500+rng.IntN(3000))*time.Millisecond))
+		if ctx.Err() == nil {
+			r.jumpUnderLoad(jumps)
+		}
 	}
 	return nil
 }
@@ -393,6 +418,3 @@ func (r *run) finish() {
 	}
 	all.Wait()
 }
-
-// ahead is how far the clocks of all nodes are ahead of the machine's.
-func (r *run) ahead() time.Duration { return 0 }

@@ -95,7 +95,7 @@ func whyNoWorkload(cfg Config, b *actors.Behavior) string {
 	if len(publicMethods(b)) == 0 {
 		return "clients cannot call it"
 	}
-	if cfg.recordFile() != "" {
+	if cfg.recordFile() != "" && !cfg.reachesServices(cfg.Behaviors) {
 		return ""
 	}
 	if reason := consistency.NotCheckable(b, 1); reason != "" {

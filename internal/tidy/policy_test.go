@@ -191,7 +191,9 @@ var importRules = []importRule{
 	{"cluster/coverage", []string{"messages", "actors", "internal/fielddiff", "internal/english"}},
 	{"cluster/internal/record", []string{"messages", "actors", "cluster/internal/rules"}},
 	{"cluster/chaos/internal/verify", []string{"messages", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/record", "cluster/internal/workflows", "internal/fielddiff"}},
-	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock"}},
+	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock", "actors/scenario", "internal/english", "internal/fielddiff", "internal/scenarios", "internal/taskrelay"}},
+	{"cluster/chaos/internal/driver", []string{"messages", "actors", "actors/scenario", "cluster/client/wire", "cluster/coverage", "cluster/internal/pretend", "internal/attempt", "internal/claims", "internal/fielddiff", "internal/runlist", "internal/scenarios", "internal/sleep", "internal/taskrelay"}},
+	{"internal/taskrelay", []string{"messages", "actors", "internal/attempt", "internal/sleep"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 
 	// Uses the exported API of each release, which must keep compiling.
@@ -261,7 +263,7 @@ var importRules = []importRule{
 	{"cmd/internal/codegen", []string{"messages", "cmd/internal/exit", "internal/protochange", "cmd/internal/prototree", "cmd/protogo", "cmd/scaffold"}},
 	{"cmd/internal/doctor", []string{"cluster", "cluster/access", "cluster/api", "cluster/certs", "cluster/keyring", "cmd/internal/certdir", "cmd/internal/nodeapi", "cmd/internal/noderun", "cmd/internal/program", "cmd/internal/term", "internal/machine", "cmd/internal/runs", "internal/memory"}},
 	{"cmd/internal/gctune", []string{"internal/follow", "internal/machine", "internal/memory"}},
-	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine", "actors", "cmd/internal/gctune", "cmd/internal/hugepages", "internal/memory"}},
+	{"cmd/internal/noderun", []string{"cluster", "cluster/api", "cluster/certs", "cluster/enroll", "cluster/gossip", "cmd/internal/certdir", "cmd/internal/exit", "cmd/internal/nodeapi", "cmd/internal/systemd", "cmd/internal/term", "internal/files", "internal/machine", "actors", "cmd/internal/gctune", "cmd/internal/hugepages", "internal/memory", "internal/taskrelay"}},
 	{"cmd/internal/hugepages", nil},
 	{"cmd/internal/importcmd", []string{"messages/actorpb", "actors", "cluster/api", "cluster/client", "cmd/internal/actordata", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/importer/...", "cmd/internal/nodeapi", "cmd/internal/program", "cmd/internal/rowfile", "cmd/internal/rowmap", "cmd/internal/settings", "cmd/internal/term", "internal/english", "internal/files"}},
 	{"cmd/internal/importer", []string{"messages", "actors", "actors/ring", "cluster/client/wire", "cmd/internal/importer/journal", "internal/window"}},

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/taskrelay"
 )
 
 // Settings configure a node. The fields besides Config have the values of the flags of 'node'.
@@ -38,6 +39,8 @@ type Settings struct {
 	EventRetention time.Duration
 	DebugListen    string
 	Log            Logging
+	// ChaosTasks is the file of the chaos run to which the node forwards its tasks.
+	ChaosTasks string
 	// Given reports whether a flag was set.
 	Given func(flag string) bool
 	// reloadables are the parts that SIGHUP reloads; see [Settings.OnReload].
@@ -49,6 +52,8 @@ func (s *Settings) checkFlags() error {
 	switch {
 	case s.Dir != "" && s.InMemory:
 		return exit.Errorf(exit.Usage, "--data-dir and --in-memory are mutually exclusive")
+	case s.ChaosTasks != "" && !s.AllowChaos:
+		return exit.Errorf(exit.Usage, "--chaos-tasks needs --allow-chaos")
 	case s.FinalizeAfter == 0:
 		return exit.Errorf(exit.Usage, "--finalize-after is 0, but a finalized upgrade cannot be undone; use a time such as 24h, or -1s to finalize only by 'ringmaster upgrade finalize'")
 	}
@@ -89,6 +94,11 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 		s.TaskHandover = -1 // in a Config, 0 means the default
 	}
 	s.completeLimits()
+	if s.DebugTrustCallers = s.ChaosTasks != ""; s.DebugTrustCallers {
+		if err := taskrelay.Forward(s.ChaosTasks, s.Behaviors); err != nil {
+			return exit.Errorf(exit.Usage, "--chaos-tasks: %w", err)
+		}
+	}
 	if s.CertsDir != "" {
 		if err := s.openCertificates(); err != nil {
 			return err

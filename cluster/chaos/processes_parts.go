@@ -1,0 +1,108 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/taskrelay"
+)
+
+// tasksFile tells the nodes where to forward their tasks.
+const tasksFile = "tasks"
+
+// create starts a new cluster.
+func (p *Processes) create(ctx context.Context) (err error) {
+	if err := p.startRecord(); err != nil {
+		return err
+	}
+	for range p.cfg.Nodes {
+		if err := p.add(ctx); err != nil {
+			return err
+		}
+	}
+	_, err = os.Stat(filepath.Join(p.nodes[0].dir, "data"))
+	p.hadData = err == nil
+	if p.cfg.ForwardTasks {
+		ip := "127.0.0.1"
+		if p.cfg.Namespaces != nil {
+			ip = routerAddress
+		}
+		if p.tasks, err = taskrelay.Listen(ctx, ip, filepath.Join(p.cfg.Dir, tasksFile)); err != nil {
+			return fmt.Errorf("listen for the tasks of the nodes: %w", err)
+		}
+	}
+	for _, name := range p.Nodes() {
+		if err := p.Start(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renew replaces the cluster with an empty one. The old nodes' data and logs move to a new
+// directory whose name starts with earlier.
+func (p *Processes) renew(ctx context.Context, earlier string) error {
+	if err := p.Close(); err != nil {
+		return err
+	}
+	kept, err := os.MkdirTemp(p.cfg.Dir, earlier+"-")
+	if err != nil {
+		return err
+	}
+	for i := range p.count {
+		name := nodeName(i + 1)
+		if err := os.Rename(filepath.Join(p.cfg.Dir, name), filepath.Join(kept, name)); err != nil {
+			return err
+		}
+	}
+	if spaces := p.cfg.Namespaces; spaces != nil {
+		for _, n := range p.nodes {
+			spaces.give(n.host)
+		}
+	}
+	p.mu.Lock()
+	p.nodes, p.count, p.nextPort, p.endPort = nil, 0, 0, 0
+	p.mu.Unlock()
+	p.ahead.Store(0)
+	p.served = ""
+	return p.create(ctx)
+}
+
+// closeTasks cancels the attempts of tasks.
+func (p *Processes) closeTasks() error {
+	host := p.tasks
+	if p.tasks = nil; host == nil {
+		return nil
+	}
+	return errors.Join(host.Close(), os.Remove(filepath.Join(p.cfg.Dir, tasksFile)))
+}
+
+// withClock adds the jumps since a node's start to its faults. They must then not expire.
+func (p *Processes) withClock(n *process, u cluster.InjectedFaults) cluster.InjectedFaults {
+	if jumped := time.Duration(p.ahead.Load() - n.aheadAtStart.Load()); jumped > 0 {
+		u.ClockOffsetMs, u.ForMs = u.ClockOffsetMs+jumped.Milliseconds(), 0
+	}
+	return u
+}
+
+// processes returns the target if the run has started its nodes, else nil.
+func (c Config) processes() *Processes {
+	p, _ := c.Target.(*Processes)
+	return p
+}
+
+// forwardsTasks reports whether the nodes' tasks run in this process.
+func (c Config) forwardsTasks() bool { return c.processes() != nil && c.processes().cfg.ForwardTasks }
+
+// reachesServices reports whether the tasks of some behaviors would run their own functions without
+// the user's consent.
+func (c Config) reachesServices(behaviors []*actors.Behavior) bool {
+	return !c.forwardsTasks() && !c.Tasks && slices.ContainsFunc(behaviors, func(b *actors.Behavior) bool { return len(b.Works()) > 0 })
+}
