@@ -38,6 +38,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-panicking": panicking,
 		"ringmaster-payments":  payments,
 		"ringmaster-steps":     func() { cmd.Main(steps.Behavior()) },
+		"ringmaster-tested":    tested,
 		"ringmaster-trips":     trips,
 		"myapp":                myapp,
 	})

@@ -28,7 +28,7 @@ func TestNewProjectPasses(t *testing.T) {
 	t.Chdir("my-shop")
 	goRuns(t, "vet", "./...")
 	passed := goRuns(t, "test", "-short", "-count=1", "-v", "./...")
-	for _, want := range []string{"--- PASS: TestTally", "--- PASS: TestUnderFaults/seed=1"} {
+	for _, want := range []string{"--- PASS: TestTally", "--- PASS: TestUnderFaults/seed=1", "invariant  every tally closes"} {
 		if !strings.Contains(passed, want) {
 			t.Errorf("the tests of the project do not say %q:\n%s", want, passed)
 		}

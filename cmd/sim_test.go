@@ -1,11 +1,19 @@
 package cmd_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
+	"time"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
+	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/examples/register"
 )
 
 // buggy returns behaviors whose handlers violate the rules of turns.
@@ -37,4 +45,28 @@ func buggy() []*actors.Behavior {
 			}
 		}),
 	}
+}
+
+// tested is a program with scenarios. That of the counter finds a "bug" after the first Add.
+func tested() {
+	add := func(c scenario.Client) error {
+		fmt.Println("output of a scenario")
+		c.Sleep(5 * time.Second)
+		_, err := counter.Add.Call(c.Context(), c, "a", &counterpb.AddRequest{Delta: 1})
+		return err
+	}
+	zero := func(c scenario.Client) error {
+		got, err := counter.Get.Call(c.Context(), c, "a", &counterpb.GetRequest{})
+		if got.GetValue() > 0 {
+			return errors.New("it has grown")
+		}
+		return err
+	}
+	of := func(name, kind string, run scenario.Run) scenario.Scenario {
+		return scenario.Scenario{Name: name, Kinds: []string{kind}, New: func(scenario.Env) scenario.Run { return run }}
+	}
+	cmd.Program{Behaviors: []*actors.Behavior{counter.Behavior(), register.Behavior()}, Scenarios: []scenario.Scenario{
+		of("adding", "counter", scenario.Run{Workloads: []scenario.Workload{{Name: "adders", Step: add}}, Invariants: []scenario.Invariant{{Name: "it stays zero", Check: zero}}}),
+		of("writing", "register", scenario.Run{Invariants: []scenario.Invariant{{Name: "nothing is wrong", Check: func(scenario.Client) error { return nil }}}}),
+	}}.Main()
 }

@@ -66,7 +66,8 @@ type Run struct {
 	Workloads []Workload
 	// Invariants must be true at the end of the run.
 	Invariants []Invariant
-	// Horizon is the longest timer that the run waits for. Clocks jump ahead to reach such timers.
+	// Horizon is the longest timer that the run waits for. Clocks jump ahead to reach such timers,
+	// by several horizons in total, and may pass an expiry or the retention of a workflow's run.
 	// Default: [DefaultHorizon].
 	Horizon time.Duration
 }
@@ -77,7 +78,8 @@ type Workload struct {
 	// Clients is how many run concurrently. Default 1.
 	Clients int
 	// Step does one unit of work, such as an order. Each client repeats it, with short pauses, until
-	// the run ends. An error fails the run, unless it is [Transient].
+	// the run ends. An error fails the run, unless it is [Transient]. A handler that still fails
+	// after the faults does, too.
 	Step func(c Client) error
 }
 
@@ -87,7 +89,7 @@ type Invariant struct {
 	Name string
 	// Check runs at the end, when the faults are over and no send, task or timer within the horizon
 	// is pending. An error violates the rule; use [Involving] to name its actors. After a [Transient]
-	// error, Check runs again.
+	// error, Check runs again; one that stays violates the rule.
 	Check func(c Client) error
 	// Always also runs Check repeatedly during the faults. It suits rules about one actor or one fake.
 	// Sums over several actors don't hold while messages are on their way.

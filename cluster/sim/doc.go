@@ -12,11 +12,13 @@
 //		})
 //	}
 //
+// [TestScenario] runs a scenario, with the workloads, invariants and fakes of an application.
+//
 // # Two phases
 //
 // In the first phase, clients work while faults are injected. Then all faults end, and the
 // cluster must recover: it must make progress, answer for every actor and end with equal
-// replicas. See [World.Invariant] and [World.Finally] for guarantees of your own.
+// replicas. See [Config].Scenario, [World.Invariant] and [World.Finally] for guarantees of your own.
 //
 // # Checks
 //

@@ -16,7 +16,7 @@ import (
 //
 // It starts the runs of workflows, and signals, cancels and retries them.
 //
-// In a run with this workload, overflows and runtime errors in handlers are violations.
+// In a run with this workload or a scenario, overflows and runtime errors in handlers are violations.
 func Explore(c *Client) {
 	env := c.env
 	c.generated = true
