@@ -18,7 +18,7 @@ import (
 // space again. Exactly the acknowledged commands remain.
 func TestDisksFillUp(t *testing.T) {
 	for _, seed := range seeds(t, 3) {
-		scenario(t, seed, func(w *World) {
+		scripted(t, seed, func(w *World) {
 			c, id := w.Client(), actors.ActorID{Kind: "counter", Key: "page"}
 			add := func(when string, want messages.Code) {
 				t.Helper()

@@ -28,8 +28,8 @@ func steady(c *Client) {
 	}
 }
 
-// scenario runs a script under steady load on a healthy network.
-func scenario(t *testing.T, seed uint64, script func(w *World)) *Result {
+// scripted runs a script under steady load on a healthy network.
+func scripted(t *testing.T, seed uint64, script func(w *World)) *Result {
 	t.Helper()
 	cfg := Config{Seed: seed, SeparateLogs: seed%2 == 0, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
 	r := Test(t, cfg, func(w *World) {
@@ -95,7 +95,7 @@ func failover(t *testing.T, seed uint64, end func(w *World, node int)) []time.Du
 	t.Helper()
 	var at time.Duration
 	var lost []uint64
-	r := scenario(t, seed, func(w *World) {
+	r := scripted(t, seed, func(w *World) {
 		victim := 0
 		for i := range w.Nodes() {
 			if len(w.Masters(i)) > len(w.Masters(victim)) {
@@ -123,7 +123,7 @@ func failover(t *testing.T, seed uint64, end func(w *World, node int)) []time.Du
 func TestRollingRestart(t *testing.T) {
 	slow.Test(t)
 	for _, seed := range seeds(t, 5) {
-		r := scenario(t, seed, func(w *World) {
+		r := scripted(t, seed, func(w *World) {
 			for i := range w.Nodes() {
 				w.Retire(i)
 				for w.Running(i) {
@@ -146,7 +146,7 @@ func TestRollingRestart(t *testing.T) {
 // Two of three nodes fail. Callers get an error within two seconds. When one node returns,
 // the cluster continues.
 func TestMajorityLost(t *testing.T) {
-	scenario(t, 1, func(w *World) {
+	scripted(t, 1, func(w *World) {
 		c := w.Client()
 		w.Crash(0)
 		w.Crash(1)
@@ -174,7 +174,7 @@ func TestPowerLossOfAll(t *testing.T) {
 	slow.Test(t)
 	for _, seed := range seeds(t, 5) {
 		var finals map[actors.ActorID]int64
-		r := scenario(t, seed, func(w *World) {
+		r := scripted(t, seed, func(w *World) {
 			w.AtEnd(func(c *Client) { finals = finalCounts(t, w, c) })
 			for range 3 {
 				for i := range w.Nodes() {

@@ -16,7 +16,7 @@ import (
 func TestLostAnswerIsRequestedAgain(t *testing.T) {
 	const most = 2 * time.Second
 	for _, seed := range seeds(t, 3) {
-		scenario(t, seed, func(w *World) {
+		scripted(t, seed, func(w *World) {
 			master, home := 0, 1
 			if len(w.Masters(master)) == 0 {
 				master, home = home, master

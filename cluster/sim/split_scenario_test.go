@@ -190,7 +190,7 @@ func converge(t *testing.T, w *World, c *Client, seed uint64) time.Duration {
 func TestOneNodeIsCutOffFromRingOwner(t *testing.T) {
 	slow.Test(t)
 	for _, seed := range seeds(t, 3) {
-		scenario(t, seed, func(w *World) {
+		scripted(t, seed, func(w *World) {
 			owner := slices.IndexFunc(w.fleet.Hosts, func(h *machine.Host) bool { return h.Masters[0] })
 			other := (owner + 1) % w.Nodes()
 			w.Cut(owner, other)
