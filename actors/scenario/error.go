@@ -16,7 +16,7 @@ func Transient(err error) bool {
 	}
 	switch e.Code {
 	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED, messages.Code_CODE_OUTCOME_UNKNOWN,
-		messages.Code_CODE_NOT_MASTER, messages.Code_CODE_FAILED:
+		messages.Code_CODE_NOT_MASTER, messages.Code_CODE_FAILED, messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_FENCED:
 		return true
 	default:
 		return false

@@ -16,11 +16,12 @@ import (
 
 func TestTransient(t *testing.T) {
 	for err, want := range map[error]bool{
-		nil:                                     false,
-		errors.New("wrong sum"):                 false,
-		actors.Reject("no", "no"):               false,
-		&actors.Error{Code: actors.CodeInvalid}: false,
-		&actors.Error{Code: actors.CodeUnavailable}:                           true,
+		nil:                                         false,
+		errors.New("wrong sum"):                     false,
+		actors.Reject("no", "no"):                   false,
+		&actors.Error{Code: actors.CodeInvalid}:     false,
+		&actors.Error{Code: actors.CodeFenced}:      true,
+		&actors.Error{Code: actors.CodeUnavailable}: true,
 		fmt.Errorf("pay: %w", &actors.Error{Code: actors.CodeOutcomeUnknown}): true,
 	} {
 		if scenario.Transient(err) != want || scenario.Transient(scenario.Involving(err)) != want {

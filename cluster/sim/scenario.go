@@ -60,9 +60,12 @@ func (w *World) startScenario() (err error) {
 		w.committed.Coverage.Steps[s.nameOf(load)] = 0
 		clients := make([]*Client, load.Clients)
 		for i := range clients {
-			if clients[i] = w.clients.add(nil); clients[i].style == plain {
-				clients[i].style = numbered // a step may ask for the outcome of a command
+			c := w.clients.add(nil)
+			// As with the Go client, it is up to a step to ask for the outcome of a command.
+			if c.asks = false; c.style == plain {
+				c.style = numbered
 			}
+			clients[i] = c
 		}
 		s.clients = append(s.clients, clients)
 	}

@@ -206,7 +206,7 @@ func TestScenarioKeepsRuns(t *testing.T) {
 		}
 	})
 	cfg.Behaviors = []*actors.Behavior{workflow.Define(nap, func(r *workflow.Run, minutes bookingValue) (bookingValue, error) {
-		workflow.Sleep(r, "nap", time.Duration(minutes.Value)*time.Minute)
+		r.Sleep("nap", time.Duration(minutes.Value)*time.Minute)
 		return minutes, nil
 	}, workflow.Retention(20*time.Minute))}
 	if r := sim.Run(cfg, nil); !r.OK() {

@@ -168,7 +168,7 @@ func (s *Summary) end(wall time.Duration) {
 	if s.spent > 0 {
 		s.Speed = s.passed.Seconds() / s.spent.Seconds()
 	}
-	s.Invariants = s.Coverage.Checked()
+	s.Invariants, s.Coverage.Evidence = s.Coverage.Checked(), nil
 	switch s.Missing = s.Coverage.Missing(); {
 	case s.Failure != nil:
 		s.Verdict = "broken"
