@@ -57,7 +57,7 @@ func (r *run) startChecks() (err error) {
 	}
 	r.bench.generator = newGenerator(r.bench, func() time.Time { return time.Now().Add(r.ahead()) })
 	r.checker, err = verify.Open(verify.Config{
-		File: file, Behaviors: r.cfg.Behaviors, Committed: r.bench.generator.committed,
+		File: file, Behaviors: r.cfg.Behaviors, Start: r.rec.zero, Committed: r.bench.generator.committed,
 		Violation: func(text string) { r.verifier.violate("%s", text) },
 	})
 	if err != nil {
@@ -112,7 +112,7 @@ func (r *run) turnsOf(ids []actors.ActorID, lines int) []string {
 	if r.checker == nil || r.checker.CatchUp() != nil {
 		return nil
 	}
-	return r.checker.Describe(ids, r.rec.zero, lines)
+	return r.checker.Describe(ids, lines)
 }
 
 // finalChecks checks that live queries and stored states have reached the end of the log, and counts what

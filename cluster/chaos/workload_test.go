@@ -115,7 +115,7 @@ func (l callList) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, er
 }
 
 func TestRandomRequestsSkipInternalMethods(t *testing.T) {
-	b := workflow.Stock()
+	b := workflow.Order(workflow.UpTo(0))
 	if !slices.ContainsFunc(b.Methods(), func(m *actors.Method) bool { return m.Internal }) {
 		t.Fatal("the test needs a kind with an internal method")
 	}
@@ -124,7 +124,7 @@ func TestRandomRequestsSkipInternalMethods(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	called := callList{actorstest.New(t, b), map[string]bool{}}
+	called := callList{actorstest.New(t, b, workflow.Stock()), map[string]bool{}}
 	c, rng := &caller{rec: &recorder{zero: time.Now(), timeline: newTimeline()}, client: called, timeout: time.Minute}, rand.New(rand.NewPCG(1, 1))
 	for range 60 {
 		w.step(c, rng)

@@ -154,6 +154,9 @@ func (s *Stream) Forget(before int64, bytes int, idle func(actors.ActorID)) {
 	ended := func(t *taskRecord) bool { return t.done != nil && t.done.At < before }
 	maps.DeleteFunc(s.tasks, func(_ taskID, t *taskRecord) bool { return ended(t) })
 	maps.DeleteFunc(s.tasksByUID, func(_ string, t *taskRecord) bool { return ended(t) })
+	for len(s.attempts) > 0 && s.attempts[0].Began < before && (len(s.kept) == 0 || s.attempts[0].Began < s.kept[0].At) {
+		s.attempts[0], s.attempts = nil, s.attempts[1:]
+	}
 	for _, b := range s.partitions {
 		for len(b.entries) > 1 && b.entries[0].At < before {
 			b.entries[0], b.entries, b.first = nil, b.entries[1:], b.first+1
@@ -168,7 +171,7 @@ func (s *Stream) forget(t TurnState) {
 	if d := t.Message.GetCause().GetDelivery(); t.request != nil {
 		s.streams[streamID{d.GetSource(), t.Partition}].sends[d.GetSequence()-1] = s.oldSend
 	}
-	t.Origin = nil // or a periodic timer would keep all its turns
+	t.Origin, t.request, t.task = nil, nil, nil // or a periodic timer would keep all its turns
 	if len(s.timers[t.Actor]) == 0 {
 		delete(s.timers, t.Actor)
 	}
@@ -184,6 +187,33 @@ func (s *Stream) forget(t TurnState) {
 	}
 	path[0].Turn = &Turn{Entry: t.Entry, Actor: t.Actor, Message: s.noEffects, restored: true}
 	s.recent[t.Actor] = path
+}
+
+// Window calls read with a Log of the turns that are not forgotten. If an actor has forgotten turns, it
+// starts with their state as if a backup had it; with onlyWhole, it is left out.
+func (s *Stream) Window(onlyWhole bool, read func(*Log)) {
+	defer func() { s.ordered, s.turns = nil, map[actors.ActorID][]*Turn{} }()
+	add := func(r *Turn) { s.ordered, s.turns[r.Actor] = append(s.ordered, r), append(s.turns[r.Actor], r) }
+	for _, t := range s.kept {
+		path := s.recent[t.Actor]
+		if len(path) == 0 || path[0].restored && onlyWhole {
+			continue
+		}
+		if path[0].restored && len(s.turns[t.Actor]) == 0 {
+			add(&Turn{Entry: path[0].Entry, Actor: t.Actor, Message: creation(path[0].State), restored: true})
+		}
+		add(t.Turn)
+	}
+	read(s.Log)
+}
+
+// creation returns a turn that creates a state.
+func creation(s *consistency.ActorState) *messages.Turn {
+	t := &messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: s.State}}, Timers: s.Timers, BehaviorVersion: s.Version}
+	s.Buckets(func(bucket string, key, value []byte) {
+		t.Buckets = append(t.Buckets, &messages.BucketWrite{Bucket: bucket, Key: key, Value: value})
+	})
+	return t
 }
 
 // Open describes the sends, tasks and timers that are due by the world's latest clock and have not ended. It also returns

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -10,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/rules"
 )
 
-// Observed returns copies of the behaviors that record their executions and the results of their tasks.
+// Observed returns copies of the behaviors that record their executions and the attempts of their tasks.
 func (w *Writer) Observed(behaviors []*actors.Behavior) []*actors.Behavior {
 	var copies []*actors.Behavior
 	for _, b := range behaviors {
@@ -18,10 +19,13 @@ func (w *Writer) Observed(behaviors []*actors.Behavior) []*actors.Behavior {
 		for _, task := range b.Works() {
 			copied, _ := observed.Work(task.Name)
 			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
+				w.Write(&Attempt{Task: actors.RunningTask(ctx), Payload: payload})
 				result, err := task.Run(ctx, payload)
-				if err == nil {
-					w.Write(&Result{Task: actors.RunningTask(ctx), Payload: result})
+				end := &Attempt{Task: actors.RunningTask(ctx), Ended: true, Payload: result}
+				if err != nil {
+					end.Error = cmp.Or(err.Error(), "an error")
 				}
+				w.Write(end)
 				return result, err
 			})
 		}
@@ -38,7 +42,7 @@ func (w *Writer) executed(x *actors.Execution) {
 	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
 		return
 	case x.Err != nil:
-		e.Failure = strings.TrimPrefix(x.Err.Error(), "failed: ")
+		e.Failure = cmp.Or(strings.TrimPrefix(x.Err.Error(), "failed: "), "an error")
 	case !x.Input.Method.Query || x.Input.From.Kind != "":
 		e.Before, e.After, e.Reply, e.Rejection = x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection
 	}

@@ -22,7 +22,7 @@ type Event interface {
 const (
 	tagEntry byte = iota + 1
 	tagExecution
-	tagResult
+	tagAttempt
 	tagCall
 	tagAnswer
 )
@@ -34,8 +34,8 @@ func newEvent(tag byte) Event {
 		return &Entry{}
 	case tagExecution:
 		return &Execution{}
-	case tagResult:
-		return &Result{}
+	case tagAttempt:
+		return &Attempt{}
 	case tagCall:
 		return &Call{}
 	case tagAnswer:
@@ -98,17 +98,22 @@ func taskFields(c *codec, t *actors.TaskInfo) {
 	numbers(c, &t.Attempt)
 }
 
-// Result is what an attempt of a task returned.
-type Result struct {
-	Task    actors.TaskInfo
+// Attempt is the start or the end of one run of a task's function.
+type Attempt struct {
+	Task  actors.TaskInfo
+	Ended bool
+	// Payload is the request at the start. At the end, it is the result, unless there is an Error.
 	Payload []byte
+	Error   string
 }
 
-func (*Result) tag() byte { return tagResult }
+func (*Attempt) tag() byte { return tagAttempt }
 
-func (r *Result) fields(c *codec) {
-	taskFields(c, &r.Task)
-	texts(c, &r.Payload)
+func (a *Attempt) fields(c *codec) {
+	taskFields(c, &a.Task)
+	c.flag(&a.Ended)
+	texts(c, &a.Payload)
+	texts(c, &a.Error)
 }
 
 // Call is the start of a client's call.

@@ -11,7 +11,7 @@ import (
 
 // Describe returns at most so many lines about the newest turns of some actors, oldest first. Their times
 // count from zero.
-func (c *Checker) Describe(ids []actors.ActorID, zero time.Time, lines int) []string {
+func (c *Checker) Describe(ids []actors.ActorID, lines int) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	type described struct {
@@ -28,7 +28,7 @@ func (c *Checker) Describe(ids []actors.ActorID, zero time.Time, lines int) []st
 		for j, t := range path {
 			if !t.Restored() && j+lines >= len(path) {
 				text, effects := c.stream.Describe(t.Turn, before, t.State.State)
-				d := described{t.At, []string{fmt.Sprintf("%7.3f s  %s", time.Unix(0, c.world.zero+t.At).Sub(zero).Seconds(), text)}}
+				d := described{t.At, []string{fmt.Sprintf("%7.3f s  %s", time.Duration(t.At).Seconds(), text)}}
 				for _, effect := range effects {
 					d.lines = append(d.lines, "             "+effect)
 				}

@@ -7,7 +7,8 @@
 package verify
 
 import (
-	"fmt"
+	"cmp"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/record"
+	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 )
 
@@ -25,6 +27,8 @@ type Config struct {
 	// File is the record.
 	File      string
 	Behaviors []*actors.Behavior
+	// Start is the moment from which reports count the time.
+	Start time.Time
 	// Violation receives the first violation of each guarantee, and each mistake of a handler.
 	Violation func(text string)
 	// Committed receives each turn, and the actor's state before it.
@@ -48,13 +52,20 @@ type Checker struct {
 	runs      *workflows.Checker
 	answers   *answers
 	behaviors map[string]*actors.Behavior
-	// forgotten is when the checker last forgot old events.
+	// attempts has the functions that end the running attempts of tasks.
+	attempts map[actors.TaskInfo]func([]byte, error)
+	// forgotten is when the checker last forgot old events. It keeps old turns that fit into turnBytes, for
+	// reports and warnings.
 	forgotten int64
+	turnBytes int
 }
 
 // Open returns the checker of a record that starts with an empty cluster.
 func Open(cfg Config) (*Checker, error) {
-	c := &Checker{cfg: cfg, world: &world{report: cfg.Violation, violated: map[string]bool{}}, behaviors: map[string]*actors.Behavior{}}
+	c := &Checker{
+		cfg: cfg, world: &world{report: cfg.Violation, violated: map[string]bool{}, zero: cfg.Start.UnixNano()},
+		behaviors: map[string]*actors.Behavior{}, attempts: map[actors.TaskInfo]func([]byte, error){}, turnBytes: 48 << 20,
+	}
 	for _, b := range cfg.Behaviors {
 		c.behaviors[b.Kind()] = b
 	}
@@ -104,8 +115,8 @@ func (c *Checker) check(event record.Event, at time.Time) {
 		c.stream.Applied(e.Node, e.Partition, e.Index, e.Term, e.Data, c.committed)
 	case *record.Execution:
 		c.executed(e)
-	case *record.Result:
-		c.stream.Returned(e.Task, e.Payload)
+	case *record.Attempt:
+		c.attempted(e)
 	case *record.Call:
 		c.answers.begin(e, c.method(e.Actor.Kind, e.Method))
 	case *record.Answer:
@@ -130,15 +141,35 @@ func (c *Checker) committed(t committed.TurnState, before *consistency.ActorStat
 	c.cfg.Committed(t.Turn, before)
 }
 
+func (c *Checker) attempted(a *record.Attempt) {
+	if !a.Ended {
+		c.attempts[a.Task] = c.stream.Attempted(a.Task, a.Payload)
+		return
+	}
+	var err error
+	if a.Error != "" {
+		err = errors.New(a.Error)
+	}
+	if end := c.attempts[a.Task]; end != nil {
+		end(a.Payload, err)
+		delete(c.attempts, a.Task)
+	} else if err == nil { // a retried step of a workflow repeats its attempts
+		c.stream.Returned(a.Task, a.Payload)
+	}
+}
+
 func (c *Checker) executed(e *record.Execution) {
 	m := c.method(e.Actor.Kind, e.Method)
 	c.world.sawClock(e.Input.Now.UnixNano())
 	switch e.Input.Method = m; {
 	case m == nil:
-	case e.Panic != "":
-		c.stream.Coverage.Method(m.String()).Panic(e.Panic)
-	case e.Failure != "":
-		c.stream.Coverage.Method(m.String()).Fail(e.Failure)
+	case e.Panic != "" || e.Failure != "":
+		counts := c.stream.Coverage.Method(m.String())
+		if counts.ErrorActor = cmp.Or(counts.ErrorActor, e.Actor.String()); e.Panic != "" {
+			counts.Panic(e.Panic)
+		} else {
+			counts.Fail(e.Failure)
+		}
 	default:
 		effects := actors.Effects{State: e.After, Reply: e.Reply, Rejection: e.Rejection}
 		c.stream.Executed(c.behaviors[m.Kind], &actors.Execution{Actor: e.Actor, Input: e.Input, Before: e.Before, Effects: effects})
@@ -148,9 +179,8 @@ func (c *Checker) executed(e *record.Execution) {
 // The limits of what a Checker remembers.
 const (
 	forgetEvery = 2 * time.Second
-	// Turns stay for turnsKept, so that late duplicates meet them, and as long as they fit into turnBytes, for reports.
+	// turnsKept lets late duplicates meet the turns that they repeat.
 	turnsKept = 20 * time.Second
-	turnBytes = 48 << 20
 	// queriesKept is longer than a master may reuse the reply of a live query.
 	queriesKept = time.Minute
 	// executionsKept is longer than any fault can delay the commit of a turn.
@@ -160,7 +190,7 @@ const (
 func (c *Checker) forget() {
 	c.forgotten = c.world.now
 	oldest := c.answers.oldest()
-	c.stream.Forget(oldest-int64(turnsKept), turnBytes, c.runs.Forget)
+	c.stream.Forget(oldest-int64(turnsKept), c.turnBytes, c.runs.Forget)
 	c.stream.ForgetExecutions(oldest-int64(queriesKept), oldest-int64(executionsKept))
 	c.answers.forget(oldest - int64(turnsKept))
 }
@@ -204,56 +234,8 @@ func (c *Checker) Summary(expected *coverage.Report) Summary {
 	defer c.mu.Unlock()
 	c.stream.Coverage.Add(expected)
 	c.runs.Cover()
+	c.stream.Window(true, func(log *committed.Log) { warnings.Check(log, 0) })
 	a := c.answers
 	return Summary{Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(), Calls: a.calls, Updates: a.updates, States: a.states}
 }
 
-// world is the run as the checks of committed entries see it. Its time is that of the current event, in
-// nanoseconds since the first one. It grows with each event, whatever the machine's clock does.
-type world struct {
-	report   func(string)
-	violated map[string]bool
-	// blamed: the next violation is a mistake of a handler, which the log reports only once.
-	blamed    bool
-	zero, now int64
-	// ahead is the most that any node's clock was ahead of the machine's.
-	ahead int64
-	// clock, if it is not 0, is the time of all nodes.
-	clock int64
-}
-
-func (w *world) advance(at time.Time) {
-	if w.zero == 0 {
-		w.zero = at.UnixNano()
-	}
-	w.now = max(w.now+1, at.UnixNano()-w.zero)
-}
-
-func (w *world) sawClock(t int64) { w.ahead = max(w.ahead, t-w.zero-w.now) }
-
-func (w *world) Now() int64 { return w.now }
-
-func (w *world) LatestClock() int64 {
-	if w.clock != 0 {
-		return w.clock
-	}
-	const slack = int64(250 * time.Millisecond) // a node reads its clock before it records an event
-	return w.zero + w.now + w.ahead + slack
-}
-
-func (w *world) Stamped(t int64) { w.sawClock(t) }
-
-func (w *world) Blame(int64, actors.ActorID) { w.blamed = true }
-
-func (w *world) Violate(guarantee, format string, args ...any) {
-	if w.blamed || !w.violated[guarantee] {
-		w.report(guarantee + ": " + fmt.Sprintf(format, args...))
-	}
-	w.blamed, w.violated[guarantee] = false, true
-}
-
-func (*world) MasterSince(uint64, int64) bool { return false }
-
-func (*world) TableChanged(*committed.Turn) {}
-
-func (*world) Reached(string) {}

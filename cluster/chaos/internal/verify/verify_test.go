@@ -1,0 +1,214 @@
+package verify
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/internal/record"
+	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func expect(t *testing.T, violations []string, want string) {
+	t.Helper()
+	if !slices.ContainsFunc(violations, func(v string) bool { return strings.Contains(v, want) }) {
+		t.Errorf("no violation has %q: %q", want, violations)
+	}
+}
+
+// events is a record that a test can change.
+type events []record.Event
+
+func read(t *testing.T, file string) (all events) {
+	t.Helper()
+	r, err := record.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	n, err := r.Unread()
+	if err == nil {
+		err = r.Read(n, func(e record.Event, _ time.Time) { all = append(all, e) })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// check checks the events as if each came so long after the one before.
+func (all events) check(t *testing.T, pause time.Duration) (c *Checker, violations []string) {
+	c = open(t, filepath.Join(t.TempDir(), "empty"), correct(), func(text string) { violations = append(violations, text) })
+	c.turnBytes = 0
+	at := time.Now()
+	for _, e := range all {
+		at = at.Add(pause)
+		c.check(e, at)
+	}
+	return c, violations
+}
+
+// call returns the last call of a method of the shop, with its answer.
+func (all events) call(method string, live bool) (call *record.Call, answer *record.Answer) {
+	for _, e := range all {
+		if c, ok := e.(*record.Call); ok && c.Actor.Kind == "shop" && c.Method == method && c.Live == live {
+			call = c
+		}
+		if a, ok := e.(*record.Answer); ok && call != nil && a.ID == call.ID {
+			answer = a
+		}
+	}
+	return call, answer
+}
+
+// change replaces the last turn that matches.
+func (all events) change(matches func(*messages.Turn) bool, with func(*messages.Turn) []*messages.Turn) {
+	for _, e := range slices.Backward(all) {
+		entry, ok := e.(*record.Entry)
+		m := &messages.Entry{}
+		if !ok || proto.Unmarshal(entry.Data, m) != nil {
+			continue
+		}
+		if i := slices.IndexFunc(m.GetTurns(), matches); i >= 0 {
+			m.Turns = slices.Replace(m.Turns, i, i+1, with(m.Turns[i])...)
+			entry.Data, _ = proto.Marshal(m)
+			return
+		}
+	}
+}
+
+func isBuy(t *messages.Turn) bool  { return t.GetMethod() == "Buy" }
+func isSend(t *messages.Turn) bool { return t.GetKind() == "depot" && t.GetRejection() == nil }
+
+func never(*messages.Turn) []*messages.Turn   { return nil }
+func twice(t *messages.Turn) []*messages.Turn { return []*messages.Turn{t, t} }
+
+func encoded(s string) []byte {
+	b, _ := proto.Marshal(wrapperspb.String(s))
+	return b
+}
+
+// forgeries change a correct record, by the violation that each must cause.
+var forgeries = map[string]func(all events){
+	"an acknowledged command is committed": func(all events) { all.change(isBuy, never) },
+	"a request takes effect once":          func(all events) { all.change(isBuy, twice) },
+	"a command takes effect once": func(all events) {
+		all.change(isBuy, func(t *messages.Turn) []*messages.Turn {
+			retry := proto.CloneOf(t)
+			retry.Request.Sequence += 100
+			return []*messages.Turn{t, retry}
+		})
+	},
+	"a command gets the reply of its turn": func(all events) { _, a := all.call("Buy", false); a.Reply = encoded("other") },
+	"a refused command has no effect":      func(all events) { _, a := all.call("Buy", false); a.Acked, a.Refused = false, true },
+	"had no such turn at that time": func(all events) { // the answer comes before the turn
+		c, a := all.call("Buy", false)
+		i, j := slices.Index(all, record.Event(c)), slices.Index(all, record.Event(a))
+		copy(all[i+2:j+1], all[i+1:j])
+		all[i+1] = a
+	},
+	"a query sees a current state":           func(all events) { _, a := all.call("History", false); a.Reply = encoded("tea;") },
+	"a live query shows the committed state": func(all events) { _, a := all.call("History", true); a.Reply = encoded("tea;") },
+	"a live query never goes back in time":   func(all events) { c, a := all.call("History", true); c.Index = a.Index + 1 },
+	"a live query starts with a current state": func(all events) {
+		c, a := all.call("History", true)
+		c.Index, a.Index, a.Reply = 0, 1, nil
+	},
+	"the stored state is that of the log": func(all events) { _, a := all.call("", false); a.Reply = encoded("other") },
+	"a send takes effect once":            func(all events) { all.change(isSend, twice) },
+	"sends keep their order":              func(all events) { all.change(isSend, never) },
+	"a timer fires once": func(all events) {
+		all.change(func(t *messages.Turn) bool { return t.GetCause().GetFired() != nil && t.GetKind() == "shop" }, twice)
+	},
+	"a timer fires once, while it is set": func(all events) {
+		all.change(isBuy, func(t *messages.Turn) []*messages.Turn {
+			cancel := &messages.TimerChange{Name: "jam", WasDue: t.GetTimers()[0].GetTimer().GetDue()}
+			return []*messages.Turn{t, {Kind: "shop", Key: "s", Timers: []*messages.TimerChange{cancel}}}
+		})
+	},
+	"a task's result is handled once": func(all events) {
+		all.change(func(t *messages.Turn) bool { return t.GetCause().GetWork() != nil }, twice)
+	},
+	"replayed turns have the same effects": func(all events) {
+		all.change(isBuy, func(t *messages.Turn) []*messages.Turn {
+			t.Sends[0].Payload = encoded("other")
+			return []*messages.Turn{t}
+		})
+	},
+}
+
+func TestRecordOfARealNode(t *testing.T) {
+	file, violations := run(t, correct(), "", shopping)
+	if len(violations) > 0 {
+		t.Fatalf("violations of a correct program: %q", violations)
+	}
+	// With long pauses, the checker forgets all it can after each event.
+	for _, pause := range []time.Duration{time.Microsecond, turnsKept / 4} {
+		c, violations := read(t, file).check(t, pause)
+		s := c.Summary(coverage.New())
+		if missing := s.Coverage.Missing(); len(violations) > 0 || !slices.Equal(missing, []string{"trip.Timeline never ran"}) {
+			t.Errorf("with pauses of %v: violations %q, missing %q", pause, violations, missing)
+		}
+		if notes := s.Coverage.Methods["shop.Note"].Ran; s.Calls-s.Updates != 6 || s.Updates < 3 || s.States != 1 || s.Actors != 3 || notes != 6 {
+			t.Errorf("with pauses of %v: %+v, and %d notes", pause, s, notes)
+		}
+		if busy, _ := c.Pending(time.Now()); len(busy) > 0 {
+			t.Errorf("with pauses of %v, pending: %q", pause, busy)
+		}
+		shop := actors.ActorID{Kind: "shop", Key: "s"}
+		if kept := len(c.stream.Recent(shop)); (kept == 1) != (pause > time.Second) {
+			t.Errorf("with pauses of %v, %d turns are kept", pause, kept)
+		}
+		if lines := strings.Join(c.Describe([]actors.ActorID{shop}, 60), "\n"); pause < time.Second && !strings.Contains(lines, "Buy of shop/s") {
+			t.Errorf("the description lacks a turn:\n%s", lines)
+		}
+	}
+	for want, forge := range forgeries {
+		t.Run(want, func(t *testing.T) {
+			all := read(t, file)
+			forge(all)
+			_, violations := all.check(t, time.Microsecond)
+			expect(t, violations, want)
+		})
+	}
+}
+
+func TestMistakesOfPrograms(t *testing.T) {
+	slow.Test(t)
+	var calls atomic.Int64
+	_, violations := run(t, program(func() string { return strconv.FormatInt(calls.Add(1), 10) }), "", shopping)
+	expect(t, violations, "handlers are deterministic: turn 0 (Buy of shop/s)")
+
+	_, violations = run(t, correct(), "", func(ctx context.Context, c actors.Directory) error {
+		_, err := trip.Start(ctx, c, "t", wrapperspb.String("nowhere"))
+		return err
+	})
+	expect(t, violations, "no run is parked: trip/t")
+}
+
+func TestPlantedDefects(t *testing.T) {
+	slow.Test(t)
+	for planted, want := range map[defect]string{
+		"compensation-lost": "a rejected send is compensated",
+		"rejection-lost":    "the sender learns why its send was rejected",
+		"timer-twice":       "a fired timer is removed",
+		"turns-repeated":    "replayed turns have the same effects",
+	} {
+		t.Run(string(planted), func(t *testing.T) {
+			t.Parallel()
+			_, violations := run(t, correct(), planted, shopping)
+			expect(t, violations, want)
+		})
+	}
+}
