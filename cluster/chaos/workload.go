@@ -98,10 +98,20 @@ func whyNoWorkload(cfg Config, b *actors.Behavior) string {
 	if cfg.recordFile() != "" && !cfg.reachesServices(cfg.Behaviors) {
 		return ""
 	}
-	if reason := consistency.NotCheckable(b, 1); reason != "" {
+	if reason := notDerivable(cfg, b); reason != "" {
 		return reason + "; checking it needs new nodes that the run starts"
 	}
 	return ""
+}
+
+// notDerivable returns why the answers of a kind's clients are not enough to check it; "" if they are.
+func notDerivable(cfg Config, b *actors.Behavior) string {
+	for name, special := range specialWorkloads(cfg.Behaviors) {
+		if special == b && name != subscriptionsWorkload || name == "indexes" && b.Kind() == "email" {
+			return "random requests don't reach its sends and timers"
+		}
+	}
+	return consistency.NotCheckable(b, 1)
 }
 
 // publicMethods returns the methods that clients may call.
@@ -145,7 +155,7 @@ func (b *bench) kindWorkload(behavior *actors.Behavior) (workload, error) {
 	if b.generator == nil {
 		return newDerived(b, behavior)
 	}
-	if consistency.NotCheckable(behavior, 1) != "" {
+	if notDerivable(b.cfg, behavior) != "" {
 		return b.generator, nil
 	}
 	d, err := newDerived(b, behavior)
