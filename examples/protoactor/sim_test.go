@@ -10,6 +10,8 @@ import (
 func TestWalletUnderFaults(t *testing.T) {
 	sim.EachSeed(t, 2, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{Behavior()}
-		sim.Test(t, cfg, nil)
+		if r := sim.Test(t, cfg, nil); len(r.Coverage.Warnings) > 0 {
+			t.Errorf("warnings: %v", r.Coverage.Warnings)
+		}
 	})
 }

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,12 +28,21 @@ type retries struct {
 	ends map[taskID]*messages.WorkDone
 	// changes has the first actor that made each change of a request.
 	changes map[string]actors.ActorID
+	// runs has the states of runs, and rounds the round in which each of their tasks started.
+	runs   map[actors.ActorID]*consistency.ActorState
+	rounds map[taskID]uint64
 }
 
 func (c *checker) checkRetries() {
 	c.log.FindPayloads()
-	r := retries{c, map[taskID]*messages.WorkDone{}, map[string]actors.ActorID{}}
+	r := retries{
+		checker: c, ends: map[taskID]*messages.WorkDone{}, changes: map[string]actors.ActorID{},
+		runs: map[actors.ActorID]*consistency.ActorState{}, rounds: map[taskID]uint64{},
+	}
 	for _, t := range c.log.Ordered() {
+		if c.isWorkflow(t.Actor.Kind) {
+			r.noteRound(t)
+		}
 		if end := t.Message.GetCause().GetWork(); end != nil {
 			r.ends[taskID{t.Actor, end.GetId()}] = end
 		}
@@ -40,6 +51,16 @@ func (c *checker) checkRetries() {
 				r.restarted(t, earlier, task, ended)
 			}
 		}
+	}
+}
+
+func (r retries) noteRound(t *committed.Turn) {
+	if r.runs[t.Actor] == nil {
+		r.runs[t.Actor] = &consistency.ActorState{}
+	}
+	r.runs[t.Actor].Apply(&messages.Turn{State: t.Message.GetState()})
+	for _, task := range t.Message.GetWorks() {
+		r.rounds[taskID{t.Actor, task.GetId()}] = workflows.State(r.runs[t.Actor]).GetInfo().GetRound()
 	}
 }
 
@@ -77,6 +98,9 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 	if r.isWorkflow(kind) {
 		starter, handler, step = "a run of "+kind, name, fmt.Sprintf("step %q, ", task.GetLabel())
 		loop = fmt.Sprintf("step %q of %s starts %s again after a success", digits.ReplaceAllString(task.GetLabel(), "N"), kind, name)
+		if r.rounds[taskID{t.Actor, earlier.GetId()}] != r.rounds[taskID{t.Actor, task.GetId()}] {
+			loop += " in an earlier round" // a monthly charge says nothing about the retries within a month
+		}
 	}
 	end := r.ends[taskID{t.Actor, earlier.GetId()}]
 	if end != nil && end.GetError() == nil {
@@ -100,7 +124,7 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 	}
 	w := coverage.Warning{
 		Code: codeChangedRetry, Handler: handler, Detail: step + change.String(),
-		Text: fmt.Sprintf("%s retries the task %s with another %s, although the earlier task may have had its effect", starter, name, change.field),
+		Text: fmt.Sprintf("%s retries the task %s with a new value for %s, although the earlier task may have had its effect", starter, name, change.field),
 		Fix:  "Store the first request and repeat it, or leave retries to the task's policy.",
 	}
 	if ended && isKey(change.field) {

@@ -156,16 +156,35 @@ func twoSteps(key func(r *workflow.Run) string) func(string) *actors.Behavior {
 	})
 }
 
+// monthly retries the charge of its second round with a new ID.
+func monthly(kind string) *actors.Behavior {
+	w, charge := workflow.New[record, record](kind), actors.NewTask[record, record](kind, "Charge")
+	return workflow.Define(w, func(r *workflow.Run, m record) (record, error) {
+		for i := range 2 {
+			if _, err := workflow.Task(r, fmt.Sprint("charge ", i), charge, &runpb.Step{Id: fmt.Sprint(r.Rand().Uint64()), Query: r.Round() > 1}).Get(); err == nil {
+				return w.Continue(r, m)
+			}
+		}
+		return m, nil
+	}, actors.Do(charge, func(_ context.Context, m record) (record, error) {
+		if m.Query {
+			return nil, errTimeout
+		}
+		return m, nil
+	}))
+}
+
 func TestChangedRetries(t *testing.T) {
 	random := func(tx tx) record { return &runpb.Step{Key: fmt.Sprintf("%x", tx.Rand().Uint64())} }
 	choose := func(tx tx, first, second string) string { return []string{first, second}[tx.State.Attempts-1] }
 	simulate(t, []program{
-		{"random", "changed_retry in Pay: random.Pay retries the task Charge with another key", payer(errTimeout, random)},
-		{"counted", "with another id", payer(errTimeout, func(tx tx) record {
+		{"random", "changed_retry in Pay: random.Pay retries the task Charge with a new value for key", payer(errTimeout, random)},
+		{"counted", "with a new value for id", payer(errTimeout, func(tx tx) record {
 			return &runpb.Step{Id: fmt.Sprint(tx.Actor().Key, "-", tx.State.Attempts), Attempts: tx.State.Attempts}
 		})},
-		{"timed", "with another start_time", payer(errTimeout, func(tx tx) record { return &runpb.Step{StartTime: timestamppb.New(tx.Now())} })},
+		{"timed", "with a new value for start_time", payer(errTimeout, func(tx tx) record { return &runpb.Step{StartTime: timestamppb.New(tx.Now())} })},
 		{"steps", "changed_retry in Charge: a run of steps retries", twoSteps(func(r *workflow.Run) string { return fmt.Sprint(r.Rand().Uint64()) })},
+		{"monthly", "with a new value for id", monthly},
 
 		{"stable", "", payer(errTimeout, func(tx tx) record { return &runpb.Step{Key: tx.Actor().Key, Attempts: tx.State.Attempts} })},
 		{"declined", "", payer(actors.Reject("declined", "no funds"), random)},
