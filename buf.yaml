@@ -5,6 +5,7 @@ modules:
   - path: actors/testdata
   - path: cluster/sim/testdata
   - path: internal/mistakes/testdata
+  - path: cmd/internal/rehearsal/testdata
 lint:
   use:
     - STANDARD

@@ -1,4 +1,4 @@
-// Package english forms the plurals in human-readable messages.
+// Package english forms the plurals and lists in human-readable messages.
 package english
 
 import (
@@ -20,4 +20,15 @@ func Count[N int | uint64](n N, noun string) string {
 		noun = Plural(noun)
 	}
 	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// List joins items as in "a, b and c". Beyond most items, it only counts the rest: "a, b and 3 more".
+func List(items []string, most int) string {
+	switch n := len(items); {
+	case n > most:
+		return fmt.Sprintf("%s and %d more", strings.Join(items[:most], ", "), n-most)
+	case n > 1:
+		return strings.Join(items[:n-1], ", ") + " and " + items[n-1]
+	}
+	return strings.Join(items, "")
 }

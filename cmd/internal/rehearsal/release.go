@@ -1,7 +1,110 @@
 package rehearsal
 
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/rollback"
+	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+)
+
 // Release is the part of a [Report] that compares the program with the one that wrote the backup.
-type Release struct{}
+type Release struct {
+	Fields    FieldCoverage    `json:"fields"`
+	Workflows RunCounts        `json:"workflows"`
+	Rollback  rollback.Verdict `json:"rollback"`
+}
+
+// programs are the new program and those of the backup's cluster.
+type programs struct {
+	now *descriptors.Program
+	old []*descriptors.Program
+	// undescribed says for each further old program why it is unknown.
+	undescribed []string
+}
+
+func (r *Rehearsal) programs() (p programs, err error) {
+	now, err := descriptors.Describe(slices.Collect(maps.Values(r.Behaviors)))
+	if err == nil {
+		p.now, err = descriptors.Load(now)
+	}
+	if len(r.Manifest.GetPrograms()) == 0 {
+		p.undescribed = []string{"an earlier release of Ringmaster made the backup"}
+	}
+	for _, d := range r.Manifest.GetPrograms() {
+		const nodesShown = 3
+		problem := d.GetProblem()
+		if old, err := descriptors.Load(d); err != nil {
+			problem = err.Error()
+		} else if problem == "" {
+			p.old = append(p.old, old)
+			continue
+		}
+		p.undescribed = append(p.undescribed, fmt.Sprintf("%s: %s", english.List(d.GetNodes(), nodesShown), problem))
+	}
+	return p, err
+}
 
 // releaseChecks returns the checks that make that comparison.
-func (r *Rehearsal) releaseChecks() []Check { return nil }
+func (r *Rehearsal) releaseChecks() []Check {
+	programs, err := r.programs()
+	if err != nil {
+		return []Check{{Finish: func(report *Report) {
+			report.Add(Finding{Problem: Problem{Check: "field", Severity: Breaks, Text: fmt.Sprintf("The program's messages cannot be compared: %v.", err)}})
+		}}}
+	}
+	fields, runs, back := newFieldCheck(programs), newRunCheck(r), newRollbackCheck(r, programs)
+	return []Check{{
+		Actor: func(a *Actor) {
+			if a.Behavior == nil {
+				return
+			}
+			var run *replay.Run
+			if runlist.IsWorkflow(a.Behavior) {
+				run = runs.read(a)
+			}
+			fields.actor(a, run)
+			back.actor(a, run)
+			runs.replay(a, run) // last, because it may not return
+		},
+		Send: fields.send, Event: fields.event,
+		Finish: func(report *Report) {
+			fields.finish(report)
+			runs.finish(report)
+			back.finish(report)
+		},
+	}}
+}
+
+// rollbackCheck collects what the verdict on a rollback needs from the actors.
+type rollbackCheck struct {
+	mu sync.Mutex
+	in rollback.Input
+}
+
+func newRollbackCheck(r *Rehearsal, p programs) *rollbackCheck {
+	return &rollbackCheck{in: rollback.Input{
+		Old: p.old, Complete: len(p.undescribed) == 0, Manifest: r.Manifest, New: p.now, Upgrades: map[string]int{}, RunVersions: map[string]uint32{},
+	}}
+}
+
+func (c *rollbackCheck) actor(a *Actor, run *replay.Run) {
+	upgrades := a.Row != nil && max(a.Row.GetBehaviorVersion(), 1) < a.Behavior.Version()
+	if !upgrades && run == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if kind := a.ID.Kind; upgrades {
+		c.in.Upgrades[kind]++
+	} else {
+		c.in.RunVersions[kind] = max(c.in.RunVersions[kind], run.State.GetInfo().GetVersion())
+	}
+}
+
+func (c *rollbackCheck) finish(report *Report) { report.Rollback = rollback.Decide(c.in) }

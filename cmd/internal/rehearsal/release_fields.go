@@ -1,0 +1,125 @@
+package rehearsal
+
+import (
+	"hash/maphash"
+	"slices"
+	"sync"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/fields"
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// FieldCoverage says how far the messages could be compared.
+type FieldCoverage struct {
+	// Programs counts the old programs that the backup describes.
+	Programs int `json:"programs"`
+	// Undescribed says why it lacks others. Only the stored bytes stand in for those.
+	Undescribed []string `json:"undescribed"`
+	// Unchecked names the buckets and events whose types are unknown.
+	Unchecked []string `json:"unchecked"`
+}
+
+// fieldCheck compares the program's messages with those of each old program, and finds the actors that
+// the changes affect.
+type fieldCheck struct {
+	programs programs
+	checkers []*fields.Checker
+
+	mu       sync.Mutex
+	affected map[fields.Key]*affected
+}
+
+// affected has the actors that a change affects. Owners have it in their own data, and parties in a
+// send or an event. An actor can be both, but telling that would need a set of all owners.
+type affected struct {
+	owners, parties finding
+	// seen has the hashes of the parties' keys.
+	seen map[uint64]bool
+}
+
+func newFieldCheck(p programs) *fieldCheck {
+	c := &fieldCheck{programs: p, affected: map[fields.Key]*affected{}}
+	for _, old := range p.old {
+		c.checkers = append(c.checkers, fields.New(old, p.now))
+	}
+	if len(p.undescribed) > 0 {
+		c.checkers = append(c.checkers, fields.New(nil, p.now))
+	}
+	return c
+}
+
+func (c *fieldCheck) actor(a *Actor, run *replay.Run) {
+	data := fields.Actor{Kind: a.ID.Kind, Row: a.Row, Timers: a.Timers, Tasks: a.Tasks}
+	if run != nil {
+		data.Run, data.Steps, data.Signals = run.State, run.Steps, run.Signals
+	} else if !a.Buckets.Empty() {
+		data.Entries = a.Buckets.Each
+	}
+	for _, checker := range c.checkers {
+		c.record(checker.Actor(data), a.ID.Key, true)
+	}
+}
+
+func (c *fieldCheck) send(s *messages.Send) {
+	for _, checker := range c.checkers {
+		receiver, sender := checker.Send(s)
+		c.record(receiver, s.GetKey(), false)
+		c.record(sender, s.GetFromKey(), false)
+	}
+}
+
+func (c *fieldCheck) event(e *messages.EventRow) {
+	for _, checker := range c.checkers {
+		c.record(checker.Event(e), e.GetKey(), false)
+	}
+}
+
+func (c *fieldCheck) record(hits []fields.Hit, key string, owner bool) {
+	if len(hits) == 0 {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, h := range hits {
+		a := c.affected[h.Key]
+		if a == nil {
+			a = &affected{seen: map[uint64]bool{}}
+			c.affected[h.Key] = a
+		}
+		if owner {
+			a.owners.add(Example{key, h.Where})
+			continue
+		}
+		a.parties.add(Example{key, h.Where})
+		a.seen[maphash.String(keySeed, key)] = true
+		a.parties.Actors = len(a.seen)
+	}
+}
+
+func (c *fieldCheck) finish(report *Report) {
+	var list []Finding
+	unchecked := []string{}
+	for _, checker := range c.checkers {
+		unchecked = append(unchecked, checker.Unchecked()...)
+		for _, found := range checker.Findings() {
+			var f Finding
+			if a := c.affected[found.Key]; a != nil && a.owners.Actors >= a.parties.Actors {
+				f = a.owners.Finding
+			} else if a != nil {
+				f = a.parties.Finding
+			}
+			f.Problem = Problem{Check: "field", Kind: found.Kind, Subject: found.Subject, Severity: Note, Text: found.Text, Advice: found.Advice}
+			if found.Breaks {
+				f.Severity = Breaks
+			}
+			// The old programs of a rolling upgrade have most messages in common.
+			if !slices.ContainsFunc(list, func(other Finding) bool { return other.Problem == f.Problem }) {
+				list = append(list, f)
+			}
+		}
+	}
+	report.Add(list...)
+	slices.Sort(unchecked)
+	report.Fields = FieldCoverage{Programs: len(c.programs.old), Undescribed: append([]string{}, c.programs.undescribed...), Unchecked: slices.Compact(unchecked)}
+}

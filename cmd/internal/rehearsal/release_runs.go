@@ -1,0 +1,134 @@
+package rehearsal
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
+)
+
+// RunCounts counts the open runs of the program's workflows.
+type RunCounts struct {
+	Open int `json:"open"`
+	// Parking counts those that the program would park.
+	Parking int `json:"would_park"`
+	// The other runs that were parked in the backup would stay so, or resume.
+	StayParked int `json:"would_stay_parked"`
+	Resuming   int `json:"would_resume"`
+	// Skipped counts the runs whose replay failed or could not start.
+	Skipped int `json:"not_replayed"`
+}
+
+// runCheck replays the open runs, and groups their problems by step.
+type runCheck struct {
+	program replay.Program
+
+	mu     sync.Mutex
+	counts RunCounts
+	groups map[runGroupKey]*runGroup
+}
+
+type runGroupKey struct {
+	kind  string
+	cause replay.Cause
+}
+
+type runGroup struct {
+	finding
+	steps replay.Pattern
+}
+
+func newRunCheck(r *Rehearsal) *runCheck {
+	return &runCheck{program: replay.Program{Behaviors: r.Behaviors, Now: r.Now}, groups: map[runGroupKey]*runGroup{}}
+}
+
+var (
+	replayFails = Problem{Check: "workflow", Subject: "turn", Severity: Breaks, Text: "The next turn of these runs fails."}
+	replayHangs = Problem{
+		Check: "workflow", Subject: "hang", Severity: Breaks,
+		Text: "The function neither returns nor waits for a step.", Advice: "Look for an endless loop, or a call that blocks.",
+	}
+)
+
+// read returns the run that an actor is, or nil.
+func (c *runCheck) read(a *Actor) *replay.Run {
+	run, err := replay.Read(a.ID, a.Stored(), a.Buckets)
+	if err == nil {
+		return run
+	}
+	if a.Activation != nil { // else it is reported already
+		a.Report(replayFails, err.Error())
+	}
+	return nil
+}
+
+func (c *runCheck) replay(a *Actor, run *replay.Run) {
+	if run == nil || !run.Open() {
+		return
+	}
+	c.mu.Lock()
+	c.counts.Open, c.counts.Skipped = c.counts.Open+1, c.counts.Skipped+1
+	c.mu.Unlock()
+	if a.Activation == nil {
+		return
+	}
+	var parked *replay.Problem
+	var err error
+	if panicked := a.Limit(replayHangs, func() { parked, err = c.program.Replay(run) }); panicked != nil {
+		err = fmt.Errorf("panic: %v", panicked)
+	}
+	if err != nil {
+		a.Report(replayFails, err.Error())
+		return
+	}
+	problems := c.program.Later(run)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts.Skipped--
+	switch {
+	case parked != nil && run.Parked():
+		c.counts.StayParked++
+	case parked != nil:
+		c.counts.Parking++
+	case run.Parked():
+		c.counts.Resuming++
+	}
+	if parked != nil {
+		problems = append(problems, parked)
+	}
+	c.record(a, problems)
+}
+
+// record counts a run once in the group of each problem. The caller holds the lock.
+func (c *runCheck) record(a *Actor, problems []*replay.Problem) {
+	var counted []*runGroup
+	for _, p := range problems {
+		key := runGroupKey{a.ID.Kind, p.Group()}
+		if c.groups[key] == nil && len(c.groups) >= findingsMax {
+			key.cause = p.Cause // the names seem to start with data
+		}
+		if c.groups[key] == nil {
+			c.groups[key] = &runGroup{}
+		}
+		g := c.groups[key]
+		if g.steps.Add(p.Step); !slices.Contains(counted, g) {
+			counted = append(counted, g)
+			g.add(Example{a.ID.Key, p.Detail})
+		}
+	}
+}
+
+func (c *runCheck) finish(report *Report) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	report.Workflows = c.counts
+	for key, g := range c.groups {
+		step, f := g.steps.String(), g.Finding
+		f.Problem = Problem{Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice}
+		if key.cause.Existing {
+			f.Severity, f.AlreadyFailing = Note, true
+		}
+		report.Add(f)
+	}
+}

@@ -1,0 +1,202 @@
+// Package rollback decides whether a cluster could return to its program after a release has run.
+// It applies the rules of docs/concepts/versions.md and docs/concepts/workflows.md.
+package rollback
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/fields"
+	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The values of Verdict.Possible.
+const (
+	Yes = "yes"
+	No  = "no"
+	// Unknown means that nothing speaks against a rollback, but the old program is not fully known.
+	Unknown = "unknown"
+)
+
+// namesShown limits the methods or fields in one text.
+const namesShown = 5
+
+// Verdict says whether a rollback would be possible.
+type Verdict struct {
+	Possible string `json:"possible"`
+	// Reasons rule it out. Conditions name what must be unused for it to succeed.
+	Reasons    []Item `json:"reasons"`
+	Conditions []Item `json:"conditions"`
+}
+
+// Item is a reason or a condition.
+type Item struct {
+	Kind string `json:"kind"`
+	// Actors counts the stored actors that a new version would rewrite.
+	Actors int    `json:"actors"`
+	Text   string `json:"text"`
+}
+
+// Input is what a backup reveals about the old program, and the new program.
+type Input struct {
+	// Old has the described programs of the cluster. Complete is set if there are no others.
+	Old      []*descriptors.Program
+	Complete bool
+	Manifest *messages.BackupManifest
+	New      *descriptors.Program
+	// Upgrades counts the actors of each kind that the new program would upgrade.
+	Upgrades map[string]int
+	// RunVersions has the newest version among the runs of each workflow.
+	RunVersions map[string]uint32
+}
+
+// Decide returns the verdict. If the cluster ran several programs, it holds for a return to any of them.
+func Decide(in Input) Verdict {
+	d := &decision{Input: in, Verdict: Verdict{Possible: Yes, Reasons: []Item{}, Conditions: []Item{}}}
+	for _, old := range in.Old {
+		for _, now := range in.New.GetKinds() {
+			d.kind(old.Kind(now.GetName()), now)
+		}
+		d.misreads(old)
+	}
+	if !in.Complete {
+		d.Possible = Unknown
+	}
+	if len(in.Old) == 0 {
+		for _, now := range in.New.GetKinds() {
+			d.undescribed(now)
+		}
+	}
+	if len(d.Reasons) > 0 {
+		d.Possible = No
+	}
+	return d.Verdict
+}
+
+type decision struct {
+	Input
+	Verdict
+}
+
+func add(list *[]Item, item Item) {
+	if !slices.Contains(*list, item) {
+		*list = append(*list, item)
+	}
+}
+
+func (d *decision) condition(kind, format string, args ...any) {
+	add(&d.Conditions, Item{Kind: kind, Text: fmt.Sprintf(format, args...)})
+}
+
+func (d *decision) kind(old, now *messages.KindDescription) {
+	name := now.GetName()
+	if old == nil {
+		d.newKind(name)
+		return
+	}
+	if d.version(now, old.GetVersion()) {
+		return // the old program would not get as far as the methods
+	}
+	if w := now.GetWorkflow(); w != nil && !slices.Contains(old.GetWorkflow().GetVersions(), w.GetVersion()) {
+		d.workflowVersion(now, "lacks")
+		return
+	}
+	commands, tasks := added(old.GetMethods(), now.GetMethods()), added(old.GetTasks(), now.GetTasks())
+	if w := now.GetWorkflow(); w != nil {
+		signals := slices.DeleteFunc(commands, func(name string) bool { return !slices.Contains(w.GetSignals(), name) })
+		if len(signals)+len(tasks) > 0 {
+			d.condition(name, "No open run of %s may have a step for %s. The old program would park it.", name, english.List(append(tasks, signals...), namesShown))
+		}
+		return
+	}
+	if len(commands) > 0 {
+		d.condition(name, "No timer, send or task result may be pending for %s of %s. It would wait as failing work.", named("command", commands), name)
+	}
+	if len(tasks) > 0 {
+		d.condition(name, "No actor of %s may still be running %s. It would wait as failing work.", name, named("task", tasks))
+	}
+	if period := now.GetExpireAfter(); period > 0 && (old.GetExpireAfter() == 0 || period < old.GetExpireAfter()) {
+		d.condition(name, "The actors of %s that the new ExpireAfter has deleted would not come back.", name)
+	}
+}
+
+func (d *decision) newKind(name string) {
+	d.condition(name, "The new kind %s must not be in use. Its actors would stay stored, but calls to them would fail, and their timers, tasks and sends would wait.", name)
+}
+
+// version adds a reason if the kind's version is higher than the old one, and reports whether it is.
+func (d *decision) version(now *messages.KindDescription, old uint64) (raised bool) {
+	name := now.GetName()
+	if now.GetVersion() <= old {
+		return false
+	}
+	add(&d.Reasons, Item{Kind: name, Actors: d.Upgrades[name], Text: fmt.Sprintf(
+		"%s goes from version %d to %d, and the old program refuses every actor that version %[3]d has written: new ones, and up to %s of the backup.",
+		name, old, now.GetVersion(), english.Count(d.Upgrades[name], "actor"))})
+	return true
+}
+
+func (d *decision) workflowVersion(now *messages.KindDescription, lacks string) {
+	add(&d.Reasons, Item{Kind: now.GetName(), Text: fmt.Sprintf(
+		"New runs and rounds of %s get version %d, which the old program %s, so it parks them. To avoid that, first deploy a release that only adds KeepVersion(%[2]d, ...).",
+		now.GetName(), now.GetWorkflow().GetVersion(), lacks)})
+}
+
+// undescribed compares a kind with the versions in the manifest and in the stored runs.
+func (d *decision) undescribed(now *messages.KindDescription) {
+	name, known := now.GetName(), d.Manifest.GetServed()
+	if len(known) == 0 {
+		known = d.Manifest.GetKinds() // only those with data
+	}
+	i := slices.IndexFunc(known, func(k *messages.KindVersion) bool { return k.GetKind() == name })
+	switch newest := d.RunVersions[name]; {
+	case i < 0 && len(d.Manifest.GetServed()) > 0:
+		d.newKind(name)
+	case i < 0, d.version(now, max(known[i].GetVersion(), 1)):
+	case newest > 0 && now.GetWorkflow().GetVersion() > newest:
+		d.workflowVersion(now, "seems to lack")
+	}
+}
+
+// misreads adds the fields whose new values the old program would misread.
+func (d *decision) misreads(old *descriptors.Program) {
+	all := fields.Misreads(old, d.New)
+	for _, now := range d.New.GetKinds() {
+		name := now.GetName()
+		var always, sometimes []string
+		for _, m := range all {
+			switch {
+			case m.Kind != name || now.GetVersion() > old.Kind(name).GetVersion():
+			case m.Always:
+				always = append(always, m.Subject)
+			default:
+				sometimes = append(sometimes, m.Subject)
+			}
+		}
+		if len(always) > 0 {
+			add(&d.Reasons, Item{Kind: name, Text: fmt.Sprintf("The old program misreads what %s stores in %s.", name, english.List(always, namesShown))})
+		}
+		if len(sometimes) > 0 {
+			d.condition(name, "The data of %s must not have values that the old program lacks: see %s.", name, english.List(sometimes, namesShown))
+		}
+	}
+}
+
+// added returns the names of the commands or tasks that are new. A query leaves no data behind.
+func added(old, now []*messages.MethodDescription) (names []string) {
+	for _, m := range now {
+		if was := descriptors.Method(old, m.GetName()); !m.GetQuery() && (was == nil || was.GetQuery()) {
+			names = append(names, m.GetName())
+		}
+	}
+	return names
+}
+
+func named(noun string, names []string) string {
+	if len(names) > 1 {
+		noun = english.Plural(noun)
+	}
+	return "the new " + noun + " " + english.List(names, namesShown)
+}
