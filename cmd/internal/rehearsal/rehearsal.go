@@ -29,12 +29,13 @@ import (
 type Config struct {
 	Backup    backup.Source
 	Behaviors []*actors.Behavior
-	// Checks run after the built-in ones.
-	Checks []Check
 	// Accept has the findings that don't fail the rehearsal; see [Finding.Matches].
 	Accept []string
 	// Progress, if set, is called several times per second, by the goroutine of Run.
 	Progress func(Progress)
+
+	// checks lets tests observe the scan.
+	checks []Check
 }
 
 // Progress is how far a rehearsal has come.
@@ -64,7 +65,7 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 	for _, b := range cfg.Behaviors {
 		r.Behaviors[b.Kind()] = b
 	}
-	r.checks = slices.Concat(r.dataChecks(), r.releaseChecks(), cfg.Checks)
+	r.checks = slices.Concat(r.dataChecks(), r.releaseChecks(), cfg.checks)
 	if err := newScan(r, cfg.Backup).run(ctx, cfg.Progress); err != nil {
 		return nil, err
 	}

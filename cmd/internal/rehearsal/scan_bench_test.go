@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
@@ -22,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
 	"github.com/ringmaster/ringmaster/examples/shop"
 	"github.com/ringmaster/ringmaster/examples/shop/shoppb"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +30,7 @@ import (
 // stay in that directory, for the next run or for the program ringmaster, which has all these kinds:
 //
 //	ACTORS=1000000 KEEP=/tmp/million go test ./cmd/internal/rehearsal -run '^$' -bench Scan -benchtime 1x
-//	time ringmaster rehearse /tmp/million/backup.tar --identity-file /tmp/million/key
+//	time ringmaster rehearse /tmp/million/backup.tar --identity-file /tmp/million/key --seeds 0
 func BenchmarkScan(b *testing.B) {
 	dir := cmp.Or(os.Getenv("KEEP"), b.TempDir())
 	location, keyFile := filepath.Join(dir, "backup.tar"), filepath.Join(dir, "key")
@@ -39,11 +38,11 @@ func BenchmarkScan(b *testing.B) {
 	if _, err := os.Stat(location); err != nil {
 		f := newFixture(b, uint32(envNumber(b, "PARTITIONS", 1)), program...)
 		fillShop(f, envNumber(b, "ACTORS", 10_000), program)
-		identity, err := age.GenerateX25519Identity()
+		identity, recipient, err := backupstore.NewKey()
 		f.check(err)
 		f.check(os.MkdirAll(dir, 0o700))
-		f.check(os.WriteFile(keyFile, []byte(identity.String()+"\n"), 0o600))
-		f.write(location, identity.Recipient().String())
+		f.check(os.WriteFile(keyFile, []byte(identity), 0o600))
+		f.write(location, recipient)
 	}
 	key, err := os.ReadFile(keyFile)
 	if err != nil {

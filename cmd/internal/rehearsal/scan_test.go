@@ -45,7 +45,7 @@ func TestScanGivesEachActorItsRows(t *testing.T) {
 	}
 	var mu sync.Mutex
 	got := map[actors.ActorID]string{}
-	_, err := Run(t.Context(), Config{Backup: f, Checks: []Check{{Actor: func(a *Actor) {
+	_, err := Run(t.Context(), Config{Backup: f, checks: []Check{{Actor: func(a *Actor) {
 		mu.Lock()
 		defer mu.Unlock()
 		got[a.ID] += describeRows(a)

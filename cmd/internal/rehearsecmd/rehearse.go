@@ -35,7 +35,10 @@ It needs no cluster, runs no task and changes nothing.
 
 It activates every actor and runs its upgrades, and checks that every stored
 timer, send, task and subscription still works. It also reports indexes to be
-built, and changes of schedules and expiry.
+built, and changes of schedules and expiry. It compares the messages with
+those of the deployed program, replays every open workflow, and tells whether
+a rollback would be possible. If nothing breaks, it simulates the scenarios
+under faults, starting from a sample of the backup.
 
 BACKUP is a directory, an archive or s3://BUCKET/PREFIX. If several backups
 are below it, the newest complete one is used. Large partitions need an
