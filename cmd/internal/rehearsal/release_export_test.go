@@ -22,3 +22,9 @@ func FieldCheckOf(old, now *descriptors.Program) Check {
 		c.actor(a, run)
 	}}
 }
+
+// With returns the configuration with further checks.
+func (c Config) With(checks []Check) Config {
+	c.checks = checks
+	return c
+}

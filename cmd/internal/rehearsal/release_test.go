@@ -31,7 +31,7 @@ func TestReleases(t *testing.T) {
 
 func rehearseHotel(t *testing.T, from backup.Source, h hotel, checks ...rehearsal.Check) *rehearsal.Report {
 	t.Helper()
-	report, err := rehearsal.Run(t.Context(), rehearsal.Config{Backup: from, Behaviors: h.behaviors(), Checks: checks})
+	report, err := rehearsal.Run(t.Context(), rehearsal.Config{Backup: from, Behaviors: h.behaviors()}.With(checks))
 	if err != nil {
 		t.Fatal(err)
 	}
