@@ -19,6 +19,9 @@ To add one, put a scenario into cmd.Program (docs/guides/scenarios.md):
 // results, and the invariants that were checked. Without invariants, they show how to add one.
 func (r *Report) Basis() []string {
 	var lines []string
+	for _, plan := range sorted(r.Plans) {
+		lines = append(lines, fmt.Sprintf("deploy     %s (%s)", plan, english.Count(r.Plans[plan], "seed")))
+	}
 	for _, name := range sorted(r.Steps) {
 		lines = append(lines, fmt.Sprintf("workload   %s (%s)", printable(name), english.Count(r.Steps[name], "step")))
 	}

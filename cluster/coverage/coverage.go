@@ -32,6 +32,8 @@ type Report struct {
 	Steps map[string]int `json:"steps"`
 	// MadeUp counts the attempts of tasks that got a random result instead of running, by kind.Task.
 	MadeUp map[string]int `json:"madeUp"`
+	// Plans counts the runs of each plan of a simulated deploy.
+	Plans map[string]int `json:"plans,omitempty"`
 }
 
 // Method counts the outcomes of one method.
@@ -53,7 +55,7 @@ type Method struct {
 func New(behaviors ...*actors.Behavior) *Report {
 	r := &Report{
 		Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{},
-		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{}, WarningDetails: []Warning{},
+		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{}, Plans: map[string]int{}, WarningDetails: []Warning{},
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
@@ -131,6 +133,7 @@ func (r *Report) Add(other *Report) {
 	addCounts(&r.Invariants, other.Invariants)
 	addCounts(&r.Steps, other.Steps)
 	addCounts(&r.MadeUp, other.MadeUp)
+	addCounts(&r.Plans, other.Plans)
 	maps.Copy(r.Unchecked, other.Unchecked)
 	if other.Evidence != nil {
 		r.Warn(*other.Evidence)
@@ -171,6 +174,11 @@ func (r *Report) Missing() []string {
 	for _, name := range sorted(r.Invariants) {
 		if r.Invariants[name] == 0 {
 			missing = append(missing, fmt.Sprintf("invariant %q was never checked", name))
+		}
+	}
+	for _, plan := range sorted(r.Plans) {
+		if r.Plans[plan] == 0 {
+			missing = append(missing, "the deploy plan "+plan+" never ran")
 		}
 	}
 	for _, kind := range sorted(r.Unchecked) {

@@ -17,7 +17,7 @@ func (f *finalChecks) checkDirectory() {
 	c := f.clients.add(f.director)
 	c.patience = f.cfg.Deadline
 	for p := range uint64(f.cfg.Partitions) {
-		for _, b := range f.cfg.Behaviors {
+		for _, b := range f.served() {
 			f.checkKind(c, p+1, b.Kind())
 		}
 	}

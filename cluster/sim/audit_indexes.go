@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -125,7 +126,7 @@ func (c *Client) awaitIndexes(partition uint64, kind string) {
 	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
 		list := &messages.IndexList{}
 		err := c.Ask(partition, question, list)
-		if err == nil && !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() }) {
+		if deploy.Explained(err) || err == nil && !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() }) {
 			return
 		}
 		if err != nil || proto.Equal(list, before) {

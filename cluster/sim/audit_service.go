@@ -15,7 +15,7 @@ const guaranteeAnswers = "a healed cluster answers"
 // those that the workload left alone. It deletes actors that don't exist: that works for any kind,
 // and changes nothing that a test can see.
 func (f *finalChecks) checkService() {
-	served := slices.DeleteFunc(slices.Clone(f.cfg.Behaviors), func(b *actors.Behavior) bool { return actors.ReservedKind(b.Kind()) })
+	served := slices.DeleteFunc(slices.Clone(f.served()), func(b *actors.Behavior) bool { return actors.ReservedKind(b.Kind()) })
 	if len(served) == 0 {
 		return
 	}

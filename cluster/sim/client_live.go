@@ -52,7 +52,7 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 				return p.Reply.GetPayload(), actors.FromReply(p.Reply)
 			}
 			env.journal.Probe(probeUnchanged)
-		case p.Reply.GetCode() == messages.Code_CODE_FAILED:
+		case p.Reply.GetCode() == messages.Code_CODE_FAILED, p.Reply.GetCode() == messages.Code_CODE_NOT_FOUND:
 			return nil, actors.FromReply(p.Reply)
 		case first:
 			return nil, &actors.Error{Code: actors.CodeUnavailable, Message: p.Reply.GetMessage()}

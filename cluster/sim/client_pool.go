@@ -32,6 +32,8 @@ type clientEnv struct {
 	// explorer generates the requests of Explore, and has seen so many committed turns.
 	explorer *explore.Explorer
 	explored int
+	// previousExplorer generates those of a deploy's previous release.
+	previousExplorer *explore.Explorer
 }
 
 // States of clients and checks in which guarantees are most easily violated.

@@ -48,6 +48,11 @@ type Config struct {
 	Actors int
 	// Behaviors that the nodes serve.
 	Behaviors []*actors.Behavior
+	// Previous are the behaviors of the previous release. If there are any, the nodes start with them, and
+	// the run deploys Behaviors during its Duration; see [TestDeploy].
+	Previous []*actors.Behavior
+	// Plans are those of the deploy, which consecutive seeds take in turn; default all.
+	Plans []Plan
 	// Unjudged names kinds whose histories are not checked for linearizability; everything
 	// else is. The coverage reports them as missing. Kinds that use the time or the random
 	// numbers of their turns don't need it.
@@ -131,11 +136,11 @@ type Config struct {
 	seeds *seedsCoverage
 }
 
-// Validate returns an error if Scenario, Hints or Requests don't fit the behaviors. A run reports that
+// Validate returns an error if Scenario, Plans, Hints or Requests don't fit the behaviors. A run reports that
 // as a violation.
 func (c Config) Validate() error {
 	if c.Scenario != nil {
-		if _, err := scenarios.Trial(*c.Scenario, c.Behaviors); err != nil {
+		if _, err := scenarios.Trial(*c.Scenario, c.bothReleases()); err != nil {
 			return err
 		}
 	}
@@ -143,9 +148,12 @@ func (c Config) Validate() error {
 }
 
 func (c *Config) parse() (err error) {
+	if _, err := c.plans(); err != nil {
+		return err
+	}
 	c.hints, err = explore.ParseHints(c.Behaviors, c.Hints)
 	if err == nil && c.script == nil && c.Requests != "" {
-		c.script, err = script.Read(c.Requests, c.Behaviors)
+		c.script, err = script.Read(c.Requests, c.bothReleases())
 	}
 	return err
 }

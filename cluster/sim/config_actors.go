@@ -9,9 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// behavior returns the run's behavior of a kind; nil if there is none.
+// behavior returns the run's newest behavior of a kind; nil if there is none.
 func (c *Config) behavior(kind string) *actors.Behavior {
-	for _, b := range c.Behaviors {
+	for _, b := range c.bothReleases() {
 		if b.Kind() == kind {
 			return b
 		}
@@ -19,15 +19,17 @@ func (c *Config) behavior(kind string) *actors.Behavior {
 	return nil
 }
 
-// method returns a method of the run's behaviors.
+// method returns the newest method of that name.
 func (c *Config) method(kind, name string) (*actors.Method, error) {
-	for _, b := range c.Behaviors {
+	for _, b := range c.bothReleases() {
 		if b.Kind() != kind {
 			continue
 		}
 		if m, ok := b.Method(name); ok {
 			return m, nil
 		}
+	}
+	if c.behavior(kind) != nil {
 		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("the behavior %s has no method %s", kind, name)}
 	}
 	return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("no behavior %s; add it to sim.Config.Behaviors", kind)}

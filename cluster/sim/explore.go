@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 )
@@ -27,15 +29,21 @@ func Explore(c *Client) {
 	}
 	for c.Running() {
 		for _, t := range env.committed.Ordered()[env.explored:] {
-			env.explorer.Committed(t.Actor, t.Message)
+			if env.explorer.Committed(t.Actor, t.Message); env.previousExplorer != nil {
+				env.previousExplorer.Committed(t.Actor, t.Message)
+			}
 			env.explored++
 		}
-		r, ok := env.explorer.Next(time.Unix(0, env.fleet.Clocks.True()))
+		explorer := env.explorer
+		if env.rollout != nil && env.rollout.AnyRelease(env.fleet.Random.Requests) == committed.PreviousRelease {
+			explorer = env.previousExplorer // clients change their release with the nodes
+		}
+		r, ok := explorer.Next(time.Unix(0, env.fleet.Clocks.True()))
 		if !ok {
 			return
 		}
 		if reply, err := c.perform(script.Step{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload}); err == nil {
-			env.explorer.Replied(r, reply)
+			explorer.Replied(r, reply)
 		}
 		if env.fleet.Random.Requests.IntN(jumpOneIn) == 0 && c.Running() {
 			if waits := env.timerWaits(true); len(waits) > 0 {
@@ -65,11 +73,16 @@ func (env *clientEnv) jumpsClocks() bool { return env.explorer != nil || env.sce
 func (env *clientEnv) findsMistakes() bool { return env.explorer != nil || env.scenario != nil }
 
 func (env *clientEnv) startExplorer() {
-	if env.explorer == nil {
-		env.explorer = explore.New(explore.Config{
-			Behaviors: env.cfg.Behaviors, Rand: env.fleet.Random.Requests, Actors: env.cfg.Actors, RequestsMax: env.cfg.OpsMax,
-			Keys: env.restoredKeys, Hints: env.cfg.hints, Coverage: env.committed.Coverage,
-		})
+	if env.explorer != nil {
+		return
+	}
+	cfg := explore.Config{
+		Behaviors: env.cfg.Behaviors, Rand: env.fleet.Random.Requests, Actors: env.cfg.Actors, RequestsMax: env.cfg.OpsMax,
+		Keys: env.restoredKeys, Hints: env.cfg.hints, Coverage: env.committed.Coverage,
+	}
+	if env.explorer = explore.New(cfg); env.rollout != nil {
+		cfg.Behaviors, cfg.Coverage = env.cfg.Previous, coverage.New()
+		env.previousExplorer = explore.New(cfg)
 	}
 }
 

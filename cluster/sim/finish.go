@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,6 +41,10 @@ type finalChecks struct {
 // conclude ends all faults and checks that the cluster makes progress, answers for every
 // actor, and ends with equal replicas.
 func (f *finalChecks) conclude() {
+	if f.rollout != nil {
+		f.rollout.Await(f.director)
+		f.rollout.Check()
+	}
 	f.faults.Stop()
 	f.settler.operate(graceTime)
 	if f.scenario != nil {
@@ -61,12 +66,10 @@ func (f *finalChecks) conclude() {
 	f.clients.env.draining = true
 	f.finishClients()
 	f.fleet.SettleClocks()
-	if f.clients.env.jumpsClocks() {
-		f.settler.expireTimers()
-	} else {
-		f.settler.settle()
+	f.settleWork()
+	if !f.mixed() {
+		f.committed.CheckDeclared(f.served())
 	}
-	f.committed.CheckDeclared(f.cfg.Behaviors)
 	f.finalQuestions()
 	for _, check := range f.atEnd {
 		check(f.clients.add(f.director))
@@ -80,6 +83,23 @@ func (f *finalChecks) conclude() {
 	f.awaitCatchUp()
 	f.fleet.Ring.CompareReplicas(f.committed)
 	f.fleet.Ring.CompareConfigurations()
+}
+
+// settleWork waits for the work that is pending. In a mixed cluster, some may wait for the rest of the upgrade.
+func (f *finalChecks) settleWork() {
+	settle := f.settler.settle
+	if f.clients.env.jumpsClocks() {
+		settle = f.settler.expireTimers
+	}
+	if f.rollout == nil {
+		settle()
+		return
+	}
+	f.rollout.Unblock(f.director)
+	if settle(); f.rollout.Unblock(f.director) {
+		settle()
+	}
+	f.rollout.Check()
 }
 
 // awaitCatchUp waits until no snapshot has been installed for catchUpTime. A node receives few at a
@@ -138,7 +158,7 @@ func (f *finalChecks) finalQuestion(c *Client, actor actors.ActorID, m *actors.M
 			f.journal.Violate(guaranteeAnswers, "%s of %s took %v: %v", m.Name, actor, took, err)
 			return
 		}
-		if err == nil || actors.RejectionOf(err) != nil {
+		if err == nil || actors.RejectionOf(err) != nil || deploy.Explained(err) {
 			return
 		}
 		if actors.CodeOf(err) == messages.Code_CODE_FAILED && failures() > failed {

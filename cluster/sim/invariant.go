@@ -19,7 +19,7 @@ func (w *World) Invariant(name string, every time.Duration, check func(c *Client
 	w.Go(func(c *Client) {
 		for c.Running() {
 			c.Sleep(every)
-			if seen, err := c.check(name, check); err != nil && !scenario.Transient(err) {
+			if seen, err := c.check(name, check); err != nil && !scenario.Transient(err) && !w.excused(err) {
 				w.journal.Blame(seen)
 				w.journal.Violate(name, "%v", err)
 				return
@@ -44,7 +44,7 @@ func (w *World) Finally(name string, check func(c *Client) error) {
 			w.Sleep(5 * time.Second)
 			seen, err = c.check(name, check)
 		}
-		if err == nil {
+		if err == nil || w.mixed() && w.excused(err) {
 			return
 		}
 		note := ""

@@ -52,7 +52,7 @@ func (w *World) startScenario() (err error) {
 		env.Prefix, env.Restored = fmt.Sprintf("sim%06x-", xxhash.Sum64String(fmt.Sprint(b.Manifest().GetId()))>>40), true
 	}
 	s := &scenarioRun{w: w}
-	if s.Run, err = scenarios.Start(*w.cfg.Scenario, env, w.cfg.Behaviors); err != nil {
+	if s.Run, err = scenarios.Start(*w.cfg.Scenario, env, w.cfg.bothReleases()); err != nil {
 		return err
 	}
 	s.fakes = scenarios.Tasks(s.Fakes, s.fakePanicked)
@@ -163,6 +163,7 @@ func (s *scenarioRun) work(c *Client, load scenario.Workload) {
 		switch err := step(c); {
 		case err == nil:
 			s.w.committed.Coverage.Steps[name]++
+		case s.w.excused(err):
 		case !scenario.Transient(err):
 			s.fail(fmt.Sprintf("workload %q", load.Name), c, began, err)
 			return

@@ -122,6 +122,9 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 		w.journal.Violate("the configuration is valid", "%v", invalid)
 		return w.result()
 	}
+	if w.rollout != nil && !w.rollout.Compare() {
+		return w.result()
+	}
 	release := random.ReplaceEntropy(w.fleet.Random.Entropy)
 	defer release()
 	apart := 200 * time.Millisecond
@@ -180,6 +183,9 @@ func (w *World) begin() bool {
 			return false
 		}
 		startFaults()
+	}
+	if w.rollout != nil {
+		w.rollout.Begin()
 	}
 	return true
 }

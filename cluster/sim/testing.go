@@ -45,6 +45,10 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 		}
 		return r
 	}
+	if r.Events == 0 { // the cluster has not started, so there is nothing to shrink or show
+		t.Error(strings.Join(r.Violations, "\n"))
+		return r
+	}
 	again := func(r *Result) string { return fmt.Sprintf("go test -run '^%s$' %s", t.Name(), r.Repeat) }
 	t.Errorf("%s\nrepeat with: %s", r, again(r))
 	small := r

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/rules"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
@@ -42,6 +43,8 @@ type core struct {
 	committed *committed.Log
 	// scenario is nil without [Config].Scenario.
 	scenario *scenarioRun
+	// rollout is nil unless the run has a deploy.
+	rollout *deploy.Rollout
 	// director runs the test's body, and then the second phase.
 	director *virtual.Process
 }
@@ -76,7 +79,8 @@ func newWorld(cfg Config, start launcher) *World {
 		w.fleet.Add(cfg.Expect)
 	}
 	w.committed = committed.New(committed.Config{
-		World: auditedFleet{w.fleet}, History: w.history, Behaviors: cfg.Behaviors, Partitions: cfg.Partitions, Unchecked: cfg.Unjudged,
+		World: auditedFleet{w.fleet}, History: w.history, Behaviors: cfg.Behaviors, Previous: cfg.Previous,
+		Partitions: cfg.Partitions, Unchecked: cfg.Unjudged,
 	})
 	w.nodes = launch.New(launch.Config{
 		Seed: cfg.Seed, Partitions: cfg.Partitions, Replicas: cfg.Replicas, SharedLogs: cfg.SharedLogs, Manual: cfg.Manual,
@@ -84,6 +88,7 @@ func newWorld(cfg Config, start launcher) *World {
 		Limits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
 	}, w.fleet, w.committed)
 	w.deploy(cfg.Behaviors)
+	w.prepareDeploy()
 	w.faults = faults.New(faults.Config{
 		Seed: cfg.Seed, Swarm: cfg.Faults.Swarm, Every: cfg.Faults.Every, Only: cfg.Faults.Only,
 		Behaviors: cfg.Behaviors, TurnTimes: w.nodes.TurnTimes,
@@ -97,10 +102,12 @@ func newWorld(cfg Config, start launcher) *World {
 	return w
 }
 
-// deploy sets the behaviors of the nodes that start from now on. Their handlers must do the
-// same as those of Config.Behaviors, except for the functions of workflows.
-func (w *World) deploy(behaviors []*actors.Behavior) {
-	w.nodes.Behaviors = nil
+// deploy sets the behaviors of the nodes that start from now on. Unlike those of Config.Previous,
+// they must have the methods and messages of Config.Behaviors.
+func (w *World) deploy(behaviors []*actors.Behavior) { w.nodes.Behaviors = w.observed(behaviors) }
+
+// observed returns copies of behaviors that report their turns and tasks to the checks.
+func (w *World) observed(behaviors []*actors.Behavior) (copies []*actors.Behavior) {
 	for _, b := range behaviors {
 		observed := b.Observed(func(x *actors.Execution) { w.executed(b, x) })
 		observed.SetFaults(libraryFaults{w.core})
@@ -113,8 +120,9 @@ func (w *World) deploy(behaviors []*actors.Behavior) {
 				return result, err
 			})
 		}
-		w.nodes.Behaviors = append(w.nodes.Behaviors, observed)
+		copies = append(copies, observed)
 	}
+	return copies
 }
 
 // executed checks and records a run of a handler on a node.

@@ -59,6 +59,9 @@ type Launcher struct {
 	Endpoints map[string]*endpoint.Endpoint
 	// TaskClient returns the client for the tasks of a node.
 	TaskClient func(*Tasks) actors.Directory
+	// ReleaseOf, if set, decides whether a node starts with Previous instead of Behaviors.
+	ReleaseOf func(*machine.Host) committed.Release
+	Previous  []*actors.Behavior
 
 	fleet     *machine.Fleet
 	committed *committed.Log
@@ -75,7 +78,13 @@ func New(cfg Config, fleet *machine.Fleet, entries *committed.Log) *Launcher {
 // Start starts the real engine on a host.
 func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, error) {
 	cfg := s.Config
-	l.Behaviors = s.Behaviors
+	var release committed.Release
+	if s.ReleaseOf != nil {
+		release = s.ReleaseOf(h)
+	}
+	if l.Behaviors = s.Behaviors; release == committed.PreviousRelease {
+		l.Behaviors = s.Previous
+	}
 	who, err := h.Identities(l)
 	if err != nil {
 		return nil, err
@@ -100,7 +109,7 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		TickInterval: s.fleet.Tick, Expect: uint32(h.Expect), Partitions: uint32(cfg.Partitions),
 		Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
-		Manual: cfg.Manual, Faults: l.Points, Logger: h.Logger(), Observer: s.observer(h, l),
+		Manual: cfg.Manual, Faults: l.Points, Logger: h.Logger(), Observer: s.observer(h, l, release),
 		DiskFull:  func() bool { return h.Disk.ReserveOnly },
 		Checked:   func() { h.Resumed = h.Resumed || h.Boot == l.Boot },
 		Clustered: func(id string) { h.ClusterID = id },
@@ -141,13 +150,15 @@ func (s *Launcher) schedulesOf(node string) (list []*messages.DeclaredSchedule, 
 }
 
 // observer observes one life of a node.
-func (s *Launcher) observer(h *machine.Host, l *machine.Life) node.Observer {
+func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.Release) node.Observer {
 	alive := func() bool { return h.Boot == l.Boot }
 	return node.Observer{
 		Replica: func(e replica.Event) {
 			if alive() {
 				s.fleet.Journal.Probes["replica: "+e.Name]++
-				s.replicaEvent(h, e)
+				if s.replicaEvent(h, e); e.Name == replica.EventMaster {
+					s.committed.Elected(e.Partition, e.Term, release)
+				}
 				if !routineEvents[e.Name] {
 					s.fleet.Journal.LogOf(e.Partition, "node %d: %s, partition %d: %s", h.Index, e.Name, e.Partition, e.Detail)
 					s.fleet.OnStep("replica: "+e.Name, h, e.Partition, true)

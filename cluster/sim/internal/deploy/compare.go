@@ -1,0 +1,120 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protochange"
+)
+
+const forwardAdvice = "If you won't roll back, set Config.Plans to sim.ForwardOnly()"
+
+// Compare reports the differences between the releases that are unsafe with any data. It reports
+// whether there are none.
+func (r *Rollout) Compare() (safe bool) {
+	violations := len(r.Fleet.Journal.Violations)
+	violate, changes := r.Fleet.Journal.Violate, messageChanges{}
+	for _, old := range r.Log.Previous {
+		now := r.Log.BehaviorsOf(committed.NewRelease)[old.Kind()]
+		switch {
+		case now == nil:
+			continue
+		case now.Version() < old.Version():
+			violate("versions only rise", "%s has version %d in the previous release and %d in the new release, which therefore refuses its stored actors",
+				old.Kind(), old.Version(), now.Version())
+		case now.Version() > old.Version() && r.Plan.rollsBack():
+			violate("a rollback is possible", "the new release raises the version of %s from %d to %d, so the previous release refuses every actor that it has written. %s",
+				old.Kind(), old.Version(), now.Version(), forwardAdvice)
+		}
+		for _, was := range old.Methods() {
+			if m, ok := now.Method(was.Name); ok && m.Query != was.Query {
+				violate("methods keep their type", "%s is a %s in the previous release and a %s in the new release. Give the new method another name", m, typeOf(was), typeOf(m))
+			}
+		}
+		changes.addKind(old, now)
+	}
+	for _, change := range slices.Sorted(maps.Keys(changes)) {
+		violate("both releases read the same data", "the new release would %s, so it misreads the data of the previous release in %s. Add a field with a new number instead",
+			change, list(changes[change]))
+	}
+	return len(r.Fleet.Journal.Violations) == violations
+}
+
+func typeOf(m *actors.Method) string {
+	if m.Query {
+		return "query"
+	}
+	return "command"
+}
+
+// messageChanges has the uses of the messages that each breaking change affects.
+type messageChanges map[string][]string
+
+func (c messageChanges) add(use string, old, now protoreflect.MessageDescriptor) {
+	if old == now {
+		return
+	}
+	found := protochange.Messages(old, now)
+	for _, change := range found.Renumbered {
+		found.Breaking = append(found.Breaking, "renumber "+change)
+	}
+	for _, change := range found.Breaking {
+		if !slices.Contains(c[change], use) {
+			c[change] = append(c[change], use)
+		}
+	}
+}
+
+func (c messageChanges) addKind(old, now *actors.Behavior) {
+	var commands []string
+	for _, m := range old.Methods() {
+		if !m.Query {
+			commands = append(commands, m.Name)
+		}
+	}
+	c.add(fmt.Sprintf("the state of %s (%s)", old.Kind(), list(commands)), old.State().Descriptor(), now.State().Descriptor())
+	for _, was := range old.Methods() {
+		if m, ok := now.Method(was.Name); ok {
+			c.add("the request of "+m.String(), was.Request.Descriptor(), m.Request.Descriptor())
+			c.add("the reply of "+m.String(), was.Reply.Descriptor(), m.Reply.Descriptor())
+		}
+	}
+	for _, was := range old.Works() {
+		if task, ok := now.Work(was.Name); ok {
+			name := handler{kind: task.Kind, name: task.Name, task: true}.String()
+			c.add("the request of "+name, was.Request.Descriptor(), task.Request.Descriptor())
+			c.add("the result of "+name, was.Result.Descriptor(), task.Result.Descriptor())
+		}
+	}
+	if was, w := old.Hints().Workflow, now.Hints().Workflow; was != nil && w != nil {
+		c.add("the result of the workflow "+old.Kind(), was.Result.Descriptor(), w.Result.Descriptor())
+	}
+	before, after := buckets(old), buckets(now)
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if after[name] != nil {
+			c.add("the bucket "+name, before[name], after[name])
+		}
+	}
+}
+
+// buckets returns the types of the buckets that are declared in the proto file of a kind's state.
+func buckets(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
+	file := b.State().Descriptor().ParentFile()
+	return declared.BucketTypes(func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file })
+}
+
+// list joins the first few names.
+func list(names []string) string {
+	const shown = 5
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
