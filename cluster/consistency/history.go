@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
-	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -232,18 +233,21 @@ func (op *Op) Answer() string {
 	}
 }
 
-// MessageText returns an encoded message as text.
+// bytesShown limits the text of a message that does not decode.
+const bytesShown = 80
+
+// MessageText returns an encoded message as one short line, in which long strings and lists are clipped.
 func MessageText(t protoreflect.MessageType, encoded []byte) string {
 	m := t.New().Interface()
 	if err := proto.Unmarshal(encoded, m); err != nil {
-		return fmt.Sprintf("%x", encoded)
+		return fielddiff.Clip(fmt.Sprintf("%x", encoded), bytesShown)
 	}
 	if info, ok := m.(*runpb.Info); ok { // the reply of most methods of a run; its times would fill the line
 		m = &runpb.Info{Status: info.GetStatus(), Result: info.GetResult(), Failure: info.GetFailure()}
 	}
-	b, err := prototext.MarshalOptions{}.Marshal(m)
-	if err != nil {
-		return fmt.Sprintf("%x", encoded)
+	text := fielddiff.Text(m)
+	if inner, ok := strings.CutPrefix(text, "{"); ok {
+		return strings.TrimSuffix(inner, "}")
 	}
-	return string(b)
+	return text
 }

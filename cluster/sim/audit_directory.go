@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -91,7 +92,7 @@ func (f *finalChecks) readOne(c *Client, kind string, want map[string]*messages.
 		f.journal.Violate("an actor's state can be read", "%s: got version %d, %v; want version %d",
 			id, version, err, want[id.Key].GetVersion())
 	case version == now.GetVersion() && (string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != f.committed.Timers(id)):
-		f.journal.Violate("an actor's state can be read", "%s: version %d is %x with %d timers; want %x with %d", id, version,
-			state.GetState(), len(state.GetTimers()), now.GetState(), f.committed.Timers(id))
+		f.journal.Violate("an actor's state can be read", "%s: version %d has %d timers, and %d in the log; its state differs from the log's in: %v", id, version,
+			len(state.GetTimers()), f.committed.Timers(id), fielddiff.CompareEncoded(f.cfg.behavior(kind).State(), now.GetState(), state.GetState()))
 	}
 }

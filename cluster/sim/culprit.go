@@ -5,6 +5,9 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/causes"
+	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
 )
 
 // uses records that the client's check looks at an actor.
@@ -14,11 +17,14 @@ func (c *Client) uses(id actors.ActorID) {
 	}
 }
 
-// suspects returns the actors that the first violation names. If it names none, they are the
-// actors with turns that the failed check looked at.
+// suspects returns the actors that the first violation names, with scenario.Involving or in its text.
+// If it names none, they are the actors with turns that the failed check or step called.
 func (r *Result) suspects() []actors.ActorID {
 	if r.culprit == nil {
 		return nil
+	}
+	if len(r.culprit.Named) > 0 {
+		return r.culprit.Named
 	}
 	var all []actors.ActorID
 	for _, ops := range r.History.AllByActor() {
@@ -33,8 +39,13 @@ func (r *Result) suspects() []actors.ActorID {
 	if list := named(all, actors.ActorID.String); len(list) > 0 {
 		return list
 	}
-	seen := r.culprit.Actors
-	if len(seen) == 0 && (r.culprit.Check != nil || r.violated[0] == testGuarantee) {
+	seen := slices.Clone(r.culprit.Actors)
+	for _, op := range r.History.Ops() {
+		if r.isOfFailedStep(op) && !slices.Contains(seen, op.Actor) {
+			seen = append(seen, op.Actor)
+		}
+	}
+	if len(seen) == 0 && (r.culprit.Check != nil || r.culprit.Step != nil || r.violated[0] == testGuarantee) {
 		seen = all
 	}
 	if list := named(seen, func(id actors.ActorID) string { return id.Key }); len(list) > 0 {
@@ -43,31 +54,33 @@ func (r *Result) suspects() []actors.ActorID {
 	return slices.DeleteFunc(slices.Clone(seen), func(id actors.ActorID) bool { return len(r.log.Turns()[id]) == 0 })
 }
 
-// involved returns the suspects, then the actors that exchanged sends with them, then the other
-// receivers of a shrunk run's requests.
+// isOfFailedStep reports whether the step of a workload that failed has made an operation.
+func (r *Result) isOfFailedStep(op *consistency.Op) bool {
+	step := r.culprit.Step
+	return step != nil && op.Client == step.Client && op.CallTime >= step.Since && op.CallTime <= int64(r.culprit.At)
+}
+
+// trail returns the turns of the suspects, and those that caused them or followed from them.
+func (r *Result) trail() *causes.Trail {
+	return causes.Find(r.log, r.suspects(), int64(r.culprit.At), r.scripted()...)
+}
+
+// scripted returns the receivers of a shrunk run's requests, all of which are needed for it to fail.
+func (r *Result) scripted() (ids []actors.ActorID) {
+	if len(r.cfg.script) <= callsShown/2 {
+		for _, s := range r.cfg.script {
+			ids = append(ids, s.Actor())
+		}
+	}
+	return ids
+}
+
+// involved returns the suspects, then the other actors of their trail.
 func (r *Result) involved() []actors.ActorID {
-	suspects := r.suspects()
-	if len(suspects) == 0 {
+	if len(r.suspects()) == 0 {
 		return nil
 	}
-	list := slices.Clone(suspects)
-	add := func(id actors.ActorID) {
-		if id.Kind != "" && !slices.Contains(list, id) {
-			list = append(list, id)
-		}
-	}
-	for _, t := range r.log.Ordered() {
-		if o := t.Origin; o != nil && t.At <= int64(r.culprit.At) && (slices.Contains(suspects, t.Actor) || slices.Contains(suspects, o.Actor)) {
-			add(o.Actor)
-			add(t.Actor)
-		}
-	}
-	if len(r.cfg.script) <= eventsShown/2 {
-		for _, s := range r.cfg.script {
-			add(s.Actor())
-		}
-	}
-	return list
+	return r.trail().Actors()
 }
 
 // Involved returns the names of the actors that took part in the first violation, the most
@@ -75,9 +88,18 @@ func (r *Result) involved() []actors.ActorID {
 func (r *Result) Involved() []string {
 	var names []string
 	for _, id := range r.involved() {
-		names = append(names, id.String())
+		names = append(names, sequence.Printable(id.String()))
 	}
 	return names
+}
+
+// ChangedBy names the handlers and workflow steps that changed the actors involved in the first
+// violation, in lines such as "order/o1: Place, Charged, Cancel (2x)".
+func (r *Result) ChangedBy() []string {
+	if len(r.suspects()) == 0 {
+		return nil
+	}
+	return r.trail().ChangedBy()
 }
 
 // nameIn returns the index of a name in a text, but not within a longer name; -1 if it is

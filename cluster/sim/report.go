@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 )
 
 // report is the content of faults.json.
@@ -37,14 +39,14 @@ func (r *Result) Write(dir string) (string, error) {
 		return "", fmt.Errorf("encode the faults: %w", err)
 	}
 	files := map[string]string{
-		"summary.txt":  r.String() + "\n" + "repeat with: " + r.Repeat + "\n\n" + strings.Join(r.Violations, "\n") + "\n",
+		"summary.txt":  r.String() + "\n" + "repeat with: " + r.Repeat + "\n\n" + strings.Join(slices.Concat(r.Violations, r.ChangedBy()), "\n") + "\n",
 		"faults.json":  string(faults) + "\n",
 		"timeline.txt": strings.Join(r.Timeline(), "\n") + "\n",
 		"log.txt":      strings.Join(r.Log, "\n") + "\n",
 	}
 	if picture := r.Picture(); picture != "" {
 		var page strings.Builder
-		if err := sequence.Draw(&page, r.Violations[0], r.events()); err != nil {
+		if err := sequence.Draw(&page, r.Violations[0], r.ChangedBy(), r.events()); err != nil {
 			return "", fmt.Errorf("draw the timeline: %w", err)
 		}
 		files[picture] = page.String()
@@ -102,7 +104,12 @@ func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 		strings.Join(describeOps(odd), "\n") + "\n\nAll operations:\n" + all
 }
 
-func pictureName(actor actors.ActorID) string { return strings.Map(fileRune, actor.String()) }
+// nameMax keeps the names of files below the limit of file systems, which that of keys exceeds.
+const nameMax = 120
+
+func pictureName(actor actors.ActorID) string {
+	return strings.Map(fileRune, fielddiff.Clip(actor.String(), nameMax))
+}
 
 // fileRune replaces characters that are not safe in a file name.
 func fileRune(r rune) rune {

@@ -81,11 +81,11 @@ type Mastership struct {
 // OK reports whether no guarantee was violated.
 func (r *Result) OK() bool { return len(r.Violations) == 0 }
 
-// String summarizes the run on one line.
+// String summarizes the run on one line. Details of a violation and further violations follow on their own.
 func (r *Result) String() string {
 	verdict := "ok"
 	if !r.OK() {
-		verdict = "FAILED: " + strings.Join(r.Violations, "; ")
+		verdict = "FAILED: " + strings.Join(r.Violations, "\n")
 	} else if r.Coverage != nil && len(r.Coverage.Missing()) > 0 {
 		verdict = "ok, but INCOMPLETE"
 	}

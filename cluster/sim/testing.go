@@ -17,6 +17,12 @@ const (
 	shrinkTime = 30 * time.Second
 )
 
+// Limits of a failed test's log.
+const (
+	actorsLogged = 8
+	linesLogged  = 80
+)
+
 // shrunkBefore: the process has already shrunk a failure. One is enough, because it takes
 // as long as many runs.
 var shrunkBefore atomic.Bool
@@ -67,9 +73,15 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 			len(small.faultNames()), len(r.faultNames()), small.Requests, r.Requests, small.Violations[0], again(small))
 	}
 	if names := small.Involved(); len(names) > 0 {
+		if more := len(names) - actorsLogged; more > 1 {
+			names = append(names[:actorsLogged], fmt.Sprintf("and %d more", more))
+		}
 		t.Logf("actors involved: %s", strings.Join(names, ", "))
 	}
-	t.Logf("timeline:\n%s", strings.Join(newest(small.Timeline(), 80), "\n"))
+	if lines := small.ChangedBy(); len(lines) > 0 {
+		t.Logf("changed by:\n%s", strings.Join(lines, "\n"))
+	}
+	t.Logf("timeline:\n%s", strings.Join(small.Excerpt(linesLogged), "\n"))
 	if err != nil {
 		t.Errorf("write the report: %v", err)
 		return r
@@ -91,12 +103,4 @@ func smallest(cfg Config, body func(w *World), failed *Result) (small *Result, w
 		return failed, "the smaller run fails only sometimes"
 	}
 	return small, ""
-}
-
-// newest returns the last lines of a text.
-func newest(lines []string, most int) []string {
-	if left := len(lines) - most; left > 0 {
-		return append([]string{fmt.Sprintf("%9s    (%d earlier lines)", "...", left)}, lines[left:]...)
-	}
-	return lines
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -11,21 +10,28 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/sequence"
-	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 )
 
-// eventsShown limits the calls and turns that a timeline shows of the suspects, and those of the
-// other actors involved.
-const eventsShown = 60
+// Limits of a timeline: its calls, the faults and calls that an excerpt prefers to minor turns, and the
+// length of the violation's line.
+const (
+	callsShown   = 60
+	faultsRanked = 8
+	callsRanked  = 12
+	textShown    = 160
+)
 
-// Timeline lists the events that led to the first violation, in the order of virtual time:
-// faults, node restarts, the masters of the affected partition, and the last calls and turns
-// of the actors involved, with their states, sends and timers.
+// Timeline lists the events that led to the first violation, in the order of virtual time: faults,
+// node restarts, the masters of the affected partition, and the calls, turns and task attempts of the
+// actors involved. Each turn has the fields that it changed, its sends, timers and tasks.
 func (r *Result) Timeline() []string { return sequence.Text(r.events()) }
+
+// Excerpt is [Result.Timeline] in at most a number of lines. It leaves out the least relevant events,
+// and keeps the turns that changed the actors of the violation, however old they are.
+func (r *Result) Excerpt(lines int) []string { return sequence.Excerpt(r.events(), lines) }
 
 func (r *Result) events() []*sequence.Event {
 	suspects, partition, until := r.suspects(), journal.Everybody, time.Duration(math.MaxInt64)
@@ -34,100 +40,82 @@ func (r *Result) events() []*sequence.Event {
 		until = r.culprit.At
 	}
 	if len(suspects) > 0 {
-		events = r.actorEvents(suspects)
+		trail := r.trail()
+		events = append(r.calls(suspects, trail.Actors()), trail.Events()...)
 		if len(r.Schedule) > 0 { // without faults, elections explain nothing
 			partition = ring.Partition(suspects[0].Kind, suspects[0].Key, uint32(r.cfg.Partitions))
 		}
 	}
-	for _, l := range r.lines {
-		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) && !strings.HasPrefix(l.Text, journal.ViolationPrefix) {
-			events = append(events, &sequence.Event{At: l.At, Text: l.Text})
-		}
-	}
+	events = append(events, r.clusterEvents(partition, until)...)
 	if r.culprit != nil {
-		events = append(events, &sequence.Event{At: until, Text: shorten(journal.ViolationPrefix + " " + r.violated[0] + ": " + r.culprit.Text), Violation: true})
+		text, _, _ := strings.Cut(journal.ViolationPrefix+" "+r.violated[0]+": "+r.culprit.Text, "\n")
+		events = append(events, &sequence.Event{At: until, Text: fielddiff.Clip(text, textShown), Violation: true, Rank: sequence.Essential})
 	}
-	return inOrder(events)
+	return sequence.InOrder(events)
 }
 
-func inOrder(events []*sequence.Event) []*sequence.Event {
-	slices.SortStableFunc(events, func(a, b *sequence.Event) int { return cmp.Compare(a.At, b.At) })
+// clusterEvents returns the lines of the log about all nodes and about one partition.
+func (r *Result) clusterEvents(partition uint64, until time.Duration) (events []*sequence.Event) {
+	// Many faults are a sign of a run that was not shrunk, in which most of them explain nothing.
+	rank := sequence.Context
+	if len(r.faultNames()) <= faultsRanked {
+		rank = sequence.Related
+	}
+	for _, l := range r.lines {
+		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) && !strings.HasPrefix(l.Text, journal.ViolationPrefix) {
+			e := &sequence.Event{At: l.At, Text: l.Text}
+			if strings.HasPrefix(l.Text, "fault ") || strings.Contains(l.Text, " crashes: ") {
+				e.Rank = rank
+			}
+			events = append(events, e)
+		}
+	}
 	return events
 }
 
-// actorEvents returns the last calls and turns of the actors involved.
-func (r *Result) actorEvents(suspects []actors.ActorID) []*sequence.Event {
-	involved := r.involved()
-	var kept []*sequence.Event
-	counts := map[bool]int{}
-	for _, e := range slices.Backward(inOrder(append(r.calls(involved), r.turns(involved)...))) {
-		suspect := slices.ContainsFunc(suspects, func(id actors.ActorID) bool { return id.String() == e.Actor })
-		if counts[suspect]++; counts[suspect] <= eventsShown {
-			kept = append(kept, e)
-		}
-	}
-	slices.Reverse(kept)
-	return kept
-}
-
-// calls returns the requests to some actors until the violation, without the queries of checks
-// that passed.
-func (r *Result) calls(to []actors.ActorID) (events []*sequence.Event) {
+// calls returns the most relevant requests to the actors involved, up to the violation.
+func (r *Result) calls(suspects, involved []actors.ActorID) (events []*sequence.Event) {
 	var odd []*consistency.Op
 	if len(r.verdicts) > 0 {
 		_, odd = r.verdicts[0].Stuck(r.historyOf(r.verdicts[0].Actor))
 	}
-	for _, op := range r.History.Ops() {
-		c, unexplained := r.clients[op.Client], len(odd) > 0 && op == odd[0]
-		passed := c.checks && op.Method.Query
-		if failed := r.culprit.Check; failed == nil {
-			passed = passed && op.ReturnTime < int64(r.culprit.At)
-		} else if failed.Client == op.Client {
-			passed = passed && op.CallTime < failed.Since
-		}
-		if passed && !unexplained || op.CallTime > int64(r.culprit.At) || !slices.Contains(to, op.Actor) {
+	// A check or step is about the turns, which repeat most of the calls. Other violations may be about answers.
+	aboutAnswers, counts := r.culprit.Check == nil && r.culprit.Step == nil, map[sequence.Rank]int{}
+	for _, op := range slices.Backward(r.History.Ops()) {
+		unexplained, suspect := len(odd) > 0 && op == odd[0], slices.Contains(suspects, op.Actor)
+		if !unexplained && r.isReadOfCheck(op) || op.CallTime > int64(r.culprit.At) || !slices.Contains(involved, op.Actor) {
 			continue
 		}
-		e := &sequence.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained}
+		rank := sequence.Context
+		switch {
+		case unexplained:
+			rank = sequence.Essential
+		case !suspect && !slices.Contains(r.scripted(), op.Actor):
+			continue
+		case !suspect:
+		case counts[sequence.Main] < callsRanked && (aboutAnswers || op.Failed || r.isOfFailedStep(op)):
+			rank = sequence.Main
+		case aboutAnswers:
+			rank = sequence.Minor
+		}
+		if counts[rank]++; counts[rank] > callsShown {
+			continue
+		}
+		e := &sequence.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained, Rank: rank}
 		if unexplained {
 			e.Text += "   <- no valid order explains this"
 		}
 		events = append(events, e)
 	}
+	slices.Reverse(events)
 	return events
 }
 
-// turns returns the committed turns of some actors until the violation.
-func (r *Result) turns(of []actors.ActorID) (events []*sequence.Event) {
-	states, eventOf := map[actors.ActorID]*consistency.ActorState{}, map[*committed.Turn]*sequence.Event{}
-	for _, id := range of {
-		states[id] = &consistency.ActorState{}
-	}
-	for _, t := range r.log.Ordered() {
-		s := states[t.Actor]
-		if s == nil || t.At > int64(r.culprit.At) {
-			continue
-		}
-		before := s.Clone()
-		s.Apply(t.Message)
-		e := &sequence.Event{At: time.Duration(t.At), Actor: t.Actor.String(), Origin: eventOf[t.Origin]}
-		e.Text, e.Details = r.log.Describe(t, before.State, s.State)
-		if b := r.cfg.behavior(t.Actor.Kind); b != nil && runlist.IsWorkflow(b) {
-			e.Details = workflows.Describe(before, s, t.Message)
-		}
-		events, eventOf[t] = append(events, e), e
-	}
-	return events
-}
-
-// textShown limits the length of a violation's line.
-const textShown = 100
-
-func shorten(text string) string {
-	if len(text) <= textShown {
-		return text
-	}
-	return strings.ToValidUTF8(text[:textShown], "") + "..."
+// isReadOfCheck reports whether an operation is a query of an invariant or one of the final queries. Such a
+// query counts only if the violation is about its answer.
+func (r *Result) isReadOfCheck(op *consistency.Op) bool {
+	own := r.culprit.Check == nil && r.culprit.Step == nil && op.ReturnTime >= int64(r.culprit.At)
+	return op.Method.Query && r.clients[op.Client].checks && !own
 }
 
 // historyOf returns the operations on an actor.

@@ -116,7 +116,9 @@ func (w *World) observed(behaviors []*actors.Behavior) (copies []*actors.Behavio
 			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
 				end := w.committed.Attempted(actors.RunningTask(ctx), payload)
 				result, err := w.runTask(ctx, task, payload)
-				end(result, err)
+				if !w.scheduler.Stopped() { // the end of the run unwinds the attempts of crashed nodes
+					end(result, err)
+				}
 				return result, err
 			})
 		}

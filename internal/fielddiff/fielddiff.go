@@ -36,6 +36,9 @@ func (c Change) String() string {
 	return c.Path + ": " + text
 }
 
+// changesShown limits the changes in one line, and those of one field in a list that is cut.
+const changesShown = 3
+
 // Changes are the differences between two messages, in the order of their fields.
 type Changes []Change
 
@@ -60,7 +63,10 @@ func (cs Changes) Lines(most int) (lines []string) {
 		counts[field]++
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return ranks[a] - ranks[b] })
-	for _, i := range slices.Sorted(slices.Values(order[:min(most, len(order))])) {
+	if len(order) > most {
+		order = slices.DeleteFunc(order[:most], func(i int) bool { return ranks[i] >= changesShown })
+	}
+	for _, i := range slices.Sorted(slices.Values(order)) {
 		lines = append(lines, cs[i].String())
 	}
 	if left := len(cs) - len(lines); left > 0 {
@@ -71,7 +77,7 @@ func (cs Changes) Lines(most int) (lines []string) {
 
 // String returns the first changes on one line.
 func (cs Changes) String() string {
-	const changesShown, lineMax = 3, 200
+	const lineMax = 200
 	for most := changesShown; ; most-- {
 		if line := strings.Join(cs.Lines(most), ", "); len(line) <= lineMax || most == 1 {
 			return line

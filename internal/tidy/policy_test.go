@@ -162,24 +162,25 @@ var importRules = []importRule{
 	// Files for browsers. They use the API over the network.
 	{"cluster/dashboard", nil},
 	// Checks histories of clients; simulations and chaos runs both use it.
-	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
-	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/warnings", "cluster/internal/workflows", "internal/follow", "internal/runlist", "internal/scenarios"}},
+	{"cluster/consistency", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist", "internal/fielddiff"}},
+	{"cluster/sim", []string{"messages", "internal/claims", "actors", "actors/...", "cluster/consistency", "cluster/coverage", "cluster/sim/internal/...", "cluster/internal/pretend", "cluster/internal/committed", "cluster/internal/explore", "cluster/internal/rules", "cluster/internal/warnings", "cluster/internal/workflows", "internal/follow", "internal/runlist", "internal/scenarios", "internal/fielddiff", "cluster/internal/causes", "cluster/internal/sequence"}},
 	// Lessons: simulations that the dashboard replays.
 	{"cluster/labs", []string{"messages", "actors", "actors/ring", "cluster/api", "cluster/consistency", "cluster/operator", "cluster/overview", "cluster/sim"}},
 	// Records and checks the entries that simulated partitions commit.
-	{"cluster/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/internal/rules", "internal/declared", "internal/runlist"}},
+	{"cluster/internal/committed", []string{"messages", "messages/runpb", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/coverage", "cluster/internal/rules", "internal/declared", "internal/runlist", "internal/fielddiff"}},
 	{"cluster/internal/explore", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/workflows", "internal/declared", "internal/runlist"}},
 	// It does not import actors/workflow, so that it shares no mistake with it.
 	{"cluster/internal/pretend", []string{"actors", "cluster/internal/explore"}},
-	{"cluster/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "internal/runlist"}},
+	{"cluster/internal/workflows", []string{"messages", "messages/runpb", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "internal/runlist", "internal/fielddiff"}},
 	{"cluster/internal/warnings", []string{"messages", "messages/runpb", "actors", "actors/workflow", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/pretend", "cluster/internal/workflows", "internal/declared", "internal/fielddiff", "internal/runlist"}},
 	{"cluster/internal/rules", []string{"actors"}},
 	{"cluster/sim/internal/script", []string{"actors", "internal/files"}},
-	{"cluster/sim/internal/sequence", nil},
+	{"cluster/internal/sequence", nil},
+	{"cluster/internal/causes", []string{"actors", "cluster/consistency", "cluster/internal/committed", "cluster/internal/sequence", "cluster/internal/workflows", "internal/fielddiff", "internal/runlist"}},
 	// The parts of a simulation, from the bottom up.
 	{"cluster/sim/internal/random", []string{"actors/coordinator", "actors/replica"}},
 	{"cluster/sim/internal/virtual", nil},
-	{"cluster/sim/internal/journal", []string{"actors"}},
+	{"cluster/sim/internal/journal", []string{"actors", "cluster/internal/sequence"}},
 	{"cluster/sim/internal/disk", []string{"actors/replica/rows", "actors/replica/rows/memstore", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/network", []string{"messages", "actors/node", "cluster/sim/internal/journal", "cluster/sim/internal/random", "cluster/sim/internal/virtual"}},
 	{"cluster/sim/internal/ringaudit", []string{"messages", "actors/replica", "actors/replica/rows", "actors/ring", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal", "cluster/sim/internal/virtual"}},
@@ -191,7 +192,7 @@ var importRules = []importRule{
 	{"cluster/sim/internal/answers", []string{"messages", "actors", "cluster/consistency", "cluster/internal/committed", "cluster/sim/internal/journal"}},
 	{"cluster/coverage", []string{"messages", "actors", "internal/fielddiff", "internal/english"}},
 	{"cluster/internal/record", []string{"messages", "actors", "cluster/internal/rules"}},
-	{"cluster/chaos/internal/verify", []string{"messages", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/record", "cluster/internal/warnings", "cluster/internal/workflows", "internal/fielddiff"}},
+	{"cluster/chaos/internal/verify", []string{"messages", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/record", "cluster/internal/warnings", "cluster/internal/workflows", "internal/fielddiff", "cluster/internal/causes", "cluster/internal/sequence"}},
 	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock", "actors/scenario", "internal/english", "internal/fielddiff", "internal/scenarios", "internal/taskrelay"}},
 	{"cluster/chaos/internal/driver", []string{"messages", "actors", "actors/scenario", "cluster/client/wire", "cluster/coverage", "cluster/internal/pretend", "internal/attempt", "internal/claims", "internal/fielddiff", "internal/runlist", "internal/scenarios", "internal/sleep", "internal/taskrelay"}},
 	{"internal/taskrelay", []string{"messages", "actors", "internal/attempt", "internal/sleep"}},
@@ -253,7 +254,7 @@ var importRules = []importRule{
 	{"cmd/internal/term", []string{"cluster/api", "internal/english"}},
 	// The work behind commands, without flags.
 	{"cmd/internal/bench", []string{"messages", "actors", "actors/workflow", "cluster/client", "cmd/internal/exit", "internal/cputime", "internal/sleep"}},
-	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/descriptors"}},
+	{"cmd/internal/actordata", []string{"messages", "actors", "cluster/api", "cmd/internal/exit", "cmd/internal/nodeapi", "internal/descriptors", "internal/fielddiff"}},
 	{"cmd/internal/kindcopy", []string{"messages", "actors/replica/rows", "cluster/backup", "cmd/internal/actordata", "internal/declared"}},
 	{"cmd/internal/rehearsecmd", []string{"cmd/internal/rehearsal/rollback", "cmd/internal/sample", "cmd/internal/simdriver", "cluster/backup", "cmd/internal/backupflag", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/rehearsal", "cmd/internal/term", "internal/english"}},
 	{"cmd/internal/rehearsal", []string{"cmd/internal/simdriver", "messages", "actors", "actors/index", "actors/replica/rows", "actors/ring", "actors/subscription", "cluster/backup", "cmd/internal/spill", "internal/declared", "internal/english", "internal/paused", "internal/protochange", "cmd/internal/rehearsal/fields", "cmd/internal/rehearsal/replay", "cmd/internal/rehearsal/rollback", "internal/descriptors", "internal/runlist"}},

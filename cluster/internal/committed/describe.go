@@ -1,34 +1,45 @@
 package committed
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Describe returns one line about a turn, and one for each of its effects. before and after are
-// the actor's encoded states.
-func (l *Log) Describe(r *Turn, before, after []byte) (text string, effects []string) {
-	t, kind := r.handled(), r.Actor.Kind
-	if !bytes.Equal(before, after) {
-		state := l.BehaviorOf(r).State()
-		effects = append(effects, "before {"+consistency.MessageText(state, before)+"}", "after  {"+consistency.MessageText(state, after)+"}")
+// changesShown limits the lines about the fields of a state, and those about buckets.
+const changesShown = 8
+
+// Call describes the request and the reply of a turn.
+func (l *Log) Call(r *Turn) string {
+	t, m := r.handled(), l.methodOf(r)
+	if m == nil || t.GetFenced() {
+		return "a turn of " + r.Actor.String() + " without a handler"
 	}
+	return fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, consistency.MessageText(m.Request, r.payload),
+		answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
+}
+
+// Effects returns a line for each field and bucket entry that a turn changed, and for each of its other effects.
+func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects []string) {
+	t, kind, b := r.handled(), r.Actor.Kind, l.BehaviorOf(r)
 	if t.GetState().GetDeleted() {
 		effects = append(effects, "deletes the actor")
-	}
-	for _, w := range t.GetBuckets() {
-		verb := "writes"
-		if w.GetDeleted() {
-			verb = "deletes"
-		}
-		effects = append(effects, fmt.Sprintf("%s %s[%q]", verb, w.GetBucket(), w.GetKey()))
+	} else if b != nil {
+		effects = append(fielddiff.CompareEncoded(b.State(), before.State, after.State).Lines(changesShown),
+			bucketChanges(b, before, t.GetBuckets()).Lines(changesShown)...)
 	}
 	for _, s := range r.Message.GetSends() {
-		effects = append(effects, fmt.Sprintf("sends %s to %s/%s", l.requestText(s.GetKind(), s.GetMethod(), s.GetPayload()), s.GetKind(), s.GetKey()))
+		effects = append(effects, l.sendText(s))
 	}
 	if r.request != nil && t.GetRejection() != nil && r.request.GetIfRejected() == nil {
 		effects = append(effects, "the sender is not informed: the send has no IfRejected")
@@ -42,37 +53,44 @@ func (l *Log) Describe(r *Turn, before, after []byte) (text string, effects []st
 		}
 	}
 	for _, id := range t.GetCanceledTasks() {
-		effects = append(effects, "cancels task "+l.taskName(r.Partition, id))
+		if record := l.tasks[taskID{r.Partition, id}]; record != nil {
+			effects = append(effects, "cancels "+TaskName(record.task.GetName(), record.task.GetUid()))
+		}
 	}
 	for _, w := range t.GetWorks() {
-		effects = append(effects, "starts task "+w.GetName())
+		request, _ := TaskTypes(b, w.GetName())
+		effects = append(effects, "starts "+TaskName(w.GetName(), w.GetUid())+" "+fielddiff.TextOf(request, w.GetPayload()))
 	}
 	for _, e := range t.GetEvents() {
 		effects = append(effects, "emits "+e.GetType())
 	}
-	return l.headline(r), effects
+	return effects
 }
 
-func (l *Log) headline(r *Turn) string {
-	t := r.handled()
-	cause := consistency.CauseText(t.GetCause())
-	switch {
-	case r.restored:
-		return fmt.Sprintf("restored: %s", r.Actor)
-	case r.request != nil:
-		cause = r.Origin.Actor.String()
-	case r.task != nil:
-		cause = "task " + r.task.GetName() + stepText(t.GetCause())
+// TaskName returns a task's name with the start of its ID, which tells it from others of that name.
+func TaskName(name, id string) string {
+	const idShown = 6
+	if id == "" {
+		return "task " + name
 	}
-	what := "a turn of " + r.Actor.String() + " without a handler"
-	if m := l.methodOf(r); m != nil && !t.GetFenced() {
-		what = fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, consistency.MessageText(m.Request, r.payload),
-			answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
+	return "task " + name + "#" + id[:min(len(id), idShown)]
+}
+
+// TaskTypes returns the types of a task's request and result; nil if the behavior is nil or lacks the task.
+func TaskTypes(b *actors.Behavior, name string) (request, result protoreflect.MessageType) {
+	if b != nil {
+		if task, ok := b.Work(name); ok {
+			return task.Request, task.Result
+		}
 	}
-	if r.release != "" {
-		cause += ", in the " + string(r.release)
+	return nil, nil
+}
+
+func (l *Log) sendText(s *messages.Send) string {
+	if b := l.behavior(s.GetKind()); b != nil && runlist.IsWorkflow(b) && s.GetMethod() == "StepEnded" {
+		return fmt.Sprintf("answers %s/%s", s.GetKind(), s.GetKey()) // only the step knows the payload's type
 	}
-	return fmt.Sprintf("committed: %s, by %s, entry %d of partition %d", what, cause, r.Index, r.Partition)
+	return fmt.Sprintf("sends %s to %s/%s", l.requestText(s.GetKind(), s.GetMethod(), s.GetPayload()), s.GetKind(), s.GetKey())
 }
 
 func (l *Log) requestText(kind, method string, payload []byte) string {
@@ -82,24 +100,41 @@ func (l *Log) requestText(kind, method string, payload []byte) string {
 	return method
 }
 
-func (l *Log) taskName(partition, id uint64) string {
-	if record := l.tasks[taskID{partition, id}]; record != nil {
-		return fmt.Sprintf("%s %q", record.task.GetName(), record.task.GetLabel())
+func bucketChanges(b *actors.Behavior, before *consistency.ActorState, writes []*messages.BucketWrite) (changes fielddiff.Changes) {
+	for _, w := range writes {
+		path, t := entryName(w), bucketType(b, w.GetBucket())
+		switch old, found, _ := before.Get(w.GetBucket(), w.GetKey()); { // it never fails
+		case found && w.GetDeleted():
+			changes = append(changes, fielddiff.Change{Path: path, Before: fielddiff.TextOf(t, old)})
+		case found:
+			changes = append(changes, fielddiff.CompareEncoded(t, old, w.GetValue()).Under(path)...)
+		case !w.GetDeleted():
+			changes = append(changes, fielddiff.Change{Path: path, After: fielddiff.TextOf(t, w.GetValue())})
+		}
 	}
-	return fmt.Sprint(id)
+	return changes
 }
 
-// stepText describes a step of a task, unless it is its result.
-func stepText(c *messages.Cause) string {
-	switch u := c.GetUpdate(); {
-	case c.GetReport() != nil:
-		return fmt.Sprintf(" (report %d of attempt %d)", c.GetReport().GetNumber(), c.GetReport().GetAttempt())
-	case u.GetNode() != "":
-		return fmt.Sprintf(" (attempt %d starts)", u.GetAttempt())
-	case u != nil:
-		return fmt.Sprintf(" (attempt %d failed: %q)", u.GetAttempt(), u.GetLastError().GetMessage())
-	case c.GetWork().GetError() != nil:
-		return fmt.Sprintf(" (failed: %q)", c.GetWork().GetError().GetMessage())
+// entryName names a bucket entry. It shows the number of a key that looks like an [actors.OrderedKey].
+func entryName(w *messages.BucketWrite) string {
+	const keyShown = 60
+	key := string(w.GetKey())
+	if len(key) == len(actors.OrderedKey(0)) && key[0] < ' ' {
+		return fmt.Sprintf("bucket %s[%d]", w.GetBucket(), actors.KeyNumber(key))
 	}
-	return ""
+	return fmt.Sprintf("bucket %s[%q]", w.GetBucket(), fielddiff.Clip(key, keyShown))
+}
+
+// bucketType returns the type of a bucket's values; nil if it is unknown. Behaviors don't list their
+// buckets, so among several of one name it takes the one from the package of the state.
+func bucketType(b *actors.Behavior, bucket string) protoreflect.MessageType {
+	own := b.State().Descriptor().ParentFile().Package()
+	md := cmp.Or(
+		declared.BucketTypes(func(protoreflect.MessageDescriptor) bool { return true })[bucket],
+		declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return md.ParentFile().Package() == own })[bucket],
+	)
+	if md == nil {
+		return nil
+	}
+	return dynamicpb.NewMessageType(md)
 }

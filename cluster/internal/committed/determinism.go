@@ -3,7 +3,6 @@ package committed
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -70,14 +69,14 @@ func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *
 		var difference string
 		switch {
 		case !bytes.Equal(first.effects, second.effects):
-			difference = fmt.Sprintf("first %s, then %s", r.effectsText(b, first.effects), r.effectsText(b, second.effects))
+			difference = l.differences(r, before.State, first, second)
 		case !slices.Equal(first.dues, second.dues):
-			difference = "it sets a timer to different times"
+			difference = "\n    it sets a timer to another time"
 		default:
 			continue
 		}
 		l.Mistake("handlers are deterministic", r.Actor, r.Method, r.At,
-			"%s: run twice with the same state, request, time and random numbers, %s. %s", r.Place(), difference, readsMore)
+			"%s: run twice with the same state, request, time and random numbers, it has different effects. %s%s", r.Place(), readsMore, difference)
 		return false
 	}
 	return true
@@ -111,8 +110,8 @@ func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
 			l.startsGoroutine(op.Actor, op.Method.Name, op.ReturnTime, func() { second = answer(b, op.Actor, state, op.Input()) })
 			if !bytes.Equal(first.Reply, second.Reply) || first.Rejected != second.Rejected {
 				l.Mistake("handlers are deterministic", op.Actor, op.Method.Name, op.ReturnTime,
-					"%s of %s: run twice with the same state, request and time, it answers first %s, then %s. %s",
-					op.Method.Name, op.Actor, answerText(op.Method, first), answerText(op.Method, second), readsMore)
+					"%s of %s: run twice with the same state, request and time, it answers differently. %s%s",
+					op.Method.Name, op.Actor, readsMore, answerDifferences(op.Method, first, second))
 				break
 			}
 		}

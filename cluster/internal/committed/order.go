@@ -93,7 +93,9 @@ func (p *orderProof) place(op *consistency.Op) error {
 	}
 	p.returns[i] = op.Return
 	if !p.answerMatches(op, i) {
-		return fmt.Errorf("%s got an answer that differs from the log: %s", op, p.path[i].Place())
+		t := p.path[i].Message
+		return fmt.Errorf("%s got an answer that differs from the log: %s. Log -> client:%s", op, p.path[i].Place(),
+			answerDifferences(op.Method, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}, answerOf(op)))
 	}
 	return nil
 }
@@ -184,13 +186,22 @@ func (p *orderProof) placeQuery(q *consistency.Op, floor int) (int, error) {
 	low = max(low, floor)
 	at := low
 	for ; at <= len(p.path) && (at == 0 || p.latest[at-1] <= q.Return); at++ {
-		state := &consistency.ActorState{}
-		if at > 0 {
-			state = p.path[at-1].State
-		}
-		if p.log.Explains(state, q) {
+		if p.log.Explains(p.stateAfter(at), q) {
 			return at, nil
 		}
 	}
-	return 0, fmt.Errorf("%s fits after none of the actor's commands %d to %d: it was called at tick %d and answered at %d", q, low, at-1, q.Call, q.Return)
+	return 0, fmt.Errorf("%s fits after none of the actor's commands %d to %d: it was called at tick %d and answered at %d. After command %d -> client:%s",
+		q, low, at-1, q.Call, q.Return, low, answerDifferences(q.Method, answer(p.log.behavior(q.Actor.Kind), q.Actor, p.stateAfter(low), q.Input()), answerOf(q)))
+}
+
+// stateAfter returns the state after a number of commands.
+func (p *orderProof) stateAfter(n int) *consistency.ActorState {
+	if n == 0 {
+		return &consistency.ActorState{}
+	}
+	return p.path[n-1].State
+}
+
+func answerOf(op *consistency.Op) consistency.Step {
+	return consistency.Step{Reply: op.Reply, Rejected: op.Rejection.GetCode()}
 }

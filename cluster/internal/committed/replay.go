@@ -98,7 +98,8 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn)
 	}
 	const guarantee = "replayed turns have the same effects"
 	if ran == nil {
-		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: in the log, %s; no handler did that for this request", r.Place(), r.effectsText(b, want))
+		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: no handler had the effects that the log has for this request%s", r.Place(),
+			l.differences(r, before.State, result{}, result{effects: want}))
 		return false
 	}
 	if b = ran.behavior; !r.known { // the result of a task from before level 3
@@ -124,7 +125,8 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn)
 		if bytes.Equal(ran.before, before.State) {
 			cause = "The handler may use a variable, or a pointer that an earlier turn kept (docs/guides/turn-rules.md)"
 		}
-		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: %s. %s", r.Place(), r.explain(b, first.effects, want, first.failure), cause)
+		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: run again, it has other effects than in the log. %s. Log -> replay:%s", r.Place(), cause,
+			l.differences(r, before.State, result{effects: want}, first))
 	}
 	return true
 }
@@ -216,33 +218,4 @@ func outward(t *messages.Turn, state []byte) []byte {
 		return []byte(err.Error())
 	}
 	return b
-}
-
-// explain describes how two outcomes of a turn differ.
-func (r *Turn) explain(b *actors.Behavior, got, want []byte, why string) string {
-	if got == nil {
-		return "run again, " + why
-	}
-	return fmt.Sprintf("run again, %s; in the log, %s", r.effectsText(b, got), r.effectsText(b, want))
-}
-
-// effectsText describes effects that outward encoded.
-func (r *Turn) effectsText(b *actors.Behavior, encoded []byte) string {
-	t := &messages.Turn{}
-	m, ok := b.Method(r.Method)
-	if !ok || proto.Unmarshal(encoded, t) != nil {
-		return fmt.Sprintf("it does %x", encoded)
-	}
-	text := "it replies {" + consistency.MessageText(m.Reply, t.GetReply()) + "}"
-	if t.GetRejection() != nil {
-		text = "it rejects with " + t.GetRejection().GetCode()
-	}
-	if t.GetState() != nil {
-		text += " and leaves {" + consistency.MessageText(b.State(), t.GetState().GetWhole()) + "}"
-	}
-	t.Reply, t.Rejection, t.State = nil, nil, nil
-	if proto.Size(t) > 0 {
-		text += " and does {" + t.String() + "}"
-	}
-	return text
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -227,7 +228,7 @@ func (r *run) checkLife(c *change) *violation {
 	case before != nil && !bytes.Equal(c.before.GetNonce(), r.state.GetNonce()):
 		return violated(guaranteeOnce, "starts again in %s", c.Method)
 	case before.GetEnded() && !proto.Equal(before, after):
-		return violated(guaranteeOnce, "changes after its end, from {%v} to {%v}", before, after)
+		return violated(guaranteeOnce, "changes after its end: %v", fielddiff.Compare(before, after))
 	case c.accepted && c.Method == Cancel && !after.GetEnded() && r.state.GetOutcome() == "":
 		return violated(guaranteeInput, "accepts its cancellation, and does not store it")
 	}
@@ -283,7 +284,7 @@ func (r *run) checkWatchers(c *change) *violation {
 		r.watchers = slices.Delete(r.watchers, i, i+1)
 		got := decode(&runpb.Info{}, s.GetPayload())
 		if refused := s.GetMethod() == joined && got.GetStartTime() == nil; !refused && (!info.GetEnded() || !proto.Equal(got, info)) {
-			return violated(guaranteeChild, "reports {%v} to %s/%s, but has {%v}", got, s.GetKind(), s.GetKey(), info)
+			return violated(guaranteeChild, "reports another end to %s/%s than it has: %v", s.GetKind(), s.GetKey(), fielddiff.Compare(info, got))
 		}
 	}
 	if info.GetEnded() && len(r.watchers) > 0 && !r.wakesAtOnce(c) {

@@ -8,15 +8,44 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
+
+// IsRequest reports whether a method of a run starts, signals or changes it, and is not part of a step.
+func IsRequest(method string) bool {
+	return method != "" && method != StepEnded && method != ChildEnded && method != Wake
+}
+
+// Headline describes a turn whose request means nothing to the author of the function; "" for the others.
+func Headline(t *committed.Turn, before *consistency.ActorState) string {
+	if a := answerOf(t); a != nil {
+		for _, s := range Journal(before) {
+			if s.GetId() == a.stepID {
+				return fmt.Sprintf("%s continues after step %q", t.Actor, s.GetName())
+			}
+		}
+		return t.Actor.String() + " gets the late end of a step"
+	}
+	switch t.Method {
+	case Wake:
+		return t.Actor.String() + " wakes"
+	case Launch:
+		return "Start of " + t.Actor.String()
+	}
+	return ""
+}
 
 // Describe returns one line for each step that a turn has changed, and one if the run's round or status is new.
 func Describe(before, after *consistency.ActorState, t *messages.Turn) (lines []string) {
 	was, is := State(before).GetInfo(), State(after).GetInfo()
 	if is.GetRound() > max(1, was.GetRound()) {
 		lines = append(lines, fmt.Sprintf("begins round %d with %s", is.GetRound(), text(State(after).GetInput())))
+	}
+	if was == nil && is != nil && t.GetMethod() != Start {
+		lines = append(lines, "has the input "+text(State(after).GetInput()))
 	}
 	for _, s := range Written(t.GetBuckets()) {
 		lines = append(lines, describeStep(s))
@@ -58,10 +87,13 @@ func winner(s *runpb.Step) string {
 	return fmt.Sprintf(", won by %q", s.GetWinner())
 }
 
+// failureShown limits the text of a failure.
+const failureShown = 120
+
 func outcome(result *anypb.Any, f *runpb.Failure) string {
 	switch {
 	case f != nil:
-		return fmt.Sprintf(" (%q)", f.GetCode()+": "+f.GetMessage())
+		return fmt.Sprintf(" (%q)", fielddiff.Clip(f.GetCode()+": "+f.GetMessage(), failureShown))
 	case result != nil:
 		return " " + text(result)
 	}

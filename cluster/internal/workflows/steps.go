@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -106,7 +107,7 @@ func (r *run) started(c *change, id string, task uint64, target *runpb.Step, req
 	s, e := r.step(id), r.effects[id]
 	switch {
 	case s == nil || !sameTarget(s, target) || !bytes.Equal(request, s.GetRequest().GetValue()):
-		return violated(guaranteeStep, "starts {%v} with the ID %q, which has the step {%v}", target, id, s)
+		return violated(guaranteeStep, "starts %s with the ID %q, which has the step %s", fielddiff.Text(target), id, fielddiff.Text(s))
 	case e == nil:
 	case e.running, (s.GetCompensates() == "" || !e.failed) && (s.GetType() != Task || c.Method != Retry):
 		return violated(guaranteeStep, "starts the %s of step %q again in %s", s.GetType(), s.GetName(), c.Method)
@@ -132,7 +133,7 @@ func (r *run) checkSteps(c *change) *violation {
 		case before == nil && slices.ContainsFunc(r.steps[:i], func(o *runpb.Step) bool { return isTwin(o, s) }):
 			return violated(guaranteeStep, "has two steps with the name %q or its ID", s.GetName())
 		case before != nil && before != s && !follows(before, s):
-			return violated(guaranteeStep, "changes step {%v} to {%v}", before, s)
+			return violated(guaranteeStep, "changes step %q: %v", before.GetName(), fielddiff.Compare(before, s))
 		case !isWork(s) || before != nil && before.GetStatus() != open:
 		default:
 			if v := r.checkWork(c, s); v != nil {
@@ -170,7 +171,7 @@ func (r *run) checkWork(c *change, s *runpb.Step) *violation {
 		return violated(guaranteeStep, "waits for step %q, whose %s is not under way", s.GetName(), s.GetType())
 	case status == done && (!answered || a.failed || s.GetFailure() == nil && !bytes.Equal(a.result, s.GetResult().GetValue())),
 		status == failed && (!answered || !a.failed):
-		return violated(guaranteeStep, "ends step {%v} in %s, which brings no such answer", s, c.Method)
+		return violated(guaranteeStep, "ends step %q as %s%s in %s, which brings no such answer", s.GetName(), s.GetStatus(), outcome(s.GetResult(), s.GetFailure()), c.Method)
 	case status == done, status == failed:
 	case status == skipped && c.Method != Retry, status != skipped && answered && !a.failed,
 		running && status != skipped && (s.GetType() != Child || !r.state.GetForced()):

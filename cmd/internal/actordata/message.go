@@ -11,6 +11,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/internal/fielddiff"
 )
 
 // text is a message as an export has it.
@@ -92,11 +94,12 @@ func encode(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(m)
 }
 
-// StateFields returns the fields of a state in JSON, by their names; nil if it has no such form.
-func (t *Types) StateFields(state []byte) map[string]json.RawMessage {
-	var fields map[string]json.RawMessage
-	if _, readable := t.readable(t.State, state); json.Unmarshal(readable, &fields) != nil {
+// StateChanges returns the differences between two states; nil if one of them does not decode.
+func (t *Types) StateChanges(before, after []byte) fielddiff.Changes {
+	a, _ := t.readable(t.State, before)
+	b, _ := t.readable(t.State, after)
+	if a == nil || b == nil {
 		return nil
 	}
-	return fields
+	return fielddiff.CompareWith(t.dynamic, a, b)
 }

@@ -1,13 +1,10 @@
 package operatecmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"iter"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -145,24 +142,18 @@ func (p *repair) one(ctx context.Context, a kindcopy.Actor) repaired {
 	return r
 }
 
+// fieldsShown limits the changed fields of an actor that are listed.
+const fieldsShown = 40
+
 // fieldChanges returns a line for each field in which an actor's state differs from a saved one.
 func (p *repair) fieldChanges(ctx context.Context, id actors.ActorID, saved []byte) string {
 	stored, err := p.cluster.ReadActor(ctx, id)
 	if err != nil {
 		return "" // it does not exist, or Put reports the error
 	}
-	now, then := p.types.StateFields(stored.GetState()), p.types.StateFields(saved)
-	if now == nil || then == nil {
-		return ""
-	}
-	show := func(value []byte) string { return term.Printable(term.Shortened(cmp.Or(string(value), "unset"), 200)) }
-	all := maps.Clone(now)
-	maps.Copy(all, then)
 	var lines strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !bytes.Equal(now[name], then[name]) {
-			fmt.Fprintf(&lines, "\n  %s: %s -> %s", name, show(now[name]), show(then[name]))
-		}
+	for _, line := range p.types.StateChanges(stored.GetState(), saved).Lines(fieldsShown) {
+		lines.WriteString("\n  " + line)
 	}
 	return lines.String()
 }

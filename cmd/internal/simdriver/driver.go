@@ -131,6 +131,7 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 	}
 	f.FaultsBefore, f.Faults = f.run.faults(), r.Schedule
 	f.RequestsBefore, f.Requests, f.Actors = f.run.Requests, r.Requests, r.Involved()
+	f.ChangedBy, f.excerpt = r.ChangedBy(), r.Excerpt(timelineShown)
 	path, err := r.Write(dir)
 	f.Violations, f.Timeline, f.Again = r.Violations, r.Timeline(), job.command(r.Repeat)
 	if err != nil {

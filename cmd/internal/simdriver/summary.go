@@ -65,8 +65,12 @@ type Failure struct {
 	Requests       int      `json:"requests"`
 	RequestsBefore int      `json:"requestsBefore"`
 	Actors         []string `json:"actors"`
+	// ChangedBy names the handlers and steps that changed them, in one line for each actor or kind.
+	ChangedBy []string `json:"changedBy,omitempty"`
 
-	run *result
+	// excerpt is the part of the timeline that is printed; nil: all of it.
+	excerpt []string
+	run     *result
 }
 
 // Run names the run that failed: "seed 3", or "seed 3 of scenario sales".

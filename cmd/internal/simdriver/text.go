@@ -72,6 +72,11 @@ func (f *Failure) Print(p *term.Page) {
 	} else if len(f.Actors) > 0 {
 		p.Linef("actors involved: %s", strings.Join(f.Actors, ", "))
 	}
+	title := "changed by:"
+	for _, line := range f.ChangedBy {
+		p.Linef("%-16s %s", title, line)
+		title = ""
+	}
 	if f.Requests < f.RequestsBefore {
 		p.Linef("%s made; reduced to %d", term.Quantity(f.RequestsBefore, "request"), f.Requests)
 	}
@@ -82,10 +87,11 @@ func (f *Failure) Print(p *term.Page) {
 		p.Linef("%d faults injected; these are enough to fail:", f.FaultsBefore)
 	}
 	p.Linef("")
-	if left := len(f.Timeline) - timelineShown; left > 0 {
-		p.Linef("  ... %d earlier lines", left)
+	lines := f.excerpt
+	if lines == nil {
+		lines = f.Timeline
 	}
-	for _, line := range f.Timeline[max(0, len(f.Timeline)-timelineShown):] {
+	for _, line := range lines {
 		p.Linef("%s", line)
 	}
 	p.Linef("")

@@ -1,49 +1,19 @@
 package verify
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"time"
-
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/causes"
+	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
 )
 
-// Describe returns at most so many lines about the newest turns of some actors, oldest first. Their times
-// count from zero.
-func (c *Checker) Describe(ids []actors.ActorID, lines int) []string {
+// Describe names the handlers that changed some actors, and describes the most relevant of their recent
+// turns in at most so many lines.
+func (c *Checker) Describe(ids []actors.ActorID, lines int) (text []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	type described struct {
-		at    int64
-		lines []string
+	trail := causes.FindRecent(c.stream, ids)
+	for _, line := range trail.ChangedBy() {
+		text = append(text, "changes of "+line)
 	}
-	var turns []described
-	for i, id := range ids {
-		if slices.Contains(ids[:i], id) {
-			continue
-		}
-		var before []byte
-		path := c.stream.Recent(id)
-		for j, t := range path {
-			if !t.Restored() && j+lines >= len(path) {
-				text, effects := c.stream.Describe(t.Turn, before, t.State.State)
-				d := described{t.At, []string{fmt.Sprintf("%7.3f s  %s", time.Duration(t.At).Seconds(), text)}}
-				for _, effect := range effects {
-					d.lines = append(d.lines, "             "+effect)
-				}
-				turns = append(turns, d)
-			}
-			before = t.State.State
-		}
-	}
-	slices.SortStableFunc(turns, func(a, b described) int { return cmp.Compare(a.at, b.at) })
-	var text []string
-	for _, d := range slices.Backward(turns) {
-		if len(text) > 0 && len(text)+len(d.lines) > lines {
-			break
-		}
-		text = append(d.lines, text...)
-	}
-	return text[:min(len(text), lines)]
+	return append(text, sequence.Excerpt(trail.Events(), lines)...)
 }

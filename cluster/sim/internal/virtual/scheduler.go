@@ -32,6 +32,7 @@ type Scheduler struct {
 	procs []*Process
 	// current is the process that runs.
 	current *Process
+	stopped bool
 	// digest is a hash of the events so far, events their number.
 	digest  *xxhash.Digest
 	events  int
@@ -60,12 +61,16 @@ func (s *Scheduler) Trace() (hash uint64, events int) { return s.digest.Sum64(),
 
 // Stop ends the processes that still wait.
 func (s *Scheduler) Stop() {
+	s.stopped = true
 	for _, p := range s.procs {
 		s.current = p // its deferred functions may wait
 		p.stop()
 	}
 	s.current = nil
 }
+
+// Stopped reports whether Stop was called.
+func (s *Scheduler) Stopped() bool { return s.stopped }
 
 // Schedule adds an event.
 func (s *Scheduler) Schedule(e Event) {

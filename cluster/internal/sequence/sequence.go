@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 )
 
-// Event is a call, a turn, a fault or a violation.
+// Event is a call, a turn, an attempt of a task, a fault or a violation.
 type Event struct {
 	At time.Duration
 	// Actor is empty for events of the cluster.
@@ -20,28 +19,28 @@ type Event struct {
 	Details []string
 	// Origin is the turn whose send, timer or task caused this one; it may be nil.
 	Origin *Event
-	// Call marks a client's request, Violation the failure.
-	Call, Violation bool
+	// Call marks a client's request, Attempt one of a task, Violation the failure.
+	Call, Attempt, Violation bool
+	Rank                     Rank
 }
 
-// lineMax limits the length of a line.
-const lineMax = 400
+// detailsMax limits the lines below an event.
+const detailsMax = 24
 
 func (e *Event) lines() []string {
 	lines := []string{fmt.Sprintf("%9.3f s  %s", e.At.Seconds(), e.Text)}
-	for _, d := range e.Details {
+	for i, d := range e.Details {
+		if left := len(e.Details) - i; i == detailsMax-1 && left > 1 {
+			lines = append(lines, fmt.Sprintf("%15sand %d more", "", left))
+			break
+		}
 		lines = append(lines, fmt.Sprintf("%15s%s", "", d))
 	}
 	for i, l := range lines {
 		if len(l) > lineMax {
 			l = strings.ToValidUTF8(l[:lineMax/2]+" ... "+l[len(l)-lineMax/2:], "")
 		}
-		lines[i] = strings.Map(func(r rune) rune {
-			if !strconv.IsPrint(r) {
-				return ' '
-			}
-			return r
-		}, l)
+		lines[i] = Printable(l)
 	}
 	return lines
 }
@@ -80,7 +79,7 @@ type row struct {
 }
 
 // Draw writes an HTML page with a lane for each actor and an arrow from each origin.
-func Draw(w io.Writer, title string, events []*Event) error {
+func Draw(w io.Writer, violation string, summary []string, events []*Event) error {
 	var lanes []label
 	laneOf := map[string]int{}
 	for _, e := range events {
@@ -107,5 +106,6 @@ func Draw(w io.Writer, title string, events []*Event) error {
 	if err != nil {
 		return err
 	}
-	return t.Execute(w, map[string]any{"Title": title, "Lanes": lanes, "Rows": rows, "Width": width, "Height": y})
+	title, details, _ := strings.Cut(violation, "\n")
+	return t.Execute(w, map[string]any{"Title": title, "Details": details, "Summary": summary, "Lanes": lanes, "Rows": rows, "Width": width, "Height": y})
 }
