@@ -63,6 +63,13 @@ func (r *recorder) addCoverage(cfg Config, covered *coverage.Report) {
 	r.coverage.Add(covered)
 }
 
+// skipped records why a kind was not checked completely.
+func (r *recorder) skipped(kind, why string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.coverage.Unchecked[kind] = why
+}
+
 // isEffectOf reports whether an effect's name, such as "timer lock.Expire" or "completion of order", has a kind.
 func isEffectOf(kind, name string) bool {
 	words := strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '.' })

@@ -6,8 +6,9 @@
 // nodes that allow it ([Remote]). The seed determines the faults and their times, but not
 // which request they affect. For runs that repeat exactly, use package sim.
 //
-// Workloads use behaviors through their contracts. The histories of most kinds are checked
-// against their own handlers; see package consistency. Kinds that send messages or set timers
-// have workloads with checks of their own. An actor is checked after a number of requests
-// and then forgotten, so memory does not grow with the duration of a run.
+// Workloads call only what clients may call. With [ProcessConfig].Record, the nodes write their
+// turns to a file. The run replays them and compares every answer with them, so it checks every
+// kind. It keeps recent turns, and the newest state of each actor. Without that file, it checks
+// only the kinds whose answers follow from their clients' requests (see package consistency), and
+// the examples that have workloads of their own.
 package chaos

@@ -115,16 +115,16 @@ func (r *run) turnsOf(ids []actors.ActorID, lines int) []string {
 	return r.checker.Describe(ids, lines)
 }
 
-// finalChecks checks that live queries and stored states have reached the end of the log, and counts what
-// the record proves.
+// finalChecks checks that sends, timers, live queries and stored states have reached the end of the log, and
+// counts what the record proves.
 func (r *run) finalChecks() error {
 	if r.checker == nil {
 		return nil
 	}
-	r.bench.generator.finishFollowers()
-	if err := r.checker.CatchUp(); err != nil {
+	if err := r.awaitOverdue(); err != nil {
 		return err
 	}
+	r.bench.generator.finishFollowers()
 	r.readAll(r.checker.Actors())
 	r.stopChecks()
 	if err := r.checker.CatchUp(); err != nil {
@@ -133,6 +133,25 @@ func (r *run) finalChecks() error {
 	r.summary = r.checker.Summary(r.bench.generator.expected)
 	r.rec.addCoverage(r.cfg, r.summary.Coverage)
 	return nil
+}
+
+// awaitOverdue checks that the sends and timers that are due now happen.
+func (r *run) awaitOverdue() error {
+	for since := time.Now(); ; r.pause(r.ctx, pollEvery) {
+		if err := r.checker.CatchUp(); err != nil {
+			return err
+		}
+		switch actor, text, excused := r.checker.Overdue(since, r.ahead()); {
+		case text == "":
+			return nil
+		case excused && time.Since(since) > r.cfg.CallTimeout:
+			r.rec.skipped(actor.Kind, "when the run ended, "+text)
+			return nil
+		case time.Since(since) > r.cfg.Patience:
+			r.verifier.violate("a healed cluster completes pending work: after %v, %s", r.cfg.Patience, text)
+			return nil
+		}
+	}
 }
 
 // readers is the number of concurrent reads at the end.

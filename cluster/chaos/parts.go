@@ -50,6 +50,7 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		all = all.merge(result, began)
 	}
 	all.Coverage.Add(p.expected)
+	all.Coverage.Evidence = nil // only for adding reports
 	all.Invariants, all.Skipped, all.Missing = all.Coverage.Checked(), p.skipped, append(all.Coverage.Missing(), p.skipped...)
 	return all, nil
 }

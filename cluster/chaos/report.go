@@ -114,12 +114,22 @@ func (r *Result) checked() []string {
 	for _, name := range r.Scenarios {
 		all = append(all, "scenario "+name+": its workloads and invariants")
 	}
+	var kinds []string
 	for _, name := range r.Workloads {
-		text := about[name]
-		if text == "" {
-			text = about["KIND"]
+		if text := about[name]; text != "" {
+			all = append(all, name+": "+text)
+		} else {
+			kinds = append(kinds, name)
 		}
-		all = append(all, name+": "+text)
+	}
+	if len(kinds) > 0 && r.Replayed > 0 {
+		all = append(all, strings.Join(kinds, ", ")+": generated requests and live queries")
+	} else if len(kinds) > 0 {
+		all = append(all, strings.Join(kinds, ", ")+": random requests, linearizable")
+	}
+	if r.Replayed > 0 {
+		all = append(all, fmt.Sprintf("the log: %s turns replayed, with their sends, timers and tasks; %s updates of live queries and %s stored states compared",
+			grouped(r.Replayed), grouped(r.LiveUpdates), grouped(r.StoredStates)))
 	}
 	return all
 }

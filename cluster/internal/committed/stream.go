@@ -2,14 +2,19 @@ package committed
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // Stream is a Log for runs of any length. It replays each turn when it commits, and forgets old turns.
@@ -157,6 +162,9 @@ func (s *Stream) Forget(before int64, bytes int, idle func(actors.ActorID)) {
 	for len(s.attempts) > 0 && s.attempts[0].Began < before && (len(s.kept) == 0 || s.attempts[0].Began < s.kept[0].At) {
 		s.attempts[0], s.attempts = nil, s.attempts[1:]
 	}
+	for _, st := range s.streams {
+		maps.DeleteFunc(st.queues, func(_ [2]actors.ActorID, queue []*sendRecord) bool { return len(queue) == 0 })
+	}
 	for _, b := range s.partitions {
 		for len(b.entries) > 1 && b.entries[0].At < before {
 			b.entries[0], b.entries, b.first = nil, b.entries[1:], b.first+1
@@ -217,17 +225,48 @@ func creation(s *consistency.ActorState) *messages.Turn {
 }
 
 // Open describes the sends, tasks and timers that are due by the world's latest clock and have not ended. It also returns
-// when one-time timers and retries of tasks are due later, in no order.
+// when one-time timers and retries of tasks are due later, in no order, except for timers that delete their actors.
 func (s *Stream) Open() (busy []string, later []int64) {
 	now := s.World.LatestClock()
 	busy = slices.DeleteFunc([]string{s.openSends(), s.openTasks(), s.openTimers(0)}, func(text string) bool { return text == "" })
 	s.retries(func(at int64) { later = append(later, at) })
-	for _, timers := range s.timers {
+	for id, timers := range s.timers {
 		for _, set := range timers {
-			if !repeats(set.change.GetTimer()) && !declared.IsExpiry(set.change) {
+			if !repeats(set.change.GetTimer()) && !declared.IsExpiry(set.change) && !s.hasEnded(id) {
 				later = append(later, set.due())
 			}
 		}
 	}
 	return busy, slices.DeleteFunc(later, func(at int64) bool { return at <= now })
+}
+
+// hasEnded reports whether an actor is a run that has ended.
+func (s *Stream) hasEnded(id actors.ActorID) bool {
+	b, run := s.behavior(id.Kind), &runpb.Run{}
+	return b != nil && runlist.IsWorkflow(b) && proto.Unmarshal(s.State(id).State, run) == nil && run.GetInfo().GetEnded()
+}
+
+// Overdue describes a send from before a moment that is not delivered, or a timer from before it that is due
+// by the world's latest clock; "" if there is none. excused is set if handlers that fail, or timers that
+// make up for many missed times, may explain that.
+func (s *Stream) Overdue(before int64) (actor actors.ActorID, text string, excused bool) {
+	now := s.World.LatestClock()
+	for _, m := range s.Coverage.Methods {
+		excused = excused || m.Error != ""
+	}
+	for id, timers := range s.timers {
+		for name, set := range timers {
+			if excused = excused || set.behind(now); set.by.At < before && set.due() <= now {
+				actor, text = id, fmt.Sprintf("the timer %q of %s, set by %s, did not fire", name, id, set.by.Place())
+			}
+		}
+	}
+	for _, st := range s.streams {
+		for pair, queue := range st.queues {
+			if len(queue) > 0 && queue[0].by.At < before {
+				actor, text = pair[1], fmt.Sprintf("%s for %s, sent by %s, was not delivered", queue[0].send.GetMethod(), pair[1], queue[0].by.Place())
+			}
+		}
+	}
+	return actor, text, excused
 }

@@ -209,6 +209,16 @@ func (c *Checker) Pending(now time.Time) (busy []string, later []time.Time) {
 	return busy, later
 }
 
+// Overdue describes a send or timer that was due at a moment and has not happened; "" if there is none. The
+// cluster's clock is so far ahead of the machine's. excused is set if the program may be the reason.
+func (c *Checker) Overdue(since time.Time, ahead time.Duration) (actor actors.ActorID, text string, excused bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.world.clock = since.Add(ahead).UnixNano()
+	defer func() { c.world.clock = 0 }()
+	return c.stream.Overdue(int64(since.Sub(c.cfg.Start)))
+}
+
 // Actors returns the actors that had a turn.
 func (c *Checker) Actors() []actors.ActorID {
 	c.mu.Lock()

@@ -174,6 +174,12 @@ func TestRecordOfARealNode(t *testing.T) {
 			t.Errorf("the description lacks a turn:\n%s", lines)
 		}
 	}
+	lost := read(t, file)
+	lost.change(func(t *messages.Turn) bool { return t.GetCause().GetFired() != nil && t.GetKind() == "shop" }, never)
+	c, _ := lost.check(t, time.Microsecond)
+	if _, text, excused := c.Overdue(time.Now().Add(time.Minute), 0); !strings.Contains(text, `the timer "jam" of shop/s`) || excused {
+		t.Errorf("overdue: %q, excused: %t", text, excused)
+	}
 	for want, forge := range forgeries {
 		t.Run(want, func(t *testing.T) {
 			all := read(t, file)
