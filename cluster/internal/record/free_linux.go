@@ -2,11 +2,11 @@ package record
 
 import (
 	"os"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 // free returns the disk space of a part of a file. If that fails, the file only stays large.
 func free(f *os.File, from, to int64) {
-	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, to-from)
+	const keepSize, punchHole = 1, 2 // FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE
+	_ = syscall.Fallocate(int(f.Fd()), keepSize|punchHole, from, to-from)
 }
