@@ -39,6 +39,8 @@ type chaosConfig struct {
 	out      cli.Output
 	list     bool
 	strict   bool
+	// hasScenarios is set if the program has any, selected or not.
+	hasScenarios bool
 }
 
 func chaosCommand(env *cli.Env) *cobra.Command {
@@ -80,8 +82,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.StringSliceVar(&cfg.scenarios, "scenario", nil, "scenarios to run (see --list); 'generated': the workloads; default: all, or none with --workload")
 	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks that have no fake instead of making up their results")
 	f.StringSliceVar(&cfg.Faults, "fault", nil, "faults to inject (see --list); default: all")
-	f.IntVar(&cfg.Clients, "clients", 24, "number of concurrent clients")
-	f.DurationVar(&cfg.Thinking, "thinking", 5*time.Millisecond, "mean pause of a client between two calls")
+	f.IntVar(&cfg.Clients, "clients", 24, "number of concurrent clients; scenarios with workloads have their own")
+	f.DurationVar(&cfg.Thinking, "thinking", 5*time.Millisecond, "mean pause of a client between two calls, or two steps of a scenario")
 	f.IntVar(&cfg.Actors, "actors", 4, "actors of each workload in use at the same time")
 	f.StringVar(&cfg.report, "report", "", "file for the HTML report; default: chaos-SEED.html; '-': none")
 	f.StringVar(&cfg.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
@@ -96,7 +98,7 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	if err := cfg.out.Check(); err != nil {
 		return err
 	}
-	cfg.Behaviors = env.Behaviors
+	cfg.Behaviors, cfg.hasScenarios = env.Behaviors, len(env.Scenarios) > 0
 	if cfg.list {
 		return chaosList(env, cfg)
 	}
@@ -132,7 +134,11 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	}
 	sound := false
 	defer func() { err = errors.Join(err, end(sound)) }()
-	env.Say("chaos: seed %d, %s, %s, %v", cfg.Seed, term.Quantity(len(cfg.Target.Nodes()), "node"), term.Quantity(cfg.Clients, "client"), cfg.Duration)
+	load := term.Quantity(cfg.Clients, "client")
+	if cfg.OnlyScenarios {
+		load = term.Quantity(len(cfg.Scenarios), "scenario")
+	}
+	env.Say("chaos: seed %d, %s, %s, %v", cfg.Seed, term.Quantity(len(cfg.Target.Nodes()), "node"), load, cfg.Duration)
 	cfg.Report = func(e chaos.Event) {
 		e.Text, _, _ = strings.Cut(e.Text, "\n") // only the first line
 		env.Say("%s", e)
@@ -281,7 +287,7 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 	p.Linef("%s", p.Paint(tint, r.Verdict()))
 	p.Linef("  calls    %s succeeded   %s refused   %s unknown   p50 %.1f ms   p99 %.1f ms", term.Thousands(int64(r.Acked)), term.Thousands(int64(r.Refused)),
 		term.Thousands(int64(r.Unknown)), r.P50Ms, r.P99Ms)
-	p.Linef("  verified %s operations on %s actors; workloads: %s", term.Thousands(int64(r.JudgedOps)), term.Thousands(int64(r.Judged)), strings.Join(r.Workloads, ", "))
+	p.Linef("  verified %s operations on %s actors; %s", term.Thousands(int64(r.JudgedOps)), term.Thousands(int64(r.Judged)), chaosLoad(r))
 	if r.Replayed > 0 {
 		p.Linef("  log      %s turns replayed; %s updates of live queries and %s stored states compared", term.Thousands(int64(r.Replayed)),
 			term.Thousands(int64(r.LiveUpdates)), term.Thousands(int64(r.StoredStates)))
@@ -301,17 +307,35 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 	const shown = 3
 	all := append(slices.Clone(r.Violations), r.Undecided...)
 	for _, v := range all[:min(len(all), shown)] {
-		p.Linef("  - %s", v)
+		p.Data("  - " + v)
 	}
 	if len(all) > shown {
 		p.Linef("  - and %d more", len(all)-shown)
 	}
-	coverageText(p, r.Coverage)
+	switch {
+	case len(r.Failures) > 0: // a failure ends the run, so most of the program may not have run
+	case len(r.Scenarios) == 0 && cfg.hasScenarios:
+		p.Paragraphs(r.Coverage.Table(), []string{"No invariant of the application was checked, because none of its scenarios ran."}, r.Coverage.Findings())
+	default:
+		coverageText(p, r.Coverage)
+	}
 	p.Linef("")
 	if cfg.report != "-" {
 		p.Linef("  report   %s", cfg.report)
 	}
 	p.Linef("  repeat   %s", cfg.command())
+}
+
+// chaosLoad names the scenarios and workloads of a run.
+func chaosLoad(r *chaos.Result) string {
+	var parts []string
+	if len(r.Scenarios) > 0 {
+		parts = append(parts, "scenarios: "+strings.Join(r.Scenarios, ", "))
+	}
+	if len(r.Workloads) > 0 {
+		parts = append(parts, "workloads: "+strings.Join(r.Workloads, ", "))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // chaosList lists scenarios, workloads and faults.

@@ -37,6 +37,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-orders":    orders,
 		"ringmaster-panicking": panicking,
 		"ringmaster-payments":  payments,
+		"ringmaster-refunds":   refunds,
 		"ringmaster-steps":     func() { cmd.Main(steps.Behavior()) },
 		"ringmaster-tested":    tested,
 		"ringmaster-trips":     trips,
@@ -54,7 +55,7 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "backup_store", "chaos", "end_users", "import", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
+var longScripts = []string{"backup", "backup_store", "chaos", "chaos_scenario", "end_users", "import", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

@@ -12,8 +12,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/cluster/chaos/internal/driver"
-	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -49,7 +47,6 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		}
 		all = all.merge(result, began)
 	}
-	all.Coverage.Add(p.expected)
 	all.Coverage.Evidence = nil // only for adding reports
 	all.Invariants, all.Skipped, all.Missing = all.Coverage.Checked(), p.skipped, append(all.Coverage.Missing(), p.skipped...)
 	return all, nil
@@ -60,8 +57,6 @@ type plan struct {
 	parts []Config
 	// skipped explains the parts that do not run.
 	skipped []string
-	// expected has the workloads and invariants of all scenarios.
-	expected *coverage.Report
 }
 
 func (c Config) name() string {
@@ -96,7 +91,7 @@ func newPlan(cfg Config) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{expected: coverage.New()}
+	p := &plan{}
 	for _, s := range cfg.Scenarios {
 		if err := p.addScenario(cfg, s); err != nil {
 			return nil, err
@@ -131,7 +126,6 @@ func (p *plan) addScenario(cfg Config, s scenario.Scenario) error {
 	if err != nil {
 		return err
 	}
-	driver.Expect(p.expected, s.Name, trial)
 	behaviors := scenarios.Behaviors(s, cfg.Behaviors)
 	switch {
 	case len(trial.Fakes) > 0 && !cfg.forwardsTasks():

@@ -39,7 +39,8 @@ type ProcessConfig struct {
 	// sends, timers or tasks. It has no effect if Dir has the data of an earlier cluster.
 	Record bool
 	// ForwardTasks makes the nodes pass each attempt of a task to the run, which has the fakes. It
-	// also lets the run move their clocks ahead. The program must be of this release.
+	// also lets the run move their clocks ahead. The cluster then starts empty: the nodes of an
+	// earlier one move to a subdirectory of Dir. The program must be of this release.
 	ForwardTasks bool
 	// Namespaces gives each node its own network, where the kernel drops packets; nil:
 	// nodes share loopback, and faults are injected into their own links.

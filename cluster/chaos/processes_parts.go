@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,13 @@ const tasksFile = "tasks"
 
 // create starts a new cluster.
 func (p *Processes) create(ctx context.Context) (err error) {
+	_, err = os.Stat(filepath.Join(p.cfg.Dir, nodeName(1), "data"))
+	if p.hadData = err == nil; p.hadData && p.cfg.ForwardTasks {
+		if err := p.moveAside("earlier"); err != nil {
+			return fmt.Errorf("move the data of an earlier run aside: %w", err)
+		}
+		p.hadData = false
+	}
 	if err := p.startRecord(); err != nil {
 		return err
 	}
@@ -27,8 +35,6 @@ func (p *Processes) create(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	_, err = os.Stat(filepath.Join(p.nodes[0].dir, "data"))
-	p.hadData = err == nil
 	if p.cfg.ForwardTasks {
 		ip := "127.0.0.1"
 		if p.cfg.Namespaces != nil {
@@ -46,21 +52,26 @@ func (p *Processes) create(ctx context.Context) (err error) {
 	return nil
 }
 
-// renew replaces the cluster with an empty one. The old nodes' data and logs move to a new
-// directory whose name starts with earlier.
+// moveAside moves the data and logs of all nodes to a new directory whose name starts with earlier.
+func (p *Processes) moveAside(earlier string) error {
+	kept, err := os.MkdirTemp(p.cfg.Dir, earlier+"-")
+	for i := 1; err == nil; i++ {
+		dir := filepath.Join(p.cfg.Dir, nodeName(i))
+		if _, err = os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		err = os.Rename(dir, filepath.Join(kept, nodeName(i)))
+	}
+	return err
+}
+
+// renew replaces the cluster with an empty one; see moveAside.
 func (p *Processes) renew(ctx context.Context, earlier string) error {
 	if err := p.Close(); err != nil {
 		return err
 	}
-	kept, err := os.MkdirTemp(p.cfg.Dir, earlier+"-")
-	if err != nil {
+	if err := p.moveAside(earlier); err != nil {
 		return err
-	}
-	for i := range p.count {
-		name := nodeName(i + 1)
-		if err := os.Rename(filepath.Join(p.cfg.Dir, name), filepath.Join(kept, name)); err != nil {
-			return err
-		}
 	}
 	if spaces := p.cfg.Namespaces; spaces != nil {
 		for _, n := range p.nodes {

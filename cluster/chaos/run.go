@@ -195,7 +195,7 @@ func (r *run) injectFaults(ctx context.Context) error {
 			return err
 		}
 		r.pause(ctx, min(time.Until(end), time.Duration(500+rng.IntN(3000))*time.Millisecond))
-		if ctx.Err() == nil {
+		if ctx.Err() == nil && time.Now().Before(end) {
 			r.jumpUnderLoad(jumps)
 		}
 	}

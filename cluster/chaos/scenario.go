@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/driver"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
 )
 
 // Failure is an error of a scenario: of an invariant, a workload, the setup or a fake.
@@ -26,7 +27,7 @@ func (r *run) startDriver() (err error) {
 	r.driver, err = driver.New(driver.Config{
 		Scenario: r.cfg.scenario, Behaviors: r.cfg.Behaviors, Seed: r.cfg.Seed,
 		Prefix: fmt.Sprintf("s%06x-", time.Now().UnixMicro()&0xffffff), Restored: nodes == nil || nodes.hadData,
-		Clock: &r.clock, Directory: r.directory, Callers: r.cfg.forwardsTasks(), OwnTasks: r.cfg.Tasks,
+		Clock: &r.clock, Directory: r.directory, Actors: r.knownActors, Callers: r.cfg.forwardsTasks(), OwnTasks: r.cfg.Tasks,
 		Thinking: r.cfg.Thinking, Patience: r.cfg.Patience,
 	})
 	if err != nil {
@@ -38,6 +39,13 @@ func (r *run) startDriver() (err error) {
 		nodes.tasks.Serve(r.driver.RunTask)
 	}
 	return nil
+}
+
+func (r *run) knownActors() []actors.ActorID {
+	if r.checker == nil {
+		return nil
+	}
+	return r.checker.Actors()
 }
 
 // untilFailure returns a context that also ends when the scenario fails.
@@ -77,12 +85,7 @@ func (r *run) conclude(workloads *driver.Crew) {
 }
 
 // Limits of the text of a failure.
-const (
-	errorBytesMax   = 2000
-	actorsShown     = 5
-	turnLinesMax    = 40
-	attemptLinesMax = 12
-)
+const actorsShown, turnLinesMax = 5, 60
 
 // reportScenario turns the failures of the scenario into violations.
 func (r *run) reportScenario() {
@@ -90,7 +93,7 @@ func (r *run) reportScenario() {
 	failures, noVerdict := r.driver.Outcome(r.rec.coverage)
 	r.rec.mu.Unlock()
 	if noVerdict != "" {
-		r.noVerdict = fielddiff.Clip(noVerdict, errorBytesMax)
+		r.noVerdict = sequence.Wrap(noVerdict)
 	}
 	for _, f := range failures {
 		failure := Failure{Scenario: r.cfg.name(), Rule: f.Rule, Error: f.Error, Actors: []string{}}
@@ -98,18 +101,11 @@ func (r *run) reportScenario() {
 			failure.Actors = append(failure.Actors, id.String())
 		}
 		r.failures = append(r.failures, failure)
-		lines := []string{fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, fielddiff.Clip(f.Error, errorBytesMax))}
-		section := func(title string, body []string) {
-			if len(body) > 0 {
-				lines = append(append(lines, title), body...)
-			}
+		lines := []string{sequence.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, f.Error))}
+		if len(f.Actors) > 0 {
+			lines = append(lines, sequence.Wrap("actors: "+strings.Join(failure.Actors, ", ")))
+			lines = append(lines, r.turnsOf(f.Actors[:min(len(f.Actors), actorsShown)], turnLinesMax)...)
 		}
-		shown := f.Actors[:min(len(f.Actors), actorsShown)]
-		if len(shown) > 0 {
-			lines = append(lines, "actors: "+fielddiff.Clip(strings.Join(failure.Actors, ", "), errorBytesMax))
-		}
-		section("their last turns:", r.turnsOf(shown, turnLinesMax))
-		section("the attempts of their tasks:", r.driver.Attempts(shown, r.rec.zero, attemptLinesMax))
 		r.verifier.violate("%s", strings.Join(lines, "\n    "))
 	}
 }

@@ -25,6 +25,10 @@ const (
 	jumpLead = 500 * time.Millisecond
 	// jumpHorizons limits the sum of the jumps under load, in horizons.
 	jumpHorizons = 3
+	// aheadMax keeps the times of the nodes within an int64.
+	aheadMax = 100 * 365 * 24 * time.Hour
+	// probeInterval is that of the nodes' gossip.
+	probeInterval = 500 * time.Millisecond
 )
 
 // ahead returns how far the clocks of all nodes are ahead of the machine's.
@@ -34,7 +38,7 @@ func (r *run) ahead() time.Duration { return r.clock.Ahead() }
 func (r *run) waits(times []time.Time) (waits []time.Duration) {
 	now := r.clock.Now()
 	for _, at := range times {
-		if d := at.Sub(now); d <= r.driver.Horizon() {
+		if d := at.Sub(now); d <= min(r.driver.Horizon(), aheadMax-r.ahead()) {
 			waits = append(waits, max(d, 0))
 		}
 	}
@@ -43,10 +47,10 @@ func (r *run) waits(times []time.Time) (waits []time.Duration) {
 }
 
 // jump moves the clocks of all nodes ahead. It ends injected faults, so call it only between them.
-// Each node follows the median of the clocks, and so takes about a second to accept the jump.
+// A node follows the median of the clocks, so it accepts the jump once it has probed half of the others.
 func (r *run) jump(d time.Duration) {
 	d = d.Truncate(time.Millisecond) + time.Millisecond // the unit of the nodes' offsets
-	r.clock.Advance(d)
+	r.clock.Advance(d, time.Duration(len(r.nodes())/2+2)*probeInterval)
 	r.cfg.processes().ahead.Add(int64(d))
 	_, _ = r.everywhere(cluster.InjectedFaults{}, 0) // it notes the nodes that do not answer
 	if d > time.Second {

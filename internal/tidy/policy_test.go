@@ -193,8 +193,8 @@ var importRules = []importRule{
 	{"cluster/coverage", []string{"messages", "actors", "internal/fielddiff", "internal/english"}},
 	{"cluster/internal/record", []string{"messages", "actors", "cluster/internal/rules"}},
 	{"cluster/chaos/internal/verify", []string{"messages", "actors", "cluster/consistency", "cluster/coverage", "cluster/internal/committed", "cluster/internal/record", "cluster/internal/warnings", "cluster/internal/workflows", "internal/fielddiff", "cluster/internal/causes", "cluster/internal/sequence"}},
-	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock", "actors/scenario", "internal/english", "internal/fielddiff", "internal/scenarios", "internal/taskrelay"}},
-	{"cluster/chaos/internal/driver", []string{"messages", "actors", "actors/scenario", "cluster/client/wire", "cluster/coverage", "cluster/internal/pretend", "internal/attempt", "internal/claims", "internal/fielddiff", "internal/runlist", "internal/scenarios", "internal/sleep", "internal/taskrelay"}},
+	{"cluster/chaos", []string{"messages", "cluster/chaos/internal/...", "cluster/internal/committed", "cluster/internal/explore", "internal/follow", "actors", "cluster", "cluster/client", "cluster/consistency", "cluster/delivery", "cluster/webhook", "cluster/coverage", "internal/portblock", "actors/scenario", "internal/english", "cluster/internal/sequence", "internal/scenarios", "internal/taskrelay"}},
+	{"cluster/chaos/internal/driver", []string{"messages", "actors", "actors/scenario", "cluster/client/wire", "cluster/coverage", "cluster/internal/pretend", "internal/attempt", "internal/claims", "internal/runlist", "internal/scenarios", "internal/sleep", "internal/taskrelay"}},
 	{"internal/taskrelay", []string{"messages", "actors", "internal/attempt", "internal/sleep"}},
 	{"cluster", []string{"messages", "actors", "actors/...", "cluster/...", "internal/bigstack", "internal/files", "internal/declared", "internal/memory"}},
 

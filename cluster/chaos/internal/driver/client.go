@@ -80,6 +80,19 @@ func (c *client) withoutTurn(idle bool, f func()) {
 	f()
 }
 
+// untilDismissed limits a wait without a timeout, whichever context the scenario has given it.
+func (c *client) untilDismissed(ctx context.Context) (_ context.Context, release func()) {
+	if c.crew == nil {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(c.crew.ctx, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
+
 func (c *client) calls(id actors.ActorID) {
 	if len(c.called) == 2*calledMax {
 		c.called = slices.Delete(c.called, 0, calledMax)
@@ -90,6 +103,11 @@ func (c *client) calls(id actors.ActorID) {
 // Invoke implements actors.Client.
 func (c *client) Invoke(ctx context.Context, inv actors.Invocation) (reply []byte, err error) {
 	c.calls(inv.Actor)
+	if inv.Live != nil {
+		var release func()
+		ctx, release = c.untilDismissed(ctx)
+		defer release()
+	}
 	c.wait(inv.Live != nil && len(inv.Live.Digest) > 0, func() { reply, err = c.directory.Invoke(ctx, inv) })
 	return reply, err
 }
@@ -129,6 +147,8 @@ func (c *client) Outcome(ctx context.Context, r actors.Request) (outcome *messag
 // WatchEvents implements actors.Directory. The body of the loop has the turn.
 func (c *client) WatchEvents(ctx context.Context, kind, key string, from actors.Position) iter.Seq2[actors.Event, error] {
 	return func(yield func(actors.Event, error) bool) {
+		ctx, release := c.untilDismissed(ctx)
+		defer release()
 		next, stop := iter.Pull2(c.directory.WatchEvents(ctx, kind, key, from))
 		defer c.withoutTurn(false, stop)
 		for {

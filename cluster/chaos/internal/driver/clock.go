@@ -11,9 +11,12 @@ import (
 type Clock struct {
 	mu    sync.Mutex
 	ahead time.Duration
-	// sleepers are the timers of Sleep, with the times at which they end.
-	sleepers map[*time.Timer]time.Time
+	// sleepers are the calls of Sleep, by their timers.
+	sleepers map[*time.Timer]*sleeper
 }
+
+// sleeper ends at end by the cluster's clock. Its timer fires at wake by the machine's.
+type sleeper struct{ end, wake time.Time }
 
 // Ahead returns the sum of all jumps.
 func (c *Clock) Ahead() time.Duration {
@@ -25,13 +28,17 @@ func (c *Clock) Ahead() time.Duration {
 // Now returns the cluster's time.
 func (c *Clock) Now() time.Time { return time.Now().Add(c.Ahead()) }
 
-// Advance records a jump, which shortens all sleeps.
-func (c *Clock) Advance(d time.Duration) {
+// Advance records a jump, which shortens all sleeps. None ends because of it before delay has
+// passed, which is the time that the nodes need to follow.
+func (c *Clock) Advance(d, delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ahead += d
-	for timer, end := range c.sleepers {
-		timer.Reset(time.Until(end) - c.ahead)
+	for timer, s := range c.sleepers {
+		if left := max(time.Until(s.end)-c.ahead, delay); left < time.Until(s.wake) {
+			s.wake = time.Now().Add(left)
+			timer.Reset(left)
+		}
 	}
 }
 
@@ -40,9 +47,10 @@ func (c *Clock) Sleep(ctx context.Context, d time.Duration) error {
 	c.mu.Lock()
 	timer := time.NewTimer(d)
 	if c.sleepers == nil {
-		c.sleepers = map[*time.Timer]time.Time{}
+		c.sleepers = map[*time.Timer]*sleeper{}
 	}
-	c.sleepers[timer] = time.Now().Add(c.ahead).Add(d)
+	wake := time.Now().Add(d)
+	c.sleepers[timer] = &sleeper{end: wake.Add(c.ahead), wake: wake}
 	c.mu.Unlock()
 	select {
 	case <-timer.C:
@@ -60,13 +68,20 @@ const shortSleep = time.Second
 
 // Sleepers returns the times at which the long sleeps end.
 func (c *Clock) Sleepers() []time.Time {
+	ends, _ := c.split()
+	return ends
+}
+
+// split returns the ends of the long sleeps, and whether any other is about to end.
+func (c *Clock) split() (long []time.Time, waking bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var ends []time.Time
-	for _, end := range c.sleepers {
-		if time.Until(end)-c.ahead > shortSleep {
-			ends = append(ends, end)
+	for _, s := range c.sleepers {
+		if time.Until(s.end)-c.ahead > shortSleep {
+			long = append(long, s.end)
+		} else {
+			waking = true
 		}
 	}
-	return ends
+	return long, waking
 }

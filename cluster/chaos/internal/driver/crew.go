@@ -55,9 +55,10 @@ func (c *Crew) Done() bool {
 // Idle reports whether all clients that have not returned wait for the cluster or its clock, and
 // have done so for longer than news from a healthy cluster takes.
 func (c *Crew) Idle() bool {
+	_, waking := c.d.cfg.Clock.split()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.running == 0 || c.running == c.idle && time.Since(c.changed) > shortSleep
+	return c.running == 0 || c.running == c.idle && !waking && time.Since(c.changed) > shortSleep
 }
 
 // Dismiss ends the goroutine of each client in its current or next wait.

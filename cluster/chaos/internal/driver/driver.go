@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,8 @@ type Config struct {
 	Clock    *Clock
 	// Directory returns the connection of a client.
 	Directory func(index int) actors.Directory
+	// Actors returns the actors that an error may mention, although the scenario has not called them.
+	Actors func() []actors.ActorID
 	// Callers is set if the nodes accept the callers of Client.As.
 	Callers bool
 	// OwnTasks leaves the tasks without a fake to the nodes.
@@ -52,7 +55,6 @@ type Driver struct {
 	clients atomic.Int64
 	// recovered is set when the faults are over, and stopped when no more steps begin.
 	recovered, stopped atomic.Bool
-	attempts           attemptLog
 
 	mu       sync.Mutex
 	counts   *coverage.Report
@@ -70,23 +72,18 @@ func New(cfg Config) (d *Driver, err error) {
 		if d.run, err = scenarios.Start(*cfg.Scenario, env, cfg.Behaviors); err != nil {
 			return nil, err
 		}
-		Expect(d.counts, cfg.Scenario.Name, d.run)
+	}
+	for _, load := range d.run.Workloads {
+		d.counts.Steps[cfg.Scenario.Name+"/"+load.Name] = 0
+	}
+	for _, inv := range d.run.Invariants {
+		d.counts.Invariants[inv.Name] = 0
 	}
 	d.fakes = scenarios.Tasks(d.run.Fakes, func(ctx context.Context, task string, p *scenarios.Panic) {
 		d.fail("the fake of "+task, scenario.Involving(p, actors.RunningTask(ctx).Actor), nil)
 	})
 	d.life, d.end = context.WithCancel(context.Background())
 	return d, nil
-}
-
-// Expect adds the workloads and invariants of a scenario to a report, as never run.
-func Expect(r *coverage.Report, name string, run scenario.Run) {
-	for _, load := range run.Workloads {
-		r.Steps[name+"/"+load.Name] += 0
-	}
-	for _, inv := range run.Invariants {
-		r.Invariants[inv.Name] += 0
-	}
 }
 
 // Close dismisses all clients.
@@ -199,7 +196,7 @@ func (d *Driver) Check(settled bool, pending string) *Crew {
 			case scenario.Transient(err):
 				d.fail(invariantName(inv), stillFails(err), c.called)
 			case !settled && !panicked:
-				d.giveUp("%s fails, but timers may still be pending: %v", invariantName(inv), err)
+				d.giveUp("%s fails (%v), but sends, tasks or timers may be pending; the run sees them only on new nodes that it starts", invariantName(inv), err)
 			case pending != "":
 				d.fail(invariantName(inv), fmt.Errorf("%w (%s)", err, pending), c.called)
 			default:
@@ -230,10 +227,11 @@ func (d *Driver) Failed() bool {
 	return len(d.failures) > 0 || d.noVerdict != ""
 }
 
-// Outcome adds what ran so far to a report. It returns the failures, and why there is no verdict.
+// Outcome adds what ran and held so far to a report. It returns the failures, and why there is no verdict.
 func (d *Driver) Outcome(r *coverage.Report) (failures []Failure, noVerdict string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r.Add(d.counts)
+	maps.DeleteFunc(r.Invariants, func(name string, _ int) bool { return d.hasFailed(invariantName(scenario.Invariant{Name: name})) })
 	return append(failures, d.failures...), d.noVerdict
 }

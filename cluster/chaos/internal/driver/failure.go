@@ -26,7 +26,7 @@ const suspectsMax = 3
 func (d *Driver) fail(rule string, err error, called []actors.ActorID) {
 	f := Failure{Rule: rule, Error: fmt.Sprint(err), Actors: scenario.Involved(err)}
 	if len(f.Actors) == 0 {
-		f.Actors = newest(append(d.attempts.actors(), called...), func(id actors.ActorID) bool { return mentions(f.Error, id.Key) })
+		f.Actors = newest(slices.Concat(d.cfg.Actors(), called), func(id actors.ActorID) bool { return mentions(f.Error, id.Key) })
 	}
 	if len(f.Actors) == 0 {
 		f.Actors = newest(called, func(actors.ActorID) bool { return true })
@@ -34,9 +34,13 @@ func (d *Driver) fail(rule string, err error, called []actors.ActorID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stopped.Store(true)
-	if d.noVerdict == "" && !slices.ContainsFunc(d.failures, func(earlier Failure) bool { return earlier.Rule == rule }) {
+	if d.noVerdict == "" && !d.hasFailed(rule) {
 		d.failures = append(d.failures, f)
 	}
+}
+
+func (d *Driver) hasFailed(rule string) bool {
+	return slices.ContainsFunc(d.failures, func(f Failure) bool { return f.Rule == rule })
 }
 
 // newest returns the last few different actors that match.

@@ -3,14 +3,11 @@ package driver
 import (
 	"context"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/pretend"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 	"github.com/ringmaster/ringmaster/internal/taskrelay"
@@ -46,13 +43,9 @@ func (d *Driver) RunTask(ctx context.Context, a *attempt.Attempt) ([]byte, error
 	}
 	replaced := *task // its Run classifies the error, as on a node
 	replaced.Replace(run)
-	ctx = a.Into(ctx)
 	d.turn.take()
 	defer d.turn.release()
-	end := d.attempts.begin(task, actors.RunningTask(ctx), a.Work.GetPayload())
-	result, err := replaced.Run(ctx, a.Work.GetPayload())
-	end(result, err)
-	return result, err
+	return replaced.Run(a.Into(ctx), a.Work.GetPayload())
 }
 
 func (d *Driver) task(kind, name string) (*actors.Behavior, *actors.WorkMethod) {
@@ -70,84 +63,4 @@ func (d *Driver) sleepInFake(ctx context.Context, length time.Duration) error {
 		c.wait(false, func() { _ = d.cfg.Clock.Sleep(ctx, length) })
 	}
 	return ctx.Err()
-}
-
-// Attempts describes the last attempts of the actors' tasks, one on each line. Times count from zero.
-func (d *Driver) Attempts(ids []actors.ActorID, zero time.Time, most int) (lines []string) {
-	d.attempts.mu.Lock()
-	defer d.attempts.mu.Unlock()
-	for _, a := range slices.Backward(d.attempts.list) {
-		if len(lines) < most && slices.Contains(ids, a.info.Actor) {
-			lines = append(lines, fmt.Sprintf("%7.3f s  %s %s%s  task %.8s, attempt %d -> %s", a.at.Sub(zero).Seconds(), a.info.Actor,
-				a.task.Name, fielddiff.TextOf(a.task.Request, a.request), a.info.ID, a.info.Attempt, a.outcome()))
-		}
-	}
-	slices.Reverse(lines)
-	return lines
-}
-
-// attemptLog has the newest attempts.
-type attemptLog struct {
-	mu    sync.Mutex
-	list  []*loggedAttempt
-	bytes int
-}
-
-const (
-	// loggedBytesMax limits the memory of the log.
-	loggedBytesMax = 64 << 20
-	// loggedOverhead is the memory of an attempt without its messages.
-	loggedOverhead = 400
-)
-
-type loggedAttempt struct {
-	task            *actors.WorkMethod
-	info            actors.TaskInfo
-	at              time.Time
-	request, result []byte
-	ended           bool
-	err             error
-	// dropped: it no longer counts toward the log's memory.
-	dropped bool
-}
-
-func (a *loggedAttempt) outcome() string {
-	switch f := attempt.Failure(a.err); {
-	case !a.ended:
-		return "still running"
-	case f != nil:
-		return fmt.Sprintf("%s: %.200q", f.GetCode(), f.GetMessage())
-	}
-	return fielddiff.TextOf(a.task.Result, a.result)
-}
-
-func (l *attemptLog) begin(task *actors.WorkMethod, info actors.TaskInfo, request []byte) (end func([]byte, error)) {
-	info.Client = nil
-	a := &loggedAttempt{task: task, info: info, at: time.Now(), request: request}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.list, l.bytes = append(l.list, a), l.bytes+loggedOverhead+len(request)
-	for l.bytes > loggedBytesMax {
-		oldest := l.list[0]
-		l.bytes -= loggedOverhead + len(oldest.request) + len(oldest.result)
-		oldest.dropped, l.list[0], l.list = true, nil, l.list[1:]
-	}
-	return func(result []byte, err error) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if a.ended, a.result, a.err = true, result, err; !a.dropped {
-			l.bytes += len(result)
-		}
-	}
-}
-
-// actors returns the actor of each attempt.
-func (l *attemptLog) actors() []actors.ActorID {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	ids := make([]actors.ActorID, len(l.list))
-	for i, a := range l.list {
-		ids[i] = a.info.Actor
-	}
-	return ids
 }

@@ -248,4 +248,3 @@ func (c *Checker) Summary(expected *coverage.Report) Summary {
 	a := c.answers
 	return Summary{Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(), Calls: a.calls, Updates: a.updates, States: a.states}
 }
-
