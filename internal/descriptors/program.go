@@ -17,7 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
-	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // ProgramPath is the route that returns the result of [Describe] for a node.
@@ -73,14 +72,19 @@ func (d *describer) kind(b *actors.Behavior) *messages.KindDescription {
 // buckets returns the types of the program's buckets. If kinds use one name with several types, it
 // takes the one in this kind's files.
 func (d *describer) buckets() map[string]string {
-	ofRuns := (*runpb.Run)(nil).ProtoReflect().Descriptor().ParentFile()
-	types := declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return md.ParentFile() != ofRuns })
-	maps.Copy(types, declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return md.ParentFile() != ofRuns && d.files.has(md) }))
+	types := declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return !OfEngine(md) })
+	maps.Copy(types, declared.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return !OfEngine(md) && d.files.has(md) }))
 	names := map[string]string{}
 	for _, bucket := range slices.Sorted(maps.Keys(types)) {
 		names[bucket] = d.name(types[bucket])
 	}
 	return names
+}
+
+// OfEngine reports whether a message is one of Ringmaster's own, which a program cannot change.
+func OfEngine(md protoreflect.MessageDescriptor) bool {
+	name := md.ParentFile().Package()
+	return name == "ringmaster" || name == "ringmaster.workflow"
 }
 
 // name returns the full name of a message, and adds the files of its whole proto package. A behavior

@@ -224,7 +224,7 @@ var importRules = []importRule{
 	{"internal/ringstore", []string{"messages", "actors"}},
 	{"internal/backupplan", []string{"actors/cron"}},
 	{"internal/declared", []string{"messages"}},
-	{"internal/descriptors", []string{"messages", "messages/runpb", "actors", "internal/declared", "internal/runlist"}},
+	{"internal/descriptors", []string{"messages", "actors", "internal/declared", "internal/runlist"}},
 	{"internal/taskid", []string{"messages"}},
 	{"internal/paused", []string{"messages"}},
 	{"internal/english", nil},

@@ -76,7 +76,8 @@ func (r *Rehearsal) releaseChecks() []Check {
 		Finish: func(report *Report) {
 			fields.finish(report)
 			runs.finish(report)
-			back.finish(report)
+			back.in.Changed = runs.changed()
+			report.Rollback = rollback.Decide(back.in)
 		},
 	}}
 }
@@ -106,5 +107,3 @@ func (c *rollbackCheck) actor(a *Actor, run *replay.Run) {
 		c.in.RunVersions[kind] = max(c.in.RunVersions[kind], run.State.GetInfo().GetVersion())
 	}
 }
-
-func (c *rollbackCheck) finish(report *Report) { report.Rollback = rollback.Decide(c.in) }

@@ -40,7 +40,10 @@ type runGroup struct {
 }
 
 func newRunCheck(r *Rehearsal) *runCheck {
-	return &runCheck{program: replay.Program{Behaviors: r.Behaviors, Now: r.Now}, groups: map[runGroupKey]*runGroup{}}
+	return &runCheck{groups: map[runGroupKey]*runGroup{}, program: replay.Program{
+		Behaviors: r.Behaviors, Now: r.Now, LackedTask: r.deployed.lacksTask,
+		LackedCommand: func(kind, name string) bool { return r.deployed.lacksMethod(kind, name, true) },
+	}}
 }
 
 var (
@@ -119,16 +122,26 @@ func (c *runCheck) record(a *Actor, problems []*replay.Problem) {
 	}
 }
 
+// changed returns the workflows whose function the release changes without a version, sorted.
+func (c *runCheck) changed() (kinds []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for key := range c.groups {
+		if key.cause.Mismatch && !key.cause.Existing {
+			kinds = append(kinds, key.kind)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
 func (c *runCheck) finish(report *Report) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	report.Workflows = c.counts
 	for key, g := range c.groups {
 		step, f := g.steps.String(), g.Finding
-		f.Problem = Problem{Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice}
-		if key.cause.Existing {
-			f.Severity, f.AlreadyFailing = Note, true
-		}
+		f.Problem = Problem{Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice}.existingIf(key.cause.Existing)
 		report.Add(f)
 	}
 }

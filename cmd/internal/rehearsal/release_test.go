@@ -24,6 +24,7 @@ func TestReleases(t *testing.T) {
 	t.Run("fields", func(t *testing.T) { testFields(t, from) })
 	t.Run("fields without a description", func(t *testing.T) { testUndescribedFields(t, from) })
 	t.Run("workflows", func(t *testing.T) { testWorkflows(t, from) })
+	t.Run("workflows that already lack something", func(t *testing.T) { testLostBefore(t, from) })
 	t.Run("rollback", func(t *testing.T) { testRollback(t, from) })
 	t.Run("rollback of fields", func(t *testing.T) { testFieldRollback(t, from) })
 	t.Run("descriptions", func(t *testing.T) { testDescriptions(t, from) })
@@ -155,10 +156,24 @@ func testWorkflows(t *testing.T, from backup.Source) {
 			if parked != (test.counts.StayParked > 0) {
 				t.Errorf("a note about the parked run: %t, in %+v", parked, r.Findings)
 			}
+			if changed := slices.ContainsFunc(rollbackLines(r), func(line string) bool { return strings.Contains(line, "changes without a version") }); changed != strings.Contains(strings.Join(findingLines(r, "workflow"), ""), "does not fit") {
+				t.Errorf("got the rollback %q", rollbackLines(r))
+			}
 			if test.want == nil && r.Breaks > 0 {
 				t.Errorf("a safe release breaks: %+v", r.Findings)
 			}
 		})
+	}
+}
+
+// testLostBefore removes a task and a signal from the old program, too.
+func testLostBefore(t *testing.T, from backup.Source) {
+	for _, name := range []string{"Refund", "Arrive", "Leave"} {
+		lacking := editManifest(from, func(m *messages.BackupManifest) {
+			k, named := m.GetPrograms()[0].GetKinds()[1], func(m *messages.MethodDescription) bool { return m.GetName() == name }
+			k.Methods, k.Tasks = slices.DeleteFunc(k.GetMethods(), named), slices.DeleteFunc(k.GetTasks(), named)
+		})
+		wantLines(t, findingLines(rehearseHotel(t, lacking, hotel{without: name}), "workflow"), nil)
 	}
 }
 
@@ -203,7 +218,7 @@ func testRollback(t *testing.T, from backup.Source) {
 		{"a kind", from, withSpa, []string{"yes", "condition spa: The new kind spa"}},
 		{"an expiry", from, hotel{room: []actors.Option{actors.ExpireAfter(9000 * time.Hour)}}, []string{"yes", "condition room: ... ExpireAfter"}},
 		{"a signal", from, hotel{booking: []actors.Option{workflow.Accept(workflow.NewSignal[*pb.None]("booking", "Extend"))}}, []string{"yes", "condition booking: ... a step for Extend"}},
-		{"a version", from, inCents, []string{"no", "reason room 3: room goes from version 1 to 2"}},
+		{"a version", from, inCents, []string{"no", "reason room 3: The kind room goes from version 1 to 2"}},
 		{"a workflow's version", from, secondBooking, []string{"no", "reason booking 0: ... get version 2, which the old program lacks"}},
 		{"a kept version", from, hotel{booking: []actors.Option{workflow.KeepVersion(2, firstBooking.run)}}, []string{"yes"}},
 		{"a version that the old program keeps", prepared, secondBooking, []string{"yes"}},

@@ -3,7 +3,6 @@ package fields
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -147,9 +146,4 @@ func nameOf(d protoreflect.Descriptor) string {
 		}
 	}
 	return nameOf(d.Parent()) + "." + string(d.Name())
-}
-
-// ofEngine reports whether a message is one of Ringmaster's, which the program cannot change.
-func ofEngine(md protoreflect.MessageDescriptor) bool {
-	return strings.HasPrefix(string(md.FullName()), "ringmaster.workflow.")
 }

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/internal/descriptors"
 	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
@@ -68,7 +69,7 @@ func (r *differ) message(old, now protoreflect.MessageDescriptor) *diff {
 	}
 	d := &diff{fields: map[protowire.Number]*fieldDiff{}}
 	r.messages[pair], r.fresh = d, append(r.fresh, d)
-	if ofEngine(old) && old.FullName() == now.FullName() {
+	if descriptors.OfEngine(old) && old.FullName() == now.FullName() {
 		return d
 	}
 	changes, kept := protochange.Fields(old, now)

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/internal/descriptors"
 	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
@@ -26,7 +27,7 @@ type symptom struct {
 }
 
 func (p probe) scan(data []byte, depth int, found []*change) []*change {
-	if depth > protowire.DefaultRecursionLimit || p.message.IsPlaceholder() || ofEngine(p.message) {
+	if depth > protowire.DefaultRecursionLimit || p.message.IsPlaceholder() || descriptors.OfEngine(p.message) {
 		return found
 	}
 	fields, previous := p.message.Fields(), protowire.Number(0)

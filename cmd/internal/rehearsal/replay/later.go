@@ -24,8 +24,10 @@ func (p Program) Later(r *Run) (problems []*Problem) {
 			continue
 		case s.GetType() == "child" && (child == nil || !runlist.IsWorkflow(child)):
 			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+", which the program lacks", "Keep the workflow until its runs have ended."
+			cause.Existing = p.LackedCommand(s.GetKind(), wakeMethod)
 		case s.GetType() == "signal" && takesSignals && p.signal(r, s.GetMethod()) == nil:
 			cause.reason, cause.Advice = "waits for the signal "+s.GetMethod()+", which the workflow no longer accepts", keepSignal
+			cause.Existing = p.LackedCommand(r.ID.Kind, s.GetMethod())
 		default:
 			continue
 		}
@@ -38,6 +40,7 @@ func (p Program) Later(r *Run) (problems []*Problem) {
 			continue
 		case message == nil:
 			cause.reason, cause.Advice = "the workflow no longer accepts it, so no step receives it", keepSignal
+			cause.Existing = p.LackedCommand(r.ID.Kind, s.GetName())
 		case !decodes(s.GetMessage(), message):
 			cause.reason = fmt.Sprintf("it does not decode as %s, so the step that receives it parks the run", message.Descriptor().FullName())
 			cause.Advice = keepFields
@@ -96,14 +99,14 @@ func (p Program) compensation(r *Run, undo *runpb.Action) Cause {
 	if request != nil && decodes(undo.GetRequest(), request) {
 		return Cause{}
 	}
-	what := "the task " + undo.GetMethod()
+	what, lacked := "the task "+undo.GetMethod(), p.LackedTask(r.ID.Kind, undo.GetMethod())
 	if undo.GetKind() != "" {
-		what = "the command " + undo.GetKind() + "." + undo.GetMethod()
+		what, lacked = "the command "+undo.GetKind()+"."+undo.GetMethod(), p.LackedCommand(undo.GetKind(), undo.GetMethod())
 	}
 	if request == nil {
 		return Cause{
-			reason: "cannot be undone, because the program lacks " + what + ". A run that fails or is canceled would never end",
-			Advice: "Keep it until these runs have ended.",
+			reason: "cannot be undone, because the program lacks " + what + ". A run that fails or is canceled would not end",
+			Advice: "Keep " + undo.GetMethod() + " until these runs have ended.", Existing: lacked,
 		}
 	}
 	return Cause{reason: "cannot be undone, because the stored request for " + what + " does not decode", Advice: keepFields}

@@ -19,9 +19,11 @@ type Problem struct {
 
 // Cause is the part of a problem that many runs can share.
 type Cause struct {
-	// Parks is set if the run would be parked, and Existing if it already is.
+	// Parks is set if the run would be parked, and Existing if it has the problem with the old program too.
 	Parks, Existing bool
-	Advice          string
+	// Mismatch is set if the function has other steps than the journal.
+	Mismatch bool
+	Advice   string
 
 	reason string
 	// signal is set if the problem is that of a queued signal.

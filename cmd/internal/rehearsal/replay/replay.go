@@ -21,6 +21,8 @@ type Program struct {
 	Behaviors map[string]*actors.Behavior
 	// Now is the time that the runs see.
 	Now time.Time
+	// LackedCommand and LackedTask report whether it is known that the old program lacked one, too.
+	LackedCommand, LackedTask func(kind, name string) bool
 }
 
 // Replay runs the function of an open run, and returns why it would be parked, or nil. It runs the
@@ -76,7 +78,7 @@ func (r *Run) parkedAt(parked *runpb.Parked) *Problem {
 	switch version := r.State.GetInfo().GetVersion(); parked.GetCode() {
 	case "mismatch":
 		problem.reason, problem.Advice = "the function does not fit their journals", newVersion
-		if strings.Contains(reason, " does not decode as ") {
+		if problem.Mismatch = !strings.Contains(reason, " does not decode as "); !problem.Mismatch {
 			problem.reason, problem.Advice = "a stored message does not decode", "Restore the numbers and types of its fields."
 		}
 	case "unknown_version":

@@ -50,6 +50,8 @@ type Input struct {
 	Upgrades map[string]int
 	// RunVersions has the newest version among the runs of each workflow.
 	RunVersions map[string]uint32
+	// Changed are the workflows whose new function does not fit the journals of the old one.
+	Changed []string
 }
 
 // Decide returns the verdict. If the cluster ran several programs, it holds for a return to any of them.
@@ -60,6 +62,9 @@ func Decide(in Input) Verdict {
 			d.kind(old.Kind(now.GetName()), now)
 		}
 		d.misreads(old)
+	}
+	for _, kind := range in.Changed {
+		add(&d.Reasons, Item{Kind: kind, Text: fmt.Sprintf("The function of %s changes without a version, so the old program parks the runs that have taken its new steps.", kind)})
 	}
 	if !in.Complete {
 		d.Possible = Unknown
@@ -133,7 +138,7 @@ func (d *decision) version(now *messages.KindDescription, old uint64) (raised bo
 		return false
 	}
 	add(&d.Reasons, Item{Kind: name, Actors: d.Upgrades[name], Text: fmt.Sprintf(
-		"%s goes from version %d to %d, and the old program refuses every actor that version %[3]d has written: new ones, and up to %s of the backup.",
+		"The kind %s goes from version %d to %d, and the old program refuses every actor that version %[3]d has written: new ones, and up to %s of the backup.",
 		name, old, now.GetVersion(), english.Count(d.Upgrades[name], "actor"))})
 	return true
 }
