@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
@@ -82,39 +83,45 @@ func TestDisksFillUpAmidOtherFaults(t *testing.T) {
 	}
 }
 
-// A handler that reads a damaged block has not failed: its node has.
+// A handler or workflow that reads a damaged block has not failed: its node has.
 func TestDamagedBlockIsNoFailureOfAHandler(t *testing.T) {
-	cfg := Config{Behaviors: []*actors.Behavior{shelf()}, Nodes: 1, Partitions: 1}
-	r := Run(cfg, func(w *World) {
-		c, disk := w.Client(), w.fleet.Hosts[0].Disk
+	nap := workflow.New[number, number]("nap")
+	sleeper := workflow.Define(nap, func(r *workflow.Run, m number) (number, error) {
+		r.Sleep("long", time.Hour)
+		return m, nil
+	})
+	r := Run(Config{Behaviors: []*actors.Behavior{shelf(), sleeper}, Nodes: 1, Partitions: 1}, func(w *World) {
+		c, host := w.Client(), w.fleet.Hosts[0]
 		c.Typical()
-		put := func() error {
-			_, err := shelfPut.Call(c.Context(), c, "s", &trialpb.PutRequest{Key: "k"})
-			return err
-		}
-		scan := func() error {
-			_, err := shelfRange.Call(c.Context(), c, "s", &trialpb.RangeRequest{})
-			return err
-		}
-		for _, call := range []func() error{put, scan} {
-			_ = put()
-			w.Sleep(catchUpTime) // until the entry is a row
-			for damaged := false; !damaged; {
-				disk.Repair()
-				_, from := disk.Damage(c.Rand())
-				damaged = bytes.HasSuffix(from, []byte("k")) && bytes.Contains(from, []byte("items"))
-			}
-			w.scheduler.After(100*time.Millisecond, disk.Repair)
-			if err := call(); err != nil {
+		must := func(_ any, err error) {
+			if err != nil {
 				w.Fail("%v", err)
 			}
 		}
+		// damage breaks one row of a bucket for a moment.
+		damage := func(bucket string) {
+			w.Sleep(catchUpTime) // until the entries are rows
+			for n, from := 0, []byte{}; n != 1 || !bytes.Contains(from, []byte(bucket)); {
+				host.Disk.Repair()
+				n, from = host.Disk.Damage(c.Rand())
+			}
+			w.scheduler.After(100*time.Millisecond, host.Disk.Repair)
+		}
+		must(nap.Start(c.Context(), c, "n", nil))
+		must(shelfPut.Call(c.Context(), c, "s", &trialpb.PutRequest{Key: "k"}))
+		damage("items")
+		must(shelfPut.Call(c.Context(), c, "s", &trialpb.PutRequest{Key: "k"}))
+		damage("items")
+		must(shelfRange.Call(c.Context(), c, "s", &trialpb.RangeRequest{}))
+		must(nap.Status(c.Context(), c, "n")) // activates the run, without its journal
+		damage("journal")
+		must(nap.Cancel(c.Context(), c, "n", nil))
 	})
-	if !r.OK() || r.Probes[machine.ProbeDamage] != 2 {
-		t.Fatalf("%d reads of damaged blocks, want 2: %v", r.Probes[machine.ProbeDamage], r)
+	if !r.OK() || r.Probes[machine.ProbeDamage] != 3 {
+		t.Fatalf("%d reads of damaged blocks, want 3: %v", r.Probes[machine.ProbeDamage], r)
 	}
 	for name, m := range r.Coverage.Methods {
-		if m.Failed > 0 {
+		if m.Failed+m.Panicked > 0 {
 			t.Errorf("%s counts as failed:\n%s", name, r.Coverage)
 		}
 	}

@@ -138,6 +138,14 @@ it was interrupted, but its request may have had an effect
 		t.Errorf("changed by %q, want %q", got, want)
 	}
 	mustContain(t, written(t, r)["ticket-first.html"], "<li>"+want[0], "<rect")
+
+	guide, err := os.ReadFile("../../docs/guides/reports.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range regexp.MustCompile(`(?m)^( +[\d.]+ s  | {15}[a-z]).*`).FindAllString(string(guide), -1) {
+		mustContain(t, excerpt, plain([]string{line}))
+	}
 }
 
 // The turn that lacks a send is old, and the hall has many newer ones.

@@ -25,7 +25,11 @@ func (l *Log) Call(r *Turn) string {
 	if m == nil || t.GetFenced() {
 		return "a turn of " + r.Actor.String() + " without a handler"
 	}
-	return fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, consistency.MessageText(m.Request, r.payload),
+	request := consistency.MessageText(m.Request, r.payload)
+	if !r.known && t.GetCause() == nil {
+		request = "..." // no client's request has the turn's digest
+	}
+	return fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, request,
 		answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
 }
 
