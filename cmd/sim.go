@@ -194,8 +194,14 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if err := cfg.Config(application(env), nil).Validate(); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	cfg.selected, err = cfg.Select(application(env), cfg.scenarios)
-	return err
+	if cfg.selected, err = cfg.Select(application(env), cfg.scenarios); err != nil {
+		return err
+	}
+	skipped := slices.DeleteFunc(scenarios.Names(env.Scenarios), func(name string) bool { return slices.Contains(cfg.selected, name) })
+	if len(skipped) > 0 && len(cfg.scenarios) == 0 && cfg.Requests == "" {
+		env.Say("skipping the scenarios that need more kinds than --kind names: %s", strings.Join(skipped, ", "))
+	}
+	return nil
 }
 
 func application(env *cli.Env) simdriver.Application {

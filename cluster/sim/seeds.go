@@ -3,7 +3,6 @@ package sim
 import (
 	"flag"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -66,7 +65,12 @@ func (s *seedsCoverage) add(r *Result) {
 // log reports the verdict of a test that has not failed.
 func (s *seedsCoverage) log(t testing.TB) {
 	t.Helper()
-	text := strings.Join(slices.Concat([]string{s.report.Scope()}, s.report.Table(), s.report.Basis(), s.report.Findings()), "\n")
+	text := s.report.Scope()
+	for _, lines := range [][]string{s.report.Table(), s.report.Basis(), s.report.Findings()} {
+		if len(lines) > 0 {
+			text += "\n\n" + strings.Join(lines, "\n")
+		}
+	}
 	switch {
 	case t.Failed() || len(s.report.Methods) == 0:
 	case len(s.report.Missing()) == 0:
