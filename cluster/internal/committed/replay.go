@@ -66,9 +66,8 @@ func (l *Log) replayActor(id actors.ActorID) []TurnState {
 
 // replayTurn runs a turn again on a state, and applies it. It reports whether the turn fits the state.
 func (l *Log) replayTurn(s *consistency.ActorState, r *Turn) bool {
-	b := l.BehaviorOf(r)
-	l.checkSchedule(b, s, r)
-	if l.rerun(b, s, r) {
+	l.checkSchedule(l.BehaviorOf(r), s, r)
+	if l.rerun(s, r) {
 		l.replayed++
 	}
 	fits := s.Apply(r.Message)
@@ -79,7 +78,7 @@ func (l *Log) replayTurn(s *consistency.ActorState, r *Turn) bool {
 }
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.
-func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn) bool {
+func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 	if l.methodOf(r) == nil || r.Message.GetFenced() {
 		return false
 	}
@@ -102,7 +101,8 @@ func (l *Log) rerun(b *actors.Behavior, before *consistency.ActorState, r *Turn)
 			l.differences(r, before.State, result{}, result{effects: want}))
 		return false
 	}
-	if b = ran.behavior; !r.known { // the result of a task from before level 3
+	b := ran.behavior
+	if !r.known { // the result of a task from before level 3
 		r.payload = ran.input.Payload
 		l.markNondeterministic(b.Kind())
 	}
