@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -277,6 +278,9 @@ func verified(t *testing.T, path string) *backup.Report {
 		t.Fatal(err)
 	}
 	defer r.Close()
+	if programs := r.Manifest().GetPrograms(); !slices.ContainsFunc(programs, func(p *messages.ProgramDescription) bool { return len(p.GetKinds()) > 0 }) {
+		t.Errorf("the backup describes no program: %v", programs)
+	}
 	report, err := backup.Verify(r)
 	if err != nil {
 		t.Fatal(err)

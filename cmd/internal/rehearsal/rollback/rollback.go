@@ -112,7 +112,7 @@ func (d *decision) kind(old, now *messages.KindDescription) {
 	if w := now.GetWorkflow(); w != nil {
 		signals := slices.DeleteFunc(commands, func(name string) bool { return !slices.Contains(w.GetSignals(), name) })
 		if len(signals)+len(tasks) > 0 {
-			d.condition(name, "No open run of %s may have a step for %s. The old program would park it.", name, english.List(append(tasks, signals...), namesShown))
+			d.condition(name, "No open run of %s may have a step for %s. The old program would park it.", name, english.List(slices.Concat(tasks, signals), namesShown))
 		}
 		return
 	}
@@ -128,7 +128,7 @@ func (d *decision) kind(old, now *messages.KindDescription) {
 }
 
 func (d *decision) newKind(name string) {
-	d.condition(name, "The new kind %s must not be in use. Its actors would stay stored, but calls to them would fail, and their timers, tasks and sends would wait.", name)
+	d.condition(name, "The new kind %s must be unused. Its calls would fail, and its timers, tasks and sends would wait.", name)
 }
 
 // version adds a reason if the kind's version is higher than the old one, and reports whether it is.
