@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,17 +26,18 @@ func expectedCoverage(cfg Config) *coverage.Report {
 				r.Method(m.String())
 			}
 		} else if cfg.allKinds {
-			r.Unchecked[b.Kind()] = whyNoWorkload(cfg, b)
+			r.Unchecked[b.Kind()] = cmp.Or(whyNoWorkload(cfg, b), "it has no workload")
 		}
 	}
 	return r
 }
 
-// testedKinds returns the kinds of the workloads.
+// testedKinds returns the kinds whose public methods the workloads should cover. Indexes and subscriptions
+// need only some.
 func testedKinds(cfg Config) map[string]bool {
 	special, tested := specialWorkloads(cfg.Behaviors), map[string]bool{}
 	for _, name := range cfg.Workloads {
-		if b := special[name]; b != nil {
+		if b := special[name]; b != nil && name != "indexes" && name != subscriptionsWorkload {
 			name = b.Kind()
 		}
 		tested[name] = true

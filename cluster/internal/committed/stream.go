@@ -197,31 +197,15 @@ func (s *Stream) forget(t TurnState) {
 	s.recent[t.Actor] = path
 }
 
-// Window calls read with a Log of the turns that are not forgotten. If an actor has forgotten turns, it
-// starts with their state as if a backup had it; with onlyWhole, it is left out.
-func (s *Stream) Window(onlyWhole bool, read func(*Log)) {
-	defer func() { s.ordered, s.turns = nil, map[actors.ActorID][]*Turn{} }()
-	add := func(r *Turn) { s.ordered, s.turns[r.Actor] = append(s.ordered, r), append(s.turns[r.Actor], r) }
+// Window calls read with a Log of the actors that have no forgotten turns.
+func (s *Stream) Window(read func(*Log)) {
 	for _, t := range s.kept {
-		path := s.recent[t.Actor]
-		if len(path) == 0 || path[0].restored && onlyWhole {
-			continue
+		if path := s.recent[t.Actor]; len(path) > 0 && !path[0].restored {
+			s.ordered, s.turns[t.Actor] = append(s.ordered, t.Turn), append(s.turns[t.Actor], t.Turn)
 		}
-		if path[0].restored && len(s.turns[t.Actor]) == 0 {
-			add(&Turn{Entry: path[0].Entry, Actor: t.Actor, Message: creation(path[0].State), restored: true})
-		}
-		add(t.Turn)
 	}
 	read(s.Log)
-}
-
-// creation returns a turn that creates a state.
-func creation(s *consistency.ActorState) *messages.Turn {
-	t := &messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: s.State}}, Timers: s.Timers, BehaviorVersion: s.Version}
-	s.Buckets(func(bucket string, key, value []byte) {
-		t.Buckets = append(t.Buckets, &messages.BucketWrite{Bucket: bucket, Key: key, Value: value})
-	})
-	return t
+	s.ordered, s.turns = nil, map[actors.ActorID][]*Turn{}
 }
 
 // Open describes the sends, tasks and timers that are due by the world's latest clock and have not ended. It also returns

@@ -244,7 +244,7 @@ func (c *Checker) Summary(expected *coverage.Report) Summary {
 	defer c.mu.Unlock()
 	c.stream.Coverage.Add(expected)
 	c.runs.Cover()
-	c.stream.Window(true, func(log *committed.Log) { warnings.Check(log, 0) })
+	c.stream.Window(func(log *committed.Log) { warnings.Check(log, 0) })
 	a := c.answers
 	return Summary{Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(), Calls: a.calls, Updates: a.updates, States: a.states}
 }
