@@ -75,18 +75,13 @@ func (a *answers) committed(t *committed.Turn) {
 	if m.GetCause() != nil || m.GetFenced() || t.Method == "" {
 		return
 	}
-	account := a.accounts[m.GetDigest()]
-	if account != nil && account.credit > 0 {
+	switch account := a.accounts[m.GetDigest()]; {
+	case account != nil && account.credit > 0:
 		account.credit, account.turns = account.credit-1, append(account.turns, t)
-		return
-	}
-	if !a.sessions[string(m.GetRequest().GetClient())] {
-		return // another client, such as a real task
-	}
-	if account == nil {
-		a.violate("a command takes effect once", "no call explains %s", t.Place())
-	} else {
+	case account != nil:
 		a.excess(account.last, t)
+	case a.sessions[string(m.GetRequest().GetClient())]: // the engine has turns of its own, such as upgrades
+		a.violate("a command takes effect once", "no call explains %s", t.Place())
 	}
 }
 
@@ -95,7 +90,8 @@ func (a *answers) excess(op *consistency.Op, t *committed.Turn) {
 	if op.Outcome == consistency.Refused {
 		a.violate("a refused command has no effect", "%s, but the log has %s", op, t.Place())
 	} else {
-		a.violate("a command takes effect once", "%s took effect again in %s", op, t.Place())
+		a.violate("a command takes effect once", "%s{%s} of %s has more turns than calls; the last is %s",
+			op.Method.Name, consistency.MessageText(op.Method.Request, op.Payload), op.Actor, t.Place())
 	}
 }
 
@@ -132,7 +128,7 @@ func (a *answers) command(op *consistency.Op, session []byte) {
 	if op.Outcome == consistency.Refused {
 		if account.credit > 0 {
 			account.credit--
-		} else if n := len(account.turns); n > 0 && a.sessions[string(account.turns[n-1].Message.GetRequest().GetClient())] {
+		} else if n := len(account.turns); n > 0 {
 			a.excess(op, account.turns[n-1])
 		}
 	}

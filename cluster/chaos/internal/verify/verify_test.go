@@ -106,7 +106,7 @@ var forgeries = map[string]func(all events){
 	"a command takes effect once": func(all events) {
 		all.change(isBuy, func(t *messages.Turn) []*messages.Turn {
 			retry := proto.CloneOf(t)
-			retry.Request.Sequence += 100
+			retry.Request = nil
 			return []*messages.Turn{t, retry}
 		})
 	},
