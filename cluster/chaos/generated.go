@@ -113,7 +113,7 @@ func (g *generator) step(c *caller, _ *rand.Rand) {
 // begin starts the followers, once for all workloads.
 func (g *generator) begin(c *caller, _ time.Time) error {
 	if g.followers == nil {
-		g.followers = startFollowers(g.bench, c.client)
+		g.followers = startFollowers(g.bench, countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &g.bench.cfg})
 	}
 	return nil
 }

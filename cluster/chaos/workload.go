@@ -108,7 +108,7 @@ func whyNoWorkload(cfg Config, b *actors.Behavior) string {
 func notDerivable(cfg Config, b *actors.Behavior) string {
 	for name, special := range specialWorkloads(cfg.Behaviors) {
 		if special == b && name != subscriptionsWorkload || name == "indexes" && b.Kind() == "email" {
-			return "random requests don't reach its sends and timers"
+			return "it has sends or timers"
 		}
 	}
 	return consistency.NotCheckable(b, 1)
