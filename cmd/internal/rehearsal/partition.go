@@ -59,7 +59,7 @@ func (s *scan) readPartition(ctx context.Context, number uint64) error {
 				return fmt.Errorf("partition %d: %w", number, err)
 			}
 		}
-		s.rows.Add(int64(len(c.GetRows())))
+		s.bytes.Add(int64(proto.Size(c)))
 		return context.Cause(ctx)
 	})
 	if err != nil {

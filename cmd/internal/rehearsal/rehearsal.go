@@ -40,7 +40,7 @@ type Config struct {
 
 // Progress is how far a rehearsal has come.
 type Progress struct {
-	// Actors counts the checked actors, and Percent the share of the backup's rows that were read.
+	// Actors counts the checked actors, and Percent the share of the backup's bytes that were read.
 	Actors, Percent int
 }
 

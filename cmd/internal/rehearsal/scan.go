@@ -25,8 +25,8 @@ type scan struct {
 	batches   chan *batch
 	// fail ends the scan with an error.
 	fail context.CancelCauseFunc
-	// rows counts what was read, and actors what was checked.
-	rows, actors atomic.Int64
+	// bytes counts what was read, and actors what was checked.
+	bytes, actors atomic.Int64
 	// hangs counts, for each kind of the program, the actors whose code exceeded its time limit.
 	hangs map[string]*atomic.Int64
 }
@@ -53,7 +53,7 @@ func (s *scan) run(ctx context.Context, progress func(Progress)) error {
 	}()
 	total := int64(0)
 	for _, f := range s.rehearsal.Manifest.GetFiles() {
-		total += int64(f.GetRows())
+		total += int64(f.GetBytes())
 	}
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
@@ -69,7 +69,7 @@ func (s *scan) run(ctx context.Context, progress func(Progress)) error {
 			}
 		}
 		if progress != nil {
-			progress(Progress{Actors: int(s.actors.Load()), Percent: int(100 * s.rows.Load() / max(total, 1))})
+			progress(Progress{Actors: int(s.actors.Load()), Percent: int(100 * s.bytes.Load() / max(total, 1))})
 		}
 	}
 }
