@@ -88,7 +88,6 @@ func (w *World) prepareDeploy() {
 	for _, p := range plans {
 		w.committed.Coverage.Plans[string(p)] = 0
 	}
-	w.committed.Coverage.Plans[string(plan)]++
 	w.rollout = deploy.New(deploy.Config{Plan: plan, Seed: w.cfg.Seed, Duration: w.cfg.Duration, Fleet: w.fleet, Log: w.committed})
 	w.nodes.Previous, w.nodes.ReleaseOf = w.observed(w.cfg.Previous), w.rollout.Starting
 }

@@ -4,17 +4,20 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/protochange"
 )
 
 const forwardAdvice = "If you won't roll back, set Config.Plans to sim.ForwardOnly()"
+
+// namesShown limits a list in a violation.
+const namesShown = 5
 
 // Compare reports the differences between the releases that are unsafe with any data. It reports
 // whether there are none.
@@ -42,7 +45,7 @@ func (r *Rollout) Compare() (safe bool) {
 	}
 	for _, change := range slices.Sorted(maps.Keys(changes)) {
 		violate("both releases read the same data", "the new release would %s, so it misreads the data of the previous release in %s. Add a field with a new number instead",
-			change, list(changes[change]))
+			change, english.List(changes[change], namesShown))
 	}
 	return len(r.Fleet.Journal.Violations) == violations
 }
@@ -79,7 +82,7 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 			commands = append(commands, m.Name)
 		}
 	}
-	c.add(fmt.Sprintf("the state of %s (%s)", old.Kind(), list(commands)), old.State().Descriptor(), now.State().Descriptor())
+	c.add(fmt.Sprintf("the state of %s (%s)", old.Kind(), english.List(commands, namesShown)), old.State().Descriptor(), now.State().Descriptor())
 	for _, was := range old.Methods() {
 		if m, ok := now.Method(was.Name); ok {
 			c.add("the request of "+m.String(), was.Request.Descriptor(), m.Request.Descriptor())
@@ -108,13 +111,4 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 func buckets(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
 	file := b.State().Descriptor().ParentFile()
 	return declared.BucketTypes(func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file })
-}
-
-// list joins the first few names.
-func list(names []string) string {
-	const shown = 5
-	if len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return strings.Join(names, ", ")
 }

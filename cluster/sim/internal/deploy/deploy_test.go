@@ -40,7 +40,7 @@ type change struct {
 
 var changes = []change{
 	{name: "nothing"},
-	{name: "new fields in another Go type", next: shop{ledgerState: "wider"}},
+	{name: "new fields in another Go type", next: shop{types: "wider"}},
 	{name: "new method", next: shop{tips: true}, workload: tipping},
 	{name: "new kind", next: shop{coupons: true}, workload: issuing, slow: sim.PlanRollback},
 	{name: "new index", next: shop{indexed: true}, workload: finding},
@@ -91,7 +91,7 @@ var changes = []change{
 		fails: allPlans, want: []string{"cents from 2 to 3", "the request of the task wallet.Mail"},
 	},
 	{
-		name: "changed type of a stored field", next: shop{ledgerState: "text"}, quick: sim.PlanUpgrade,
+		name: "changed type of a stored field", next: shop{types: "text"}, quick: sim.PlanUpgrade,
 		fails: allPlans, want: []string{"from int64 to string", "the state of ledger (Record)"},
 	},
 	{name: "changed meaning", next: shop{millis: true}, needsScenario: true, fails: allPlans, want: []string{"wallets keep their deposits"}},

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// readyTime limits the wait for the first turn and for a restarted node, which faults may prevent.
+	// readyTime limits the wait for a restarted node, which faults may keep down.
 	readyTime = 5 * time.Second
 	// stayMin is the least time that a release has to write data.
 	stayMin = 2 * time.Second
@@ -100,22 +100,40 @@ func (r *Rollout) Mixed() bool {
 // Begin starts the plan, after the previous release has had time to write data.
 func (r *Rollout) Begin() {
 	r.Fleet.Scheduler.Spawn(func(p *virtual.Process) {
-		await(p, func() bool { return slices.ContainsFunc(r.Log.Ordered(), func(t *committed.Turn) bool { return r.Log.BehaviorOf(t) != nil }) })
+		r.awaitTurn(p, committed.PreviousRelease)
 		p.Sleep(max(r.Duration/5, stayMin))
-		nodes := len(r.hosts())
-		if r.Plan.stopsHalfway() && nodes > 1 {
-			r.roll(p, committed.NewRelease, 1+r.rng.IntN(nodes-1))
+		r.Fleet.Journal.Log("the upgrade begins (plan %s)", r.Plan)
+		if nodes := len(r.hosts()); r.Plan.stopsHalfway() && nodes > 1 {
+			count := 1 + r.rng.IntN(nodes-1)
+			r.roll(p, committed.NewRelease, count)
+			for ; count < nodes-1 && !r.hasRun(committed.NewRelease); count++ { // with few partitions, a node may master none
+				r.roll(p, committed.NewRelease, 1)
+			}
 			r.Fleet.Journal.Log("the upgrade stops half-way")
 		} else {
 			r.roll(p, committed.NewRelease, everyNode)
 		}
 		if r.Plan.rollsBack() {
+			r.awaitTurn(p, committed.NewRelease)
 			p.Sleep(max(r.Duration/10, stayMin))
+			r.Fleet.Journal.Log("the rollback begins")
 			r.roll(p, committed.PreviousRelease, everyNode)
 		}
 		r.done = true
 		r.Check()
 	})
+}
+
+// hasRun reports whether a handler of a release has committed a turn.
+func (r *Rollout) hasRun(release committed.Release) bool {
+	return slices.ContainsFunc(r.Log.Ordered(), func(t *committed.Turn) bool {
+		return t.Release() == release && t.Method != "" && r.Log.BehaviorOf(t) != nil
+	})
+}
+
+// awaitTurn waits until a release has run, unless faults prevent that for too long.
+func (r *Rollout) awaitTurn(p *virtual.Process, release committed.Release) {
+	await(p, max(r.Duration/2, readyTime), func() bool { return r.hasRun(release) })
 }
 
 // Await waits for the end of the plan.
@@ -129,12 +147,7 @@ const everyNode = -1
 
 // roll installs a release on some nodes, one at a time and in random order.
 func (r *Rollout) roll(p *virtual.Process, release committed.Release, nodes int) {
-	if r.target = release; release == committed.NewRelease {
-		r.Fleet.Journal.Log("the upgrade begins (plan %s)", r.Plan)
-	} else {
-		r.Fleet.Journal.Log("the rollback begins")
-	}
-	for ; nodes != 0; nodes-- {
+	for r.target = release; nodes != 0; nodes-- {
 		left := slices.DeleteFunc(r.hosts(), func(h *machine.Host) bool { return r.releaseOf(h) == release })
 		if len(left) == 0 {
 			return
@@ -164,21 +177,25 @@ func (r *Rollout) install(p *virtual.Process, h *machine.Host, release committed
 		p.Sleep(poll)
 	}
 	ready := false
-	await(p, func() bool {
+	await(p, readyTime, func() bool {
 		h.AskStatus(func(s *node.Status) { ready = s.ClusterID != "" && s.Waiting == "" && s.Lacks == "" })
 		return ready && len(h.Masters) > 0 // only a master runs the release's handlers
 	})
 }
 
-// await waits for a condition, but no longer than readyTime.
-func await(p *virtual.Process, ready func() bool) {
-	for waited := time.Duration(0); !ready() && waited < readyTime; waited += poll {
+// await waits for a condition, but no longer than a limit.
+func await(p *virtual.Process, limit time.Duration, ready func() bool) {
+	for waited := time.Duration(0); !ready() && waited < limit; waited += poll {
 		p.Sleep(poll)
 	}
 }
 
-// Check reports the work and the states so far that the other release could not take over.
+// Check reports the work and the states so far that the other release could not take over. The
+// coverage counts the plan once both releases have run.
 func (r *Rollout) Check() {
+	if r.hasRun(committed.PreviousRelease) && r.hasRun(committed.NewRelease) {
+		r.Log.Coverage.Plans[string(r.Plan)] = 1
+	}
 	r.checkWork()
 	r.states.check()
 }
@@ -200,6 +217,7 @@ func (r *Rollout) Unblock(p *virtual.Process) bool {
 		Fix:  "Don't pause this deploy. For a workflow, deploy workflow.KeepVersion one release earlier.",
 	}})
 	r.Log.Coverage.Warn(e)
+	r.Fleet.Journal.Log("the upgrade continues, because %s waits for it", id)
 	r.roll(p, committed.NewRelease, everyNode)
 	return true
 }

@@ -23,8 +23,9 @@ type shop struct {
 	remind, record, mail, mailed string
 	// ledger is the kind of the ledger.
 	ledger string
-	// ledgerState selects its state: "wider" has more fields, and "text" a string in place of a number.
-	ledgerState string
+	// types selects other messages for the ledger and the workflow: "wider" ones have more fields, and "text"
+	// has a string in place of a number.
+	types string
 	// renumbered gives the request of a task another number for its field cents.
 	renumbered bool
 	// tips adds a method, and audits a send to another new one.
@@ -59,9 +60,10 @@ func ignore[S, Req proto.Message](*actors.Tx[S], Req) (*none, error) { return ni
 func succeed[Req proto.Message](context.Context, Req) (*none, error) { return &none{}, nil }
 
 func (s shop) behaviors() []*actors.Behavior {
-	list := []*actors.Behavior{s.wallet(), s.order()}
-	switch s.ledgerState {
+	list := []*actors.Behavior{s.wallet(), ordering[*pb.Goods](s)}
+	switch s.types {
 	case "wider":
+		list[1] = ordering[*pb.Stock](s)
 		list = append(list, ledger(s, func(state *pb.Stock, n int64) { state.Available, state.Shipped = state.Available+n, state.Shipped+1 }))
 	case "text":
 		list = append(list, ledger(s, func(state *pb.Receipt, n int64) { state.Cents += n }))
@@ -163,10 +165,10 @@ func coupon() *actors.Behavior {
 	)
 }
 
-func (s shop) order() *actors.Behavior {
-	charge := actors.NewTask[*pb.Goods, *none]("order", "Charge")
-	function := func(steps []string) func(*workflow.Run, *pb.Goods) (*pb.Goods, error) {
-		return func(r *workflow.Run, in *pb.Goods) (*pb.Goods, error) {
+func ordering[M proto.Message](s shop) *actors.Behavior {
+	charge := actors.NewTask[M, M]("order", "Charge")
+	function := func(steps []string) func(*workflow.Run, M) (M, error) {
+		return func(r *workflow.Run, in M) (M, error) {
 			for _, step := range steps {
 				var err error
 				if step == "charge" {
@@ -175,21 +177,21 @@ func (s shop) order() *actors.Behavior {
 					_, err = workflow.Call(r, step, touch, "w0", &none{}).Get()
 				}
 				if err != nil {
-					return nil, err
+					return in, err
 				}
 			}
 			return in, nil
 		}
 	}
 	first := []string{"reserve", "charge", "ship"}
-	options := []actors.Option{actors.Do(charge, succeed[*pb.Goods])}
+	options := []actors.Option{actors.Do(charge, func(_ context.Context, m M) (M, error) { return m, nil })}
 	if s.versioned {
 		options = append(options, workflow.Version(2), workflow.KeepVersion(1, function(first)))
 	}
 	if s.steps != nil {
 		first = s.steps
 	}
-	return workflow.Define(order, function(first), options...)
+	return workflow.Define(workflow.New[M, M]("order"), function(first), options...)
 }
 
 // sales returns a scenario. extra, if set, is another workload, and check another invariant.

@@ -80,7 +80,7 @@ func (c *stateCheck) take(t *committed.Turn) *finding {
 	}
 	s.writers[t.Release()] = true
 	switch next := c.log.BehaviorsOf(to)[t.Actor.Kind]; {
-	case next == nil || next == b:
+	case next == nil:
 		return nil
 	case runlist.IsWorkflow(b) && runlist.IsWorkflow(next):
 		return c.takeRun(t, s, next)
