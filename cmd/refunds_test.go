@@ -74,6 +74,8 @@ type bookings struct {
 	env      scenario.Env
 	count    int
 	refunded map[string]map[string]bool
+	// slow: the next refund takes minutes, so the setup needs a jump of the clocks.
+	slow bool
 }
 
 // refund succeeds only in an attempt that finds the report of an earlier one.
@@ -89,7 +91,11 @@ func (b *bookings) refund(ctx context.Context, _ *wrapperspb.StringValue) (*wrap
 		b.refunded[task.Actor.Key] = map[string]bool{}
 	}
 	b.refunded[task.Actor.Key][task.ID] = true
-	return wrapperspb.String("refunded"), b.env.Sleep(ctx, time.Millisecond)
+	var takes time.Duration
+	if b.slow {
+		b.slow, takes = false, 5*time.Minute
+	}
+	return wrapperspb.String("refunded"), b.env.Sleep(ctx, takes)
 }
 
 func (b *bookings) step(c scenario.Client) error {
@@ -132,7 +138,7 @@ func (b *bookings) refundedOnce(c scenario.Client) error {
 // refunds is a program with a scenario.
 func refunds() {
 	cmd.Program{Behaviors: []*actors.Behavior{booking()}, Scenarios: []scenario.Scenario{{Name: "bookings", New: func(env scenario.Env) scenario.Run {
-		b := &bookings{env: env, refunded: map[string]map[string]bool{}}
+		b := &bookings{env: env, refunded: map[string]map[string]bool{}, slow: os.Getenv("BUG") == ""}
 		return scenario.Run{
 			Fakes:      []scenario.Fake{scenario.Task(refund, b.refund)},
 			Setup:      b.step,

@@ -49,7 +49,7 @@ func runPart(ctx context.Context, cfg Config) (*Result, error) {
 		cfg: cfg, ctx: context.WithoutCancel(ctx), target: cfg.Target, control: cfg.Target.Control(), least: len(cfg.Target.Nodes()),
 		rec: &recorder{zero: time.Now(), timeline: newTimeline(), coverage: expectedCoverage(cfg)}, counts: map[string]int{},
 	}
-	r.verifier = newVerifier(cfg.Behaviors, func(kind, text string) { r.tell(kind, text, 0) })
+	r.verifier = newVerifier(cfg.Behaviors, r.tell)
 	r.bench = &bench{cfg: cfg, verifier: r.verifier, run: fmt.Sprintf("c%x-%x", cfg.Seed, time.Now().UnixNano()&0xffffff), pause: func(d time.Duration) { r.pause(r.ctx, d) }}
 	if err := r.dial(); err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ type preparer interface {
 
 func (r *run) prepare() error {
 	if r.cfg.announce {
-		r.tell("start", fmt.Sprintf("%s, for %v", r.cfg.title(), r.cfg.Duration.Round(100*time.Millisecond)), 0)
+		r.tell("start", fmt.Sprintf("%s, for %v", r.cfg.title(), r.cfg.Duration.Round(100*time.Millisecond)))
 	}
 	if err := r.startDriver(); err != nil {
 		return err
@@ -262,8 +262,8 @@ func (r *run) begin(f fault, rng *rand.Rand, length time.Duration) (end func() e
 	}, nil
 }
 
-func (r *run) tell(kind, text string, length time.Duration) {
-	r.note(Event{At: r.rec.now(), For: length, Kind: kind, Text: text})
+func (r *run) tell(kind, text string) {
+	r.note(Event{At: r.rec.now(), Kind: kind, Text: text})
 }
 
 // eventsKept limits the events of a run; after some 20 hours the oldest are dropped.
@@ -311,7 +311,7 @@ func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Dur
 				next := u(name)
 				next.Number = time.Now().UnixNano()
 				if err := r.target.Disturb(ctx, name, next); err != nil {
-					r.tell("note", fmt.Sprintf("cannot inject faults into %s: %v", name, err), 0)
+					r.tell("note", fmt.Sprintf("cannot inject faults into %s: %v", name, err))
 				}
 			})
 		}

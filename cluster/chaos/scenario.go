@@ -76,7 +76,7 @@ func (r *run) stopWorkloads() {
 func (r *run) conclude(workloads *driver.Crew) {
 	end := r.settle(workloads)
 	switch {
-	case r.driver.Failed() || !r.driver.HasInvariants():
+	case r.driver.Failed() || r.noVerdict != "" || !r.driver.HasInvariants():
 	case end.busy != "":
 		r.noVerdict = "the final invariants were not checked, because work was still pending: " + end.busy
 	default:
@@ -101,7 +101,7 @@ func (r *run) reportScenario() {
 			failure.Actors = append(failure.Actors, id.String())
 		}
 		r.failures = append(r.failures, failure)
-		lines := []string{sequence.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, f.Error))}
+		lines := []string{sequence.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, strings.ReplaceAll(f.Error, "\n", "\n    ")))}
 		if len(f.Actors) > 0 {
 			lines = append(lines, sequence.Wrap("actors: "+strings.Join(failure.Actors, ", ")))
 			lines = append(lines, r.turnsOf(f.Actors[:min(len(f.Actors), actorsShown)], turnLinesMax)...)

@@ -54,7 +54,7 @@ func (r *run) jump(d time.Duration) {
 	r.cfg.processes().ahead.Add(int64(d))
 	_, _ = r.everywhere(cluster.InjectedFaults{}, 0) // it notes the nodes that do not answer
 	if d > time.Second {
-		r.tell("jump", fmt.Sprintf("all clocks jump ahead by %v", d.Round(time.Second)), 0)
+		r.tell("jump", fmt.Sprintf("all clocks jump ahead by %v", d.Round(time.Second)))
 	}
 }
 
@@ -113,15 +113,16 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 			since, jumps = time.Now(), jumps-1
 		case !quiet && time.Since(since) < patience:
 		case !done:
-			r.tell("note", "the run ends the steps that still wait", 0)
+			r.tell("note", "the run ends the steps that still wait")
 			workloads.Dismiss()
 			if since = time.Now(); !r.await(workloads) {
-				return settled{busy: "the code of the scenario blocks; it may wait only in its client, in actors.Report and in Sleep"}
+				r.noVerdict = "the code of the scenario blocks; it may wait only in its client, in actors.Report and in Sleep"
+				return end
 			}
 		default:
 			if len(p.Busy) > 0 {
 				end.busy = p.Busy[0]
-				r.tell("note", fmt.Sprintf("still pending after %v: %s", patience, end.busy), 0)
+				r.tell("note", fmt.Sprintf("still pending after %v: %s", patience, end.busy))
 			} else if len(waits) > 0 {
 				end.timers = fmt.Sprintf("timers or retries were still pending after %d jumps of the clocks", jumpsMax)
 			}
@@ -146,7 +147,7 @@ const accompanyPatience = 5
 func (r *run) accompany(ctx context.Context, what string, crew *driver.Crew) {
 	defer crew.Dismiss()
 	limit := accompanyPatience * r.cfg.Patience
-	for began := time.Now(); !crew.Done(); r.pause(r.ctx, pollEvery/5) {
+	for began, jumped := time.Now(), time.Now(); !crew.Done(); r.pause(r.ctx, pollEvery/5) {
 		if ctx.Err() != nil {
 			r.noVerdict = "the run was interrupted during " + what
 			return
@@ -158,9 +159,10 @@ func (r *run) accompany(ctx context.Context, what string, crew *driver.Crew) {
 		if !crew.Idle() || !r.cfg.forwardsTasks() {
 			continue
 		}
-		if p, err := r.pending(); err == nil && len(p.Busy) == 0 {
+		if p, err := r.pending(); err == nil && (len(p.Busy) == 0 || time.Since(jumped) > jumpAfter) {
 			if waits := r.waits(append(p.Due, r.clock.Sleepers()...)); len(waits) > 0 {
 				r.jump(waits[0])
+				jumped = time.Now()
 			}
 		}
 	}

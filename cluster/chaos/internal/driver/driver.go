@@ -80,7 +80,7 @@ func New(cfg Config) (d *Driver, err error) {
 		d.counts.Invariants[inv.Name] = 0
 	}
 	d.fakes = scenarios.Tasks(d.run.Fakes, func(ctx context.Context, task string, p *scenarios.Panic) {
-		d.fail("the fake of "+task, scenario.Involving(p, actors.RunningTask(ctx).Actor), nil)
+		d.fail("the fake for "+task, scenario.Involving(p, actors.RunningTask(ctx).Actor), nil)
 	})
 	d.life, d.end = context.WithCancel(context.Background())
 	return d, nil
