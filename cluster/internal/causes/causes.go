@@ -28,6 +28,8 @@ type Trail struct {
 	isSuspect map[actors.ActorID]bool
 	// initial has the states that forgotten turns left.
 	initial map[actors.ActorID]*consistency.ActorState
+	// all also has the turns after until. A log that forgets does not have this list.
+	all []*committed.Turn
 	// turns are all turns up to until, in the order of their commits. effects has them by their origins.
 	turns   []*committed.Turn
 	byActor map[actors.ActorID][]*committed.Turn
@@ -67,7 +69,7 @@ func FindRecent(s *committed.Stream, suspects []actors.ActorID) *Trail {
 
 func find(log *committed.Log, turns []*committed.Turn, suspects []actors.ActorID, until int64, context []actors.ActorID) *Trail {
 	t := &Trail{
-		log: log, until: until, byActor: map[actors.ActorID][]*committed.Turn{}, busy: map[actors.ActorID]bool{},
+		log: log, all: turns, until: until, byActor: map[actors.ActorID][]*committed.Turn{}, busy: map[actors.ActorID]bool{},
 		effects: map[*committed.Turn][]*committed.Turn{}, ranks: map[*committed.Turn]sequence.Rank{}, isSuspect: map[actors.ActorID]bool{},
 	}
 	for _, id := range suspects {

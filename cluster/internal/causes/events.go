@@ -182,7 +182,7 @@ func (t *Trail) outcomes() outcomes {
 		attempts[key{a.By, a.Task.ID, a.Task.Attempt}] = a
 	}
 	o := outcomes{map[*committed.Attempt]*committed.Turn{}, map[*committed.Turn]*committed.Attempt{}}
-	for _, turn := range t.log.Ordered() {
+	for _, turn := range t.all {
 		c := turn.Message.GetCause()
 		number := c.GetWork().GetAttempt()
 		if u := c.GetUpdate(); u != nil && u.GetNode() == "" {
