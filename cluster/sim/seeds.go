@@ -29,6 +29,7 @@ func EachSeed(t *testing.T, n int, test func(t *testing.T, cfg Config)) {
 	t.Cleanup(func() { all.log(t) })
 	for _, seed := range testFlags.List(1, n) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			t.Helper()
 			test(t, Config{Seed: seed, Faults: Swarm(), seeds: all})
 		})
 	}
