@@ -36,6 +36,15 @@ func submitCall(t *testing.T, c *client.Client, call *messages.Call) *messages.R
 	return await(t, "the reply", replies)
 }
 
+func TestAccessFileOverridesDebugTrustCallers(t *testing.T) {
+	slow.Test(t)
+	s := startSite(t, 1, func(c *Config) { c.AllowChaos, c.DebugTrustCallers = true, true })
+	call := &messages.Call{Kind: "diary", Key: "shared", Method: "Who", Query: true, Caller: "admin", Claims: &messages.CallerClaims{}}
+	if reply := submitCall(t, s.dial(s.login("alice", nil)), call); !bytes.Contains(reply.GetPayload(), []byte("{alice true")) {
+		t.Errorf("got %v", reply)
+	}
+}
+
 func TestHandlersSeeTheirCaller(t *testing.T) {
 	slow.Test(t)
 	s := startSite(t, 3, nil)
