@@ -133,6 +133,7 @@ func bookTour(r *workflow.Run, m *pb.PlaceRequest) (*pb.Receipt, error) {
 		return nil, err
 	}
 	r.Sleep("think", 2*time.Second)
+	_, _ = workflow.Query(r, "look", ticketGet, r.ID(), nil).Get()
 	return workflow.Task(r, "insure", tourInsure, &pb.Payment{Order: r.ID(), Cents: m.GetCents() * 10}).Get()
 }
 

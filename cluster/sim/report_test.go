@@ -184,7 +184,8 @@ step "buy": done {}
 step "think": sleep for 2s
 `, `task Insure of step "insure" of tour/first, attempt 1: {order:"first" cents:200} -> error "`, `step "undo buy": call "ticket/first" Cancel{}`)
 	mustLack(t, plain(r.Timeline()), "StepEnded", "journal")
-	mustContain(t, r.ChangedBy()[0], `tour/first: Start, step "buy", step "think", step "insure" (failed), step "undo buy"`)
+	mustContain(t, r.ChangedBy()[0], `tour/first: Start, step "buy", step "think", step "look", step "insure" (failed), step "undo buy"`)
+	mustLack(t, strings.Join(r.ChangedBy(), "\n"), "Get") // a query only answers
 }
 
 func TestViolationShowsTheFieldThatDiffers(t *testing.T) {

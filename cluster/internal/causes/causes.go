@@ -115,9 +115,14 @@ func handled(turns []*committed.Turn) (n int) {
 	return n
 }
 
+// hasEffects reports whether a turn did more than answer. The answer to a send is a send, too.
 func hasEffects(turn *committed.Turn) bool {
 	m := turn.Message
-	return m.GetState() != nil || len(m.GetBuckets())+len(m.GetSends())+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0
+	sends := len(m.GetSends())
+	if sends > 0 && (m.GetRejection() != nil || turn.Send().GetReplyTo() != "") {
+		sends--
+	}
+	return m.GetState() != nil || len(m.GetBuckets())+sends+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0
 }
 
 // hasQuietSuspect reports whether a suspect has few turns. Those tell which turns of a busy one matter.
