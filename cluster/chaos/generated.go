@@ -111,7 +111,7 @@ func (g *generator) step(c *caller, _ *rand.Rand) {
 }
 
 // begin starts the followers, once for all workloads.
-func (g *generator) begin(c *caller, _ time.Time) error {
+func (g *generator) begin(c *caller, _ time.Time) error { //nolint:unparam // it implements preparer
 	if g.followers == nil {
 		g.followers = startFollowers(g.bench, countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &g.bench.cfg})
 	}
