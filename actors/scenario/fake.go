@@ -58,16 +58,16 @@ func unprotected(task *actors.WorkMethod) func(ctx context.Context, payload []by
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
 		result, err := task.Run(ctx, payload)
 		if e, ok := errors.AsType[*attempt.Error](err); ok && e.Stack != nil {
-			panic(taskPanic{e, e.Stack})
+			panic(panicError{e, e.Stack})
 		}
 		return result, err
 	}
 }
 
-// taskPanic is a panic with the stack at which it first occurred.
-type taskPanic struct {
+// panicError is a panic with the stack at which it first occurred.
+type panicError struct {
 	error
 	stack []byte
 }
 
-func (p taskPanic) Stack() []byte { return p.stack }
+func (p panicError) Stack() []byte { return p.stack }

@@ -92,7 +92,7 @@ func (w *World) runTask(ctx context.Context, task *actors.WorkMethod, payload []
 	return task.Run(ctx, payload)
 }
 
-func (s *scenarioRun) fakePanicked(ctx context.Context, task string, p *scenarios.Panic) {
+func (s *scenarioRun) fakePanicked(ctx context.Context, task string, p *scenarios.PanicError) {
 	if actor := actors.RunningTask(ctx).Actor; !s.over {
 		s.w.journal.Blame(journal.Culprit{At: s.w.Now(), Actors: []actors.ActorID{actor}})
 		s.w.journal.Violate("fakes do not panic", "%s for %s: %v", task, actor, p)

@@ -66,12 +66,13 @@ func (s *seedsCoverage) add(r *Result) {
 // log reports the verdict of a test that has not failed.
 func (s *seedsCoverage) log(t testing.TB) {
 	t.Helper()
-	text := s.report.Scope()
+	parts := []string{s.report.Scope()}
 	for _, lines := range [][]string{s.report.Table(), s.report.Basis(), s.report.Findings()} {
 		if len(lines) > 0 {
-			text += "\n\n" + strings.Join(lines, "\n")
+			parts = append(parts, strings.Join(lines, "\n"))
 		}
 	}
+	text := strings.Join(parts, "\n\n")
 	switch {
 	case t.Failed() || len(s.report.Methods) == 0:
 	case len(s.report.Missing()) == 0:

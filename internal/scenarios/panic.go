@@ -10,17 +10,17 @@ import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 )
 
-// Panic is a panic in the code of a scenario.
-type Panic struct {
+// PanicError is a panic in the code of a scenario.
+type PanicError struct {
 	Value any
 	// Site is the file and line.
 	Site string
 }
 
 // Error returns the site and the value.
-func (p *Panic) Error() string { return fmt.Sprintf("panic at %s: %v", p.Site, p.Value) }
+func (p *PanicError) Error() string { return fmt.Sprintf("panic at %s: %v", p.Site, p.Value) }
 
-// Protect runs a function of a scenario, and returns its panic as a [*Panic].
+// Protect runs a function of a scenario, and returns its panic as a [*PanicError].
 func Protect(f func() error) (err error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -28,7 +28,7 @@ func Protect(f func() error) (err error) {
 			if earlier, ok := value.(interface{ Stack() []byte }); ok { // see scenario.TasksOf
 				stack = earlier.Stack()
 			}
-			err = &Panic{Value: value, Site: site(stack)}
+			err = &PanicError{Value: value, Site: site(stack)}
 		}
 	}()
 	return f()
@@ -55,7 +55,7 @@ func TaskName(kind, task string) string { return kind + "." + task }
 
 // Tasks returns the functions of fakes by [TaskName]. If one panics, it calls panicked, and its
 // attempt fails.
-func Tasks(fakes []scenario.Fake, panicked func(ctx context.Context, task string, p *Panic)) map[string]TaskFunc {
+func Tasks(fakes []scenario.Fake, panicked func(ctx context.Context, task string, p *PanicError)) map[string]TaskFunc {
 	tasks := map[string]TaskFunc{}
 	for _, f := range fakes {
 		name := TaskName(f.Kind, f.Task)
@@ -64,7 +64,7 @@ func Tasks(fakes []scenario.Fake, panicked func(ctx context.Context, task string
 				result, err = f.Run(ctx, payload)
 				return err
 			})
-			if p, ok := errors.AsType[*Panic](err); ok {
+			if p, ok := errors.AsType[*PanicError](err); ok {
 				panicked(ctx, name, p)
 			}
 			return result, err

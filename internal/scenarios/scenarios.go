@@ -57,7 +57,7 @@ func Start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) 
 
 func start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) (run scenario.Run, err error) {
 	if s.New == nil {
-		return run, errors.New("New is nil") //nolint:staticcheck // the name of a field
+		return run, errors.New("New is nil")
 	}
 	for _, kind := range s.Kinds {
 		if all := kindsOf(behaviors); !slices.Contains(all, kind) {
@@ -65,7 +65,7 @@ func start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) 
 		}
 	}
 	if err := Protect(func() error { run = s.New(env); return nil }); err != nil {
-		return run, fmt.Errorf("New: %w", err) //nolint:staticcheck // the name of a field
+		return run, fmt.Errorf("New: %w", err)
 	}
 	if run.Horizon < 0 {
 		return run, fmt.Errorf("the horizon %v is negative", run.Horizon)
@@ -175,7 +175,7 @@ func kindsOf(behaviors []*actors.Behavior) []string {
 // unknown suggests the most similar name.
 func unknown(what, name string, all []string) error {
 	if near := actors.Nearest(name, all); near != "" {
-		return fmt.Errorf("unknown %s %q. Did you mean %q?", what, name, near) //nolint:staticcheck // a question
+		return fmt.Errorf("unknown %s %q. Did you mean %q?", what, name, near)
 	}
 	return fmt.Errorf("unknown %s %q; there are: %s", what, name, cmp.Or(strings.Join(all, ", "), "none"))
 }

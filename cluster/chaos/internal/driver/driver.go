@@ -79,7 +79,7 @@ func New(cfg Config) (d *Driver, err error) {
 	for _, inv := range d.run.Invariants {
 		d.counts.Invariants[inv.Name] = 0
 	}
-	d.fakes = scenarios.Tasks(d.run.Fakes, func(ctx context.Context, task string, p *scenarios.Panic) {
+	d.fakes = scenarios.Tasks(d.run.Fakes, func(ctx context.Context, task string, p *scenarios.PanicError) {
 		d.fail("the fake for "+task, scenario.Involving(p, actors.RunningTask(ctx).Actor), nil)
 	})
 	d.life, d.end = context.WithCancel(context.Background())
@@ -190,7 +190,7 @@ func (d *Driver) Check(settled bool, pending string) *Crew {
 				c.pause(retryPause)
 				err = d.check(c, inv)
 			}
-			_, panicked := errors.AsType[*scenarios.Panic](err)
+			_, panicked := errors.AsType[*scenarios.PanicError](err)
 			switch {
 			case err == nil:
 			case scenario.Transient(err):
