@@ -91,5 +91,9 @@ func simulationText(p *term.Page, r *rehearsal.Report) {
 		s.Result.Failure.Print(p)
 		return
 	}
-	p.Paragraphs(s.Result.Coverage.Basis(), s.Result.Coverage.Findings())
+	findings := s.Result.Coverage.Findings()
+	if missing := len(s.Result.Missing); missing > 0 && !p.Wide { // a few short runs are rarely complete
+		findings = append(findings[:len(findings)-missing], fmt.Sprintf("missing  %s in the coverage; -o wide lists all", counted(missing, "gap")))
+	}
+	p.Paragraphs(s.Result.Coverage.Basis(), findings)
 }
