@@ -24,11 +24,11 @@ func TestExamplesGetNoWarnings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	output(t, checkout, "go", "build", "-o", dir, "./cmd/ringmaster", "./examples/chat")
+	output(t, checkout, "go", "build", "-o", dir, "./cmd/ringmaster", "./examples/chat", "./examples/rides")
 	output(t, dir, ringmaster, "new", "tally", "--ringmaster", checkout)
 	output(t, filepath.Dir(tally), "go", "build", "-o", tally)
 
-	for name, command := range map[string][]string{"all": {ringmaster}, "chat": {chat}, "scaffold": {tally}} {
+	for name, command := range map[string][]string{"all": {ringmaster}, "chat": {chat}, "rides": {filepath.Join(dir, "rides")}, "scaffold": {tally}} {
 		t.Run(name, func(t *testing.T) { requireNoWarnings(t, command) })
 	}
 	// Among all kinds, each gets few requests. These have sends, timers or tasks.
