@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -171,6 +172,27 @@ cancels timer "expiry"
 			mustContain(t, written(t, r)["summary.txt"], "hall/main: Open, Hold (21x)\n", "Cancel, Refunded\n", " more lines ...\n")
 		})
 	}
+}
+
+func TestExcerptKeepsTheJumpThatFiresATimer(t *testing.T) {
+	cfg := tiny((&boxOffice{}).behaviors()...)
+	cfg.Scenario = &scenario.Scenario{Name: "unpaid", New: func(scenario.Env) scenario.Run {
+		return scenario.Run{
+			Setup: func(c scenario.Client) error {
+				_, _ = hallOpen.Call(c.Context(), c, mainHall.Key, nil)
+				_, err := ticketBuy.Call(c.Context(), c, firstTicket.Key, &pb.PlaceRequest{Item: mainHall.Key, Cents: 13})
+				return err
+			},
+			Fakes: []scenario.Fake{{Kind: "ticket", Task: "Charge", Run: func(context.Context, []byte) ([]byte, error) {
+				return nil, actors.Permanent(errors.New("declined"))
+			}}},
+			Workloads: []scenario.Workload{{Name: "idle", Step: func(scenario.Client) error { return nil }}},
+			Invariants: []scenario.Invariant{{Name: "no ticket expires", Check: func(scenario.Client) error {
+				return scenario.Involving(errors.New("it expired"), firstTicket)
+			}}},
+		}
+	}}
+	mustContain(t, plain(sim.Run(cfg, nil).Excerpt(20)), "less relevant lines are left out", "all clocks advance by", "Expire of ticket/first")
 }
 
 func TestReportNamesTheStepsOfARun(t *testing.T) {

@@ -46,7 +46,7 @@ func (r *Result) events() []*sequence.Event {
 			partition = ring.Partition(suspects[0].Kind, suspects[0].Key, uint32(r.cfg.Partitions))
 		}
 	}
-	events = append(events, r.clusterEvents(partition, until)...)
+	events = append(events, r.clusterEvents(partition, until, firstMain(events))...)
 	if r.culprit != nil {
 		text, _, _ := strings.Cut(journal.ViolationPrefix+" "+r.violated[0]+": "+r.culprit.Text, "\n")
 		events = append(events, &sequence.Event{At: until, Text: fielddiff.Clip(text, textShown), Violation: true, Rank: sequence.Essential})
@@ -54,8 +54,20 @@ func (r *Result) events() []*sequence.Event {
 	return sequence.InOrder(events)
 }
 
-// clusterEvents returns the lines of the log about all nodes and about one partition.
-func (r *Result) clusterEvents(partition uint64, until time.Duration) (events []*sequence.Event) {
+// firstMain returns when a suspect first changed.
+func firstMain(events []*sequence.Event) time.Duration {
+	first := time.Duration(math.MaxInt64)
+	for _, e := range events {
+		if e.Rank >= sequence.Main {
+			first = min(first, e.At)
+		}
+	}
+	return first
+}
+
+// clusterEvents returns the lines of the log about all nodes and about one partition. Jumps of the clocks
+// after since explain why timers fired.
+func (r *Result) clusterEvents(partition uint64, until, since time.Duration) (events []*sequence.Event) {
 	// Many faults are a sign of a run that was not shrunk, in which most of them explain nothing.
 	rank := sequence.Context
 	if len(r.faultNames()) <= faultsRanked {
@@ -66,6 +78,8 @@ func (r *Result) clusterEvents(partition uint64, until time.Duration) (events []
 			e := &sequence.Event{At: l.At, Text: l.Text}
 			if strings.HasPrefix(l.Text, "fault ") || strings.Contains(l.Text, " crashes: ") {
 				e.Rank = rank
+			} else if strings.HasPrefix(l.Text, journal.JumpPrefix) && l.At >= since {
+				e.Rank = sequence.Main
 			}
 			events = append(events, e)
 		}

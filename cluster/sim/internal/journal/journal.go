@@ -85,6 +85,8 @@ const (
 	Details uint64 = math.MaxUint64 - 1
 	// ViolationPrefix starts the line of a violation.
 	ViolationPrefix = "VIOLATION"
+	// JumpPrefix starts the line of a jump of all clocks.
+	JumpPrefix = "all clocks advance by"
 	// linesMax limits the log of a run.
 	linesMax = 5000
 )

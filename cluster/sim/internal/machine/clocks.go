@@ -38,7 +38,7 @@ func (c *Clocks) Stamped(time int64) { c.ahead = max(c.ahead, time-c.True()) }
 
 // Advance sets all clocks forward. Monotonic clocks don't change.
 func (c *Clocks) Advance(d time.Duration) {
-	c.journal.Log("all clocks advance by %v", d.Round(time.Millisecond))
+	c.journal.Log("%s %v", journal.JumpPrefix, d.Round(time.Millisecond))
 	c.epoch, c.latest, c.advanced = c.epoch+int64(d), c.latest+int64(d), c.advanced+d
 }
 
