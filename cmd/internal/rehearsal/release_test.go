@@ -25,6 +25,7 @@ func TestReleases(t *testing.T) {
 	t.Run("fields without a description", func(t *testing.T) { testUndescribedFields(t, from) })
 	t.Run("workflows", func(t *testing.T) { testWorkflows(t, from) })
 	t.Run("workflows that already lack something", func(t *testing.T) { testLostBefore(t, from) })
+	t.Run("removals", func(t *testing.T) { testRemovals(t, from) })
 	t.Run("rollback", func(t *testing.T) { testRollback(t, from) })
 	t.Run("rollback of fields", func(t *testing.T) { testFieldRollback(t, from) })
 	t.Run("descriptions", func(t *testing.T) { testDescriptions(t, from) })
@@ -164,6 +165,20 @@ func testWorkflows(t *testing.T, from backup.Source) {
 			}
 		})
 	}
+}
+
+// testRemovals gives the old program a method and a task for which the backup has no work.
+func testRemovals(t *testing.T, from backup.Source) {
+	wantLines(t, findingLines(rehearseHotel(t, from, hotel{}), "removed"), nil)
+	r := rehearseHotel(t, editManifest(from, func(m *messages.BackupManifest) {
+		k := m.GetPrograms()[0].GetKinds()[1]
+		method, task := proto.CloneOf(k.GetMethods()[0]), proto.CloneOf(k.GetTasks()[0])
+		method.Name, task.Name = "Extend", "Notify"
+		k.Methods, k.Tasks = append(k.Methods, method), append(k.Tasks, task)
+	}), hotel{})
+	wantLines(t, findingLines(r, "removed"), []string{
+		"note booking/Extend 0 []: The release removes the method Extend.", "note booking/Notify 0 []: The release removes the task Notify.",
+	})
 }
 
 // testLostBefore removes a task and a signal from the old program, too.
