@@ -25,8 +25,8 @@ func newProjectCommand(env *cli.Env) *cobra.Command {
 		Use:   "new NAME",
 		Short: "Create a project with a behavior, program and tests",
 		Long: `Creates a Go module in the directory NAME: messages with generated code, a
-behavior, a program that runs it, a unit test, a scenario and simulation tests.
-It builds and passes its tests; adapt it to your needs.`,
+behavior, a program that runs it, a unit test, a scenario and simulation
+tests. It builds and passes them; adapt it to your needs.`,
 		Example: "  ringmaster new shop\n  ringmaster new shop --kind basket --module example.com/me/shop",
 		Args:    cli.Between(1, 1, "one project name"),
 		RunE: func(c *cobra.Command, args []string) error {
