@@ -1,11 +1,11 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
-# pinned versions without being installed.
+# pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
 .PHONY: all help build builds release image deploy package profile test clients chat nats s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
-# Most of its linters never run here, and they compile faster without inlining.
-GOLANGCI_LINT := $(GO) run -gcflags='github.com/...=-l -dwarf=false' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+# .ci/golangci-lint has the version.
+GOLANGCI_LINT := GO=$(GO) .ci/golangci-lint
 BUF           := npx --yes @bufbuild/buf@1.75.0
 # The generator must be of the version that go.mod links.
 PROTOBUF      := $(shell $(GO) list -m -f '{{.Version}}' google.golang.org/protobuf 2>/dev/null)
