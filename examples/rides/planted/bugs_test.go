@@ -15,7 +15,7 @@ var bugs = []struct {
 		edit{"hailing/payment.go", "p.Charged - p.Refunded - p.Refunding", "p.Charged - p.Refunded"},
 	},
 	{
-		"a declined refund stays pending", `payment/.*\bDeclined\b`,
+		"a declined refund stays pending", `Declined of payment/`,
 		edit{"hailing/payment.go", "tx.State.Refunding -= m.Cents\n\t\t\treturn", "return"},
 	},
 	{
@@ -39,7 +39,7 @@ var bugs = []struct {
 		edit{"hailing/driver.go", "\ttx.State.Owed = 0\n", ""},
 	},
 	{
-		"a bounced payout is lost", `driver/.*\bBounced\b`,
+		"a bounced payout is lost", `Bounced of driver/`,
 		edit{"hailing/driver.go", "\towe(tx, payout.Cents)\n", ""},
 	},
 	{
