@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/scenario"
 )
 
 // Fake replaces the function of a task in this World, also after [World.Deploy]. The task keeps its
@@ -22,19 +23,7 @@ func Fake[Req, Rep proto.Message](w *World, task actors.Task[Req, Rep], do func(
 		w.t.Fatalf("actorstest.Fake: no behavior of this World has the task %s; give its behavior to New, or to Deploy first", task)
 		return
 	}
-	w.fakes[task.String()] = func(ctx context.Context, payload []byte) ([]byte, error) {
-		var none Req
-		msg := none.ProtoReflect().Type().New().Interface()
-		if err := proto.Unmarshal(payload, msg); err != nil {
-			return nil, err
-		}
-		result, err := do(ctx, msg.(Req))
-		if err != nil {
-			return nil, err
-		}
-		encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(result)
-		return encoded, actors.Permanent(err)
-	}
+	w.fakes[task.String()] = scenario.Task(task, do).Run
 }
 
 // taskMethod finds a task, with the function of its fake if it has one.

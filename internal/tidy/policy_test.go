@@ -33,7 +33,7 @@ var importRules = []importRule{
 	{"actors/index", []string{"messages"}},
 	{"actors/cron", nil},
 	{"internal/fielddiff", nil},
-	{"actors/actorstest", []string{"messages", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
+	{"actors/actorstest", []string{"messages", "actors/scenario", "messages/runpb", "internal/runlist", "internal/claims", "actors", "actors/index", "internal/attempt", "internal/follow", "internal/declared", "internal/taskid"}},
 	{"actors/scenario", []string{"messages", "actors", "internal/attempt"}},
 	{"actors/fault", nil},
 	{"actors/loop", nil},
