@@ -19,8 +19,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// partitionsMax limits the partitions of a sample. A simulation's speed depends on their number.
-const partitionsMax = 8
+// partitions is the number of a sample's partitions. Many make a simulation slow. With one or two,
+// the low limits of some seeds let sends queue for longer than the simulation waits.
+const partitions = 8
 
 // Sample is a small backup. It can be encoded as JSON.
 type Sample struct {
@@ -64,15 +65,13 @@ func Take(ctx context.Context, from repartition.Source, behaviors []*actors.Beha
 // fill moves the rows into few partitions, and renumbers their sends and tasks.
 func (s *Sample) fill(e *excerpt) error {
 	manifest := e.Manifest()
-	count := manifest.GetTable().GetPartitionCount()
 	survey := repartition.NewSurvey(e)
-	for p := range uint64(count) {
+	for p := range uint64(manifest.GetTable().GetPartitionCount()) {
 		if err := survey.Chunks(p+1, func(*messages.BackupChunk) error { return nil }); err != nil {
 			return err
 		}
 	}
-	count = min(count, partitionsMax)
-	plan, err := survey.Plan(count)
+	plan, err := survey.Plan(partitions)
 	for part := 1; err == nil && part <= plan.Parts(); part++ {
 		err = plan.Convert(uint64(part), func(c *messages.BackupChunk) error {
 			data, err := proto.Marshal(c)
@@ -85,7 +84,7 @@ func (s *Sample) fill(e *excerpt) error {
 	}
 	s.Header, err = proto.Marshal(&messages.BackupManifest{
 		Format: manifest.GetFormat(), Id: manifest.GetId(), ClusterId: manifest.GetClusterId(), Time: manifest.GetTime(),
-		Table: &messages.Table{PartitionCount: count},
+		Table: &messages.Table{PartitionCount: partitions},
 	})
 	return err
 }

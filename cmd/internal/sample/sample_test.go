@@ -18,13 +18,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-const partitions = 20
+const backupPartitions = 3
 
 // memory is a backup with one chunk in each partition.
 type memory map[uint64][]*messages.Row
 
 func (memory) Manifest() *messages.BackupManifest {
-	return &messages.BackupManifest{Time: 7, Table: &messages.Table{PartitionCount: partitions}}
+	return &messages.BackupManifest{Time: 7, Table: &messages.Table{PartitionCount: backupPartitions}}
 }
 
 func (m memory) Chunks(p uint64, visit func(*messages.BackupChunk) error) error {
@@ -38,7 +38,7 @@ func encoded(m proto.Message) []byte {
 }
 
 func (m memory) put(id actors.ActorID, key, value []byte) {
-	p := ring.Partition(id.Kind, id.Key, partitions)
+	p := ring.Partition(id.Kind, id.Key, backupPartitions)
 	m[p] = append(m[p], &messages.Row{Key: rows.RelativeKey(key), Value: value})
 }
 
@@ -82,7 +82,7 @@ func take(t *testing.T, m memory, size int) (*Sample, map[string]bool) {
 	}
 	has := map[string]bool{}
 	err = eachRow(t.Context(), s, func(p uint64, _ *messages.Row, row *rows.Parsed) {
-		if has[row.Sort+" "+row.Kind+"/"+row.Key] = true; ring.Partition(row.Kind, row.Key, partitionsMax) != p {
+		if has[row.Sort+" "+row.Kind+"/"+row.Key] = true; ring.Partition(row.Kind, row.Key, partitions) != p {
 			t.Errorf("%s/%s is in partition %d", row.Kind, row.Key, p)
 		}
 	}, nil)
