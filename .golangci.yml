@@ -142,6 +142,13 @@ linters:
       - path: _test\.go
         linters: [revive]
         text: "exported:"
+      # Speed does not matter in tests.
+      - path: _test\.go
+        linters: [modernize]
+        text: "^(stringsbuilder|fmtappendf|reflecttypefor):"
+      # These also flag loops that change the slice, or that the function would not simplify.
+      - linters: [modernize]
+        text: "^(slicesbackward|slicescontains):"
       # memberlist is configured with a log.Logger; it is bridged to slog there.
       - path: ^cluster/gossip/
         linters: [forbidigo]

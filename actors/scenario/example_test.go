@@ -49,6 +49,6 @@ func Example() {
 	}}
 
 	// Pass it to cmd.Program and sim.TestScenario, which call New for each run.
-	fmt.Println(sales.New(scenario.Env{}).Invariants[0].Name)
-	// Output: no order pays twice
+	fmt.Println(sales.Name, "checks that", sales.New(scenario.Env{}).Invariants[0].Name)
+	// Output: sales checks that no order pays twice
 }
