@@ -146,9 +146,9 @@ linters:
       - path: _test\.go
         linters: [modernize]
         text: "^(stringsbuilder|fmtappendf|reflecttypefor):"
-      # These also flag loops that change the slice, or that the function would not simplify.
+      # This also flags loops that change the slice.
       - linters: [modernize]
-        text: "^(slicesbackward|slicescontains):"
+        text: "^slicesbackward:"
       # memberlist is configured with a log.Logger; it is bridged to slog there.
       - path: ^cluster/gossip/
         linters: [forbidigo]

@@ -104,12 +104,7 @@ func (ms *masterships) isDue(g group.ID, present master, wanted *messages.Replic
 	if tr := ms.transfers[g]; tr != nil && (tr.started != 0 || ms.now < tr.retryAt) {
 		return false
 	}
-	for _, id := range present.GetCaughtUp() {
-		if id == wanted.GetReplicaId() {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(present.GetCaughtUp(), wanted.GetReplicaId())
 }
 
 // transfer asks the current master of a group to transfer its mastership.
