@@ -146,10 +146,6 @@ linters:
       - path: _test\.go
         linters: [modernize]
         text: "^(stringsbuilder|fmtappendf|reflecttypefor):"
-      # This also flags loops that change the slice.
-      - path: ^(actors/bucket|actors/replica/rows/keys|cluster/sim/gaps)\.go$
-        linters: [modernize]
-        text: "^slicesbackward:"
       # memberlist is configured with a log.Logger; it is bridged to slog there.
       - path: ^cluster/gossip/
         linters: [forbidigo]

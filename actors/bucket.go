@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -136,7 +137,7 @@ func (b Bucket[V]) Prefix(from Reader, prefix string) iter.Seq2[string, V] {
 // prefixEnd is the first string after all that start with prefix, or "" if there is none.
 func prefixEnd(prefix string) string {
 	end := []byte(prefix)
-	for i := len(end) - 1; i >= 0; i-- {
+	for i := range slices.Backward(end) {
 		if end[i]++; end[i] != 0 {
 			return string(end[:i+1])
 		}

@@ -51,7 +51,7 @@ const gapsKept = 200
 
 // causeOf returns the fault that may have caused a gap.
 func (r *Result) causeOf(g Gap) *FaultRecord {
-	for i := len(r.Schedule) - 1; i >= 0; i-- {
+	for i := range slices.Backward(r.Schedule) {
 		f := &r.Schedule[i]
 		if f.At <= g.To && f.At >= g.From-SettleTime && abruptFaults[f.Class] {
 			return f

@@ -3,6 +3,7 @@ package rows
 import (
 	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 )
@@ -230,7 +231,7 @@ func EventSpan(space uint64) (from, to []byte) { return rowSpan(space, rowEvent)
 // PrefixEnd returns the first key after all keys that start with prefix.
 func PrefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
-	for i := len(end) - 1; i >= 0; i-- {
+	for i := range slices.Backward(end) {
 		end[i]++
 		if end[i] != 0 {
 			return end[:i+1]
