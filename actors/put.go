@@ -56,7 +56,9 @@ func (a *Activation) put(in Input) (Effects, error) {
 		return Effects{}, failed(nil, "%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
 	}
 	diff := bucketDiff{given: step.GetEntries(), position: string(step.GetAfter()), toEnd: step.GetToEnd()}
-	if err := diff.compare(a); err != nil {
+	if err := diff.compare(a); CodeOf(err) == CodeUnavailable {
+		return Effects{}, err
+	} else if err != nil {
 		return Effects{}, failed(err, "%s: %v", a.id, err)
 	}
 	result.Written, result.Removed = uint32(len(diff.writes)-diff.removed), uint32(diff.removed)

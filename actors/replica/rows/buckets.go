@@ -186,7 +186,7 @@ func (b *Buckets) Names(limit int) ([]string, error) {
 			break
 		}
 		if !errors.Is(err, ErrStop) {
-			return nil, fmt.Errorf("look for buckets: %w", err)
+			return nil, ReadError(fmt.Errorf("look for buckets: %w", err))
 		}
 	}
 	return slices.Sorted(maps.Keys(set)), nil
