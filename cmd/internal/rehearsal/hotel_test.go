@@ -64,8 +64,8 @@ func (h hotel) behaviors() []*actors.Behavior {
 		}
 		return append(list, o)
 	}
-	room := append(with("Release", actors.On(roomRelease, ignores), h.room),
-		actors.On(roomOpen, openRoom), actors.On(roomRemind, ignores), actors.On(roomCleaned, ignores),
+	room := append(with("Release", actors.On(roomRelease, ignores), with("Remind", actors.On(roomRemind, ignores), h.room)),
+		actors.On(roomOpen, openRoom), actors.On(roomCleaned, ignores),
 		actors.On(roomHold, func(tx roomTx, m *pb.Hold) (*pb.Quote, error) {
 			if m.GetHolder() == "stuck" {
 				return nil, errors.New("keeps the call open")

@@ -76,7 +76,7 @@ func (r *Rehearsal) releaseChecks() []Check {
 		Finish: func(report *Report) {
 			fields.finish(report)
 			runs.finish(report)
-			noteRemovals(programs, report)
+			r.noteRemovals(programs, report)
 			back.in.Changed = runs.changed()
 			report.Rollback = rollback.Decide(back.in)
 		},

@@ -9,19 +9,20 @@ import (
 
 // noteRemovals notes the methods and tasks that a kind loses, unless a finding names them already. The
 // backup has only the work that was pending at one moment, so the deploy may still meet some.
-func noteRemovals(p programs, report *Report) {
+func (r *Rehearsal) noteRemovals(p programs, report *Report) {
+	found := slices.Concat(report.Findings, r.findings.list())
 	note := func(kind, what string, old, now []*messages.MethodDescription, effect string) {
 		for _, m := range old {
 			name := m.GetName()
 			kept := slices.ContainsFunc(now, func(n *messages.MethodDescription) bool { return n.GetName() == name })
-			if kept || slices.ContainsFunc(report.Findings, func(f Finding) bool { return f.Kind == kind && f.Subject == name }) {
+			if kept || slices.ContainsFunc(found, func(f Finding) bool { return f.Kind == kind && f.Subject == name }) {
 				continue
 			}
-			report.Add(Finding{Problem: Problem{
+			r.findings.addGeneral(Problem{
 				Check: "removed", Kind: kind, Subject: name, Severity: Note,
 				Text:   fmt.Sprintf("The release removes the %s %s. %s", what, name, effect),
 				Advice: "If the deployed program or a client still uses it, keep it for one more release.",
-			}})
+			})
 		}
 	}
 	for _, old := range p.old {

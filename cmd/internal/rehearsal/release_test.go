@@ -170,6 +170,7 @@ func testWorkflows(t *testing.T, from backup.Source) {
 // testRemovals gives the old program a method and a task for which the backup has no work.
 func testRemovals(t *testing.T, from backup.Source) {
 	wantLines(t, findingLines(rehearseHotel(t, from, hotel{}), "removed"), nil)
+	wantLines(t, findingLines(rehearseHotel(t, from, hotel{without: "Remind"}), "removed"), nil) // its timer is a finding already
 	r := rehearseHotel(t, editManifest(from, func(m *messages.BackupManifest) {
 		k := m.GetPrograms()[0].GetKinds()[1]
 		method, task := proto.CloneOf(k.GetMethods()[0]), proto.CloneOf(k.GetTasks()[0])
