@@ -117,6 +117,7 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 		}
 		defer func() { err = errors.Join(err, cfg.processes.Namespaces.Remove()) }()
 	}
+	defer env.ReserveOut()()
 	if cfg.Seed == 0 {
 		cfg.Seed = 1 + rand.Uint64N(1_000_000) // short enough to type
 	}

@@ -80,6 +80,7 @@ type bookings struct {
 
 // refund succeeds only in an attempt that finds the report of an earlier one.
 func (b *bookings) refund(ctx context.Context, _ *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
+	fmt.Println("output of a fake")
 	task := actors.RunningTask(ctx)
 	if found, err := actors.LastReport(ctx, &wrapperspb.StringValue{}); !found {
 		return nil, errors.Join(err, actors.Report(ctx, wrapperspb.String("pending")), errors.New("try again"))

@@ -122,7 +122,7 @@ simulation makes up their results.`,
 func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	switch {
 	case cfg.worker:
-		return simdriver.Work(ctx, application(env))
+		return simdriver.Work(ctx, env)
 	case cfg.listScenarios:
 		return simScenarios(env, cfg)
 	case cfg.listPlants:
@@ -130,18 +130,14 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	case cfg.listFaults:
 		return simFaults(env, cfg)
 	}
+	defer env.ReserveOut()()
 	if err := simCheck(ctx, env, cfg); err != nil {
 		return err
 	}
-	driver := &simdriver.Driver{
-		Application: application(env), Selected: cfg.selected, Say: env.Say, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit,
-	}
-	sum, err := driver.Test(ctx, env.Program, cfg.seeds, cfg.shrink, cfg.report)
+	driver := &simdriver.Driver{Env: env, Selected: cfg.selected, Job: cfg.Job, Workers: cfg.jobs, TimeLimit: cfg.timeLimit}
+	sum, err := driver.Test(ctx, cfg.seeds, cfg.shrink, cfg.report)
 	if err != nil {
 		return err
-	}
-	if sum.Failure != nil {
-		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
 	if err := env.Print(&cfg.out, sum, sum.Print, func() []string { return []string{sum.Verdict} }); err != nil {
 		return err
@@ -191,10 +187,10 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if err != nil {
 		return err
 	}
-	if err := cfg.Config(application(env), nil).Validate(); err != nil {
+	if err := cfg.Config(env, nil).Validate(); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	if cfg.selected, err = cfg.Select(application(env), cfg.scenarios); err != nil {
+	if cfg.selected, err = cfg.Select(env, cfg.scenarios); err != nil {
 		return err
 	}
 	skipped := slices.DeleteFunc(scenarios.Names(env.Scenarios), func(name string) bool { return slices.Contains(cfg.selected, name) })
@@ -202,10 +198,6 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		env.Say("skipping the scenarios that need more kinds than --kind names: %s", strings.Join(skipped, ", "))
 	}
 	return nil
-}
-
-func application(env *cli.Env) simdriver.Application {
-	return simdriver.Application{Behaviors: env.Behaviors, Scenarios: env.Scenarios}
 }
 
 func plantNames() []string {

@@ -62,6 +62,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	if err := f.out.Check(); err != nil {
 		return err
 	}
+	defer env.ReserveOut()()
 	if err := f.simulation.prepare(env); err != nil {
 		return err
 	}

@@ -43,10 +43,9 @@ func (s *simulation) prepare(env *cli.Env) (err error) {
 	if s.seeds < 0 || d.Job.SampleSize < 1 || d.Job.Duration <= 0 {
 		return exit.Errorf(exit.Usage, "--sample and --duration must be positive, and --seeds must not be negative")
 	}
-	d.Application = simdriver.Application{Behaviors: env.Behaviors, Scenarios: env.Scenarios}
 	d.Job.Seed, d.Job.Clients, d.Job.Actors = 1, simdriver.DefaultClients, simdriver.DefaultActors
-	d.Say, d.Workers, d.TimeLimit = env.Say, runtime.GOMAXPROCS(0), simdriver.DefaultTimeLimit
-	d.Selected, err = d.Job.Select(d.Application, s.scenarios)
+	d.Env, d.Workers, d.TimeLimit = env, runtime.GOMAXPROCS(0), simdriver.DefaultTimeLimit
+	d.Selected, err = d.Job.Select(env, s.scenarios)
 	return err
 }
 
@@ -67,12 +66,9 @@ func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reade
 		return unreadable(ctx, source.Location(), err)
 	}
 	env.Say("simulating %s with %s", counted(s.seeds, "seed"), counted(job.Sample.Actors, "actor"))
-	sum, err := s.driver.Test(ctx, env.Program, s.seeds, s.shrink, s.report)
+	sum, err := s.driver.Test(ctx, s.seeds, s.shrink, s.report)
 	if err != nil {
 		return err
-	}
-	if sum.Failure != nil {
-		sum.Failure.Again = env.Pasteable(sum.Failure.Again)
 	}
 	r.AddSimulation(&rehearsal.Simulation{Actors: job.Sample.Actors, Of: job.Sample.Of, Result: sum})
 	return nil

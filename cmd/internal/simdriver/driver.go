@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 )
 
 // Driver distributes seeds to worker processes.
 type Driver struct {
-	Application
+	// Env has the program, and takes the reports of progress.
+	*cli.Env
 	// Selected names the runs of each seed; see [Job.Select].
 	Selected []string
 	// Job describes every run; its seed is the first one.
@@ -25,20 +26,19 @@ type Driver struct {
 	Workers int
 	// TimeLimit is the real time after which a run fails.
 	TimeLimit time.Duration
-	// Say reports progress.
-	Say func(format string, args ...any)
 }
 
 // Test runs count seeds in processes of the program, and explains the first failure; see [Driver.Explain].
-func (d *Driver) Test(ctx context.Context, self program.Program, count, shrink int, dir string) (*Summary, error) {
-	executable, err := self.Restartable(ctx, "sim")
+func (d *Driver) Test(ctx context.Context, count, shrink int, dir string) (*Summary, error) {
+	executable, err := d.Program.Restartable(ctx, "sim")
 	if err != nil {
 		return nil, err
 	}
-	d.Command = slices.Concat([]string{executable}, self.Prefix, []string{"sim", "--worker"})
+	d.Command = slices.Concat([]string{executable}, d.Program.Prefix, []string{"sim", "--worker"})
 	sum, err := d.Run(ctx, count)
 	if err == nil && sum.Failure != nil {
 		d.Explain(ctx, sum.Failure, shrink, dir)
+		sum.Failure.Again = d.Pasteable(sum.Failure.Again)
 	}
 	return sum, err
 }
@@ -117,7 +117,7 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 		return
 	}
 	defer done()
-	cfg := job.Config(d.Application, b)
+	cfg := job.Config(d.Env, b)
 	var r *sim.Result
 	if shrink > 0 {
 		d.Say("reducing the failure in up to %d runs", shrink)

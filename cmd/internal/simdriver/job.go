@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/sample"
@@ -86,8 +87,8 @@ func (r *result) faults() int {
 const faultEvery = 10 * time.Second
 
 // Config returns the simulation of the job. The backup may be nil.
-func (j *Job) Config(app Application, b sim.Backup) sim.Config {
-	behaviors := app.Behaviors
+func (j *Job) Config(env *cli.Env, b sim.Backup) sim.Config {
+	behaviors := env.Behaviors
 	if len(j.Kinds) > 0 {
 		behaviors = slices.DeleteFunc(slices.Clone(behaviors), func(b *actors.Behavior) bool { return !slices.Contains(j.Kinds, b.Kind()) })
 	}
@@ -107,7 +108,7 @@ func (j *Job) Config(app Application, b sim.Backup) sim.Config {
 		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
 		PretendTasks: !j.Tasks,
 	}
-	j.addScenario(&cfg, app.Scenarios)
+	j.addScenario(&cfg, env.Scenarios)
 	return sim.Vary(cfg)
 }
 
@@ -138,7 +139,7 @@ func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) err
 	}
 	defer r.Close()
 	if j.SampleSize > 0 {
-		j.Sample, err = sample.Take(ctx, r, j.Config(Application{Behaviors: behaviors}, nil).Behaviors, j.SampleSize)
+		j.Sample, err = sample.Take(ctx, r, j.Config(&cli.Env{Behaviors: behaviors}, nil).Behaviors, j.SampleSize)
 		return err
 	}
 	report, err := backup.Verify(r)

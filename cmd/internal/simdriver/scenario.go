@@ -7,26 +7,21 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
-// Application is what the program tests.
-type Application struct {
-	Behaviors []*actors.Behavior
-	Scenarios []scenario.Scenario
-}
-
 // Select validates the scenarios, and returns the names for [Driver].Selected. Without names, these
 // are generated requests and each scenario that needs only the job's kinds.
-func (j *Job) Select(app Application, names []string) ([]string, error) {
-	if err := scenarios.Validate(app.Scenarios, app.Behaviors); err != nil {
+func (j *Job) Select(env *cli.Env, names []string) ([]string, error) {
+	if err := scenarios.Validate(env.Scenarios, env.Behaviors); err != nil {
 		return nil, exit.Errorf(exit.Usage, "%w", err)
 	}
 	if j.Requests != "" && len(names) == 0 {
 		names = []string{scenarios.Generated}
 	}
-	list, err := scenarios.Select(app.Scenarios, names, j.Kinds, app.Behaviors)
+	list, err := scenarios.Select(env.Scenarios, names, j.Kinds, env.Behaviors)
 	if err != nil {
 		return nil, exit.Errorf(exit.Usage, "%w", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 )
 
 // workerReady is the line that a worker prints before its results. What precedes it is the
@@ -22,7 +23,7 @@ const workerReady = "simulation worker ready\n"
 
 // Work runs jobs from stdin, one per line, until its end. It uses the streams of the
 // process, because those are the ones that its parent holds.
-func Work(ctx context.Context, app Application) error {
+func Work(ctx context.Context, env *cli.Env) error {
 	fmt.Fprint(os.Stdout, workerReady)
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	os.Stdout = os.Stderr // a scenario may print
@@ -37,7 +38,7 @@ func Work(ctx context.Context, app Application) error {
 		if err != nil {
 			return err
 		}
-		r := sim.Run(j.Config(app, b), nil)
+		r := sim.Run(j.Config(env, b), nil)
 		done()
 		err = out.Encode(result{
 			Seed: r.Seed, Scenario: j.Scenario, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,

@@ -39,6 +39,17 @@ func (t *Terminal) Say(format string, args ...any) {
 	}
 }
 
+// ReserveOut sends what the user's code prints to standard error, so that it cannot corrupt the
+// command's output. The returned function undoes that.
+func (t *Terminal) ReserveOut() (release func()) {
+	out := os.Stdout
+	if t.Out != out {
+		return func() {}
+	}
+	os.Stdout = os.Stderr
+	return func() { os.Stdout = out }
+}
+
 // Page returns an empty page for standard output.
 func (t *Terminal) Page() *Page { return &Page{colored: t.colors(t.Out), pasteable: t.Pasteable} }
 
