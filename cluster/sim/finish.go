@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
 	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
@@ -54,9 +55,10 @@ func (f *finalChecks) conclude() {
 	for i, c := range f.clients.all {
 		before[i] = c.acked
 	}
+	turnsBefore := len(f.committed.Ordered())
 	f.settler.operate(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
-		if c.busySince >= 0 && c.acked == before[i] && !c.ofTask {
+		if c.busySince >= 0 && c.acked == before[i] && !c.ofTask && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) {
 			f.journal.Violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v",
 				i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
@@ -83,6 +85,15 @@ func (f *finalChecks) conclude() {
 	f.awaitCatchUp()
 	f.fleet.Ring.CompareReplicas(f.committed)
 	f.fleet.Ring.CompareConfigurations()
+}
+
+// waitsForBacklog reports whether the client is refused by an overloaded actor whose sends arrive in
+// these turns. Under a seed's low limits, a correct program can have such a backlog.
+func waitsForBacklog(c *Client, turns []*committed.Turn) bool {
+	return c.heard.GetCode() == messages.Code_CODE_OVERLOADED && slices.ContainsFunc(turns, func(t *committed.Turn) bool {
+		d := t.Message.GetCause().GetDelivery()
+		return d != nil && d.GetFromKind() == c.request.GetKind() && d.GetFromKey() == c.request.GetKey()
+	})
 }
 
 // settleWork waits for the work that is pending. In a mixed cluster, some may wait for the rest of the upgrade.

@@ -2,42 +2,50 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/emptypb"
+
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 )
 
-// A client that continues for a moment after it should stop must not change what the final
-// checks see.
-func TestFinalStateIsStable(t *testing.T) {
-	r := Run(Config{Seed: 1, Behaviors: []*actors.Behavior{counter.Behavior()}}, func(w *World) {
-		for range 5 {
-			w.Go(func(c *Client) {
-				for c.Running() {
-					c.Sleep(random.Between(c.Rand(), 0, 3*time.Second))
-					_, _ = counter.Add.Call(c.Context(), c, "a", &counterpb.AddRequest{Delta: 1})
+// An actor refuses commands while it has too many undelivered sends. That is a stall only if none arrives.
+func TestBacklogOfSendsIsNoStall(t *testing.T) {
+	type nothing = *emptypb.Empty
+	publish := actors.NewCommand[nothing, nothing]("feed", "Publish")
+	receive := actors.NewCommand[nothing, nothing]("feed", "Receive")
+	feed := actors.Define("feed",
+		actors.On(publish, func(tx *actors.Tx[number], _ nothing) (nothing, error) {
+			if tx.State.Value++; tx.State.GetValue() == 1 {
+				for i := range 250 {
+					receive.Send(tx, fmt.Sprint("reader-", i), nil)
 				}
-			})
-		}
-		w.Finally("the counter stands still", func(c *Client) error {
-			first, err := counter.Get.Call(c.Context(), c, "a", &counterpb.GetRequest{})
-			if err != nil {
-				return err
 			}
-			c.Sleep(5 * time.Second)
-			last, err := counter.Get.Call(c.Context(), c, "a", &counterpb.GetRequest{})
-			if err == nil && last.GetValue() != first.GetValue() {
-				err = fmt.Errorf("it counts %d and then %d", first.GetValue(), last.GetValue())
+			return nil, nil
+		}),
+		actors.On(receive, func(*actors.Tx[number], nothing) (nothing, error) { return nil, nil }))
+	for _, stuck := range []bool{false, true} {
+		r := Run(Config{
+			Behaviors: []*actors.Behavior{feed}, Nodes: 1, Partitions: 1, Clients: 1, Duration: time.Second, Tick: 100 * time.Millisecond,
+			Limits: replica.Limits{SendsWaiting: 4, QueuedRequests: 1},
+			Workload: func(c *Client) {
+				for c.Running() {
+					_, _ = publish.Call(c.Context(), c, "news", nil) // the checks judge its outcome
+					c.Sleep(time.Second)
+				}
+			},
+		}, func(w *World) {
+			if stuck {
+				w.scheduler.After(5*time.Second, func() { w.fleet.Hosts[0].Failing = &machine.Failing{Point: "replica.holdSend", Rate: 1} })
 			}
-			return err
+			w.RunWorkload()
 		})
-		w.Sleep(time.Second)
-	})
-	if !r.OK() {
-		t.Error(r)
+		if stalled := strings.Contains(r.String(), "progress after healing"); stalled != stuck || !stuck && !r.OK() {
+			t.Errorf("stuck: %t; got %v", stuck, r)
+		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // partitions is the number of a sample's partitions. Many make a simulation slow. With one or two,
-// the low limits of some seeds let sends queue for longer than the simulation waits.
+// the low limits of some seeds make most sends queue.
 const partitions = 8
 
 // Sample is a small backup. It can be encoded as JSON.
