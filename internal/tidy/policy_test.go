@@ -277,7 +277,7 @@ var importRules = []importRule{
 	{"cmd/internal/rowmap", []string{"actors"}},
 	{"cmd/internal/sample", []string{"messages", "actors", "actors/replica/rows", "internal/repartition"}},
 	{"cmd/internal/receipts", []string{"actors", "cmd/internal/exit"}},
-	{"cmd/internal/simdriver", []string{"cmd/internal/sample", "actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english", "actors/scenario", "internal/scenarios"}},
+	{"cmd/internal/simdriver", []string{"cmd/internal/sample", "actors", "cluster/backup", "cluster/coverage", "cluster/sim", "cmd/internal/cli", "cmd/internal/exit", "cmd/internal/program", "cmd/internal/term", "internal/english", "actors/scenario", "internal/scenarios"}},
 	{"cmd/internal/systemd", []string{"cluster"}},
 
 	{"cmd/configfile", nil},
