@@ -211,6 +211,10 @@ func testRollback(t *testing.T, from backup.Source) {
 	})}}
 	secondBooking := hotel{booking: []actors.Option{workflow.Version(2), workflow.KeepVersion(1, firstBooking.run)}}
 	withSpa := hotel{extra: actors.Define("spa", actors.On(actors.NewCommand[*pb.None, *pb.None]("spa", "Book"), ignores))}
+	bookingOnly := editManifest(from, func(m *messages.BackupManifest) {
+		program := m.GetPrograms()[0]
+		program.Kinds = program.GetKinds()[1:2]
+	})
 	undescribed := editManifest(from, func(m *messages.BackupManifest) { m.Programs = nil })
 	oldest := editManifest(from, func(m *messages.BackupManifest) { m.Programs, m.Served = nil, nil })
 	prepared := editManifest(from, func(m *messages.BackupManifest) {
@@ -232,6 +236,7 @@ func testRollback(t *testing.T, from backup.Source) {
 			actors.Do(actors.NewTask[*pb.None, *pb.None]("room", "Heat"), func(context.Context, *pb.None) (*pb.None, error) { return nil, nil }),
 		}}, []string{"yes", "condition room: ... the new command Lock", "condition room: ... the new task Heat"}},
 		{"a kind", from, withSpa, []string{"yes", "condition spa: The new kind spa"}},
+		{"several kinds", bookingOnly, withSpa, []string{"yes", "condition : The new kinds ... spa ... must be unused"}},
 		{"an expiry", from, hotel{room: []actors.Option{actors.ExpireAfter(9000 * time.Hour)}}, []string{"yes", "condition room: ... ExpireAfter"}},
 		{"a signal", from, hotel{booking: []actors.Option{workflow.Accept(workflow.NewSignal[*pb.None]("booking", "Extend"))}}, []string{"yes", "condition booking: ... a step for Extend"}},
 		{"a version", from, inCents, []string{"no", "reason room 3: The kind room goes from version 1 to 2"}},

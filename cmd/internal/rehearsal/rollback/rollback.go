@@ -33,6 +33,7 @@ type Verdict struct {
 
 // Item is a reason or a condition.
 type Item struct {
+	// Kind is empty if the item is about several kinds.
 	Kind string `json:"kind"`
 	// Actors counts the stored actors that a new version would rewrite.
 	Actors int    `json:"actors"`
@@ -74,6 +75,7 @@ func Decide(in Input) Verdict {
 			d.undescribed(now)
 		}
 	}
+	d.unusedKinds()
 	if len(d.Reasons) > 0 {
 		d.Possible = No
 	}
@@ -83,9 +85,10 @@ func Decide(in Input) Verdict {
 type decision struct {
 	Input
 	Verdict
+	newKinds []string
 }
 
-func add(list *[]Item, item Item) {
+func add[T comparable](list *[]T, item T) {
 	if !slices.Contains(*list, item) {
 		*list = append(*list, item)
 	}
@@ -98,7 +101,7 @@ func (d *decision) condition(kind, format string, args ...any) {
 func (d *decision) kind(old, now *messages.KindDescription) {
 	name := now.GetName()
 	if old == nil {
-		d.newKind(name)
+		add(&d.newKinds, name)
 		return
 	}
 	if d.version(now, old.GetVersion()) {
@@ -127,8 +130,14 @@ func (d *decision) kind(old, now *messages.KindDescription) {
 	}
 }
 
-func (d *decision) newKind(name string) {
-	d.condition(name, "The new kind %s must be unused. Its calls would fail, and its timers, tasks and sends would wait.", name)
+// unusedKinds adds one condition for all new kinds.
+func (d *decision) unusedKinds() {
+	switch names := d.newKinds; {
+	case len(names) == 1:
+		d.condition(names[0], "The new kind %s must be unused. Its calls would fail, and its timers, tasks and sends would wait.", names[0])
+	case len(names) > 1:
+		d.condition("", "The new kinds %s must be unused. Their calls would fail, and their timers, tasks and sends would wait.", english.List(names, len(names)))
+	}
 }
 
 // version adds a reason if the kind's version is higher than the old one, and reports whether it is.
@@ -158,7 +167,7 @@ func (d *decision) undescribed(now *messages.KindDescription) {
 	i := slices.IndexFunc(known, func(k *messages.KindVersion) bool { return k.GetKind() == name })
 	switch newest := d.RunVersions[name]; {
 	case i < 0 && len(d.Manifest.GetServed()) > 0:
-		d.newKind(name)
+		add(&d.newKinds, name)
 	case i < 0, d.version(now, max(known[i].GetVersion(), 1)):
 	case newest > 0 && now.GetWorkflow().GetVersion() > newest:
 		d.workflowVersion(now, "seems to lack")
