@@ -271,19 +271,26 @@ func (s *shop) rollingRestart() {
 func (s *shop) crashes() {
 	s.t.Helper()
 	s.pay(paymentBatch)
-	_, _, interrupted := s.provider.count(s.PID("n1"))
-	s.must(s.Kill("n1"))
+	running := func(node string) int {
+		_, _, open := s.provider.count(s.PID(node))
+		return open
+	}
+	// In a new cluster, a node may have no masters yet, and so no tasks.
+	nodes := slices.SortedFunc(slices.Values(s.Nodes()), func(a, b string) int { return running(b) - running(a) })
+	first, second := nodes[0], nodes[1]
+	interrupted := running(first)
+	s.must(s.Kill(first))
 	s.wait("the interrupted tasks to run again", func() bool {
 		_, starts, _ := s.provider.count(0)
 		return starts >= s.payments+interrupted
 	})
-	s.restart("n1")
-	for _, node := range []string{"n1", "n3", "n2"} {
+	s.restart(first)
+	for _, node := range []string{first, nodes[2], second} {
 		s.provider.release(s.PID(node))
 	}
-	s.must(s.Kill("n2"))
-	s.restart("n2")
-	s.provider.release(s.PID("n2"))
+	s.must(s.Kill(second))
+	s.restart(second)
+	s.provider.release(s.PID(second))
 	if starts := s.settle(); starts == s.payments {
 		s.t.Error("the crashes interrupted no task")
 	}
