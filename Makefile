@@ -29,7 +29,7 @@ RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e
 PLANTS        ?= all
 REACH         ?= 2h
 # The releases. Their API must keep compiling and their data must stay readable.
-RELEASES      := f3d49df d8fed1c
+RELEASES      := f3d49df d8fed1c b8f22ad1
 # upgrade, breaking: the releases to check.
 RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.

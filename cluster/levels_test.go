@@ -110,16 +110,16 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 	}
 }
 
-// A cluster of either release keeps its level under the new program, can return to the old one,
-// and takes backups of level 3 only after its upgrade is finalized.
-func TestUpgradeToLevel3(t *testing.T) {
+// A cluster of any release keeps its level under the new program, can return to the old one,
+// and takes backups of level 4 only after its upgrade is finalized.
+func TestUpgradeToLevel4(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "level3")
-	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(), BackupConfig{Path: path}); err != nil || m.GetFormat() != 3 {
-		t.Fatalf("the backup of a new cluster has format %d, want 3: %v", m.GetFormat(), err)
+	path := filepath.Join(t.TempDir(), "level4")
+	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(), BackupConfig{Path: path}); err != nil || m.GetFormat() != 4 {
+		t.Fatalf("the backup of a new cluster has format %d, want 4: %v", m.GetFormat(), err)
 	}
-	for _, old := range []uint32{ring.FirstLevel, ring.Level2} {
+	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3} {
 		cfg := testConfig(t)
 		cfg.level = &old
 		l := startLocal(t, 3, cfg)
@@ -142,7 +142,7 @@ func TestUpgradeToLevel3(t *testing.T) {
 		}
 		restart(&old, "n1")
 		restart(nil, "n1", "n3")
-		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level3 })
+		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level4 })
 		for _, n := range l.Nodes() {
 			if used, marked := n.engine.Table().GetLevel(), n.store.Identity().GetLevel(); used != old || marked > old {
 				t.Errorf("before finalizing, %s uses level %d and its store has level %d, want %d", n.Name(), used, marked, old)
@@ -151,19 +151,19 @@ func TestUpgradeToLevel3(t *testing.T) {
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
 			t.Errorf("restore at level %d: %v", old, err)
 		}
-		waitFor(t, "level 3", func() bool {
+		waitFor(t, "level 4", func() bool {
 			request, _ := http.NewRequestWithContext(within(t, patience), http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
 			request.Close = true
 			response, err := http.DefaultClient.Do(request)
-			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level3)
+			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level4)
 		})
 		for _, n := range l.Nodes() {
-			if marked := n.store.Identity().GetLevel(); marked != ring.Level3 {
-				t.Errorf("the store of %s has level %d, want 3", n.Name(), marked)
+			if marked := n.store.Identity().GetLevel(); marked != ring.Level4 {
+				t.Errorf("the store of %s has level %d, want 4", n.Name(), marked)
 			}
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
-			t.Errorf("a cluster of level %d claims to have had level 3 from the start", old)
+			t.Errorf("a cluster of level %d claims to have had level 4 from the start", old)
 		}
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
 			t.Errorf("restore after the upgrade from level %d: %v", old, err)

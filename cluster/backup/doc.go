@@ -36,14 +36,17 @@ import (
 //   - Format 3 marks a cluster of feature level 3, whose tasks have attempts, names and
 //     checkpoints. It also marks a backup that lacks lost partitions, which older programs
 //     would call complete.
-const Format = 3
+//   - Format 4 marks a cluster of feature level 4.
+const Format = 4
 
 // formatOf returns the oldest format that can describe a backup.
 func formatOf(m *messages.BackupManifest) uint32 {
 	switch {
 	// A finalized level may come into use between the reads of the table and of the rows.
-	case ring.Finalized(m.GetTable()) >= ring.Level3, len(m.GetLost()) > 0:
+	case ring.Finalized(m.GetTable()) >= ring.Level4:
 		return Format
+	case ring.Finalized(m.GetTable()) >= ring.Level3, len(m.GetLost()) > 0:
+		return 3
 	case ring.Allows(m.GetTable(), ring.Level2):
 		return 2
 	}

@@ -126,8 +126,8 @@ func (r *restore) check(ctx context.Context) error {
 	if err := r.checkKinds(ctx, m); err != nil {
 		return err
 	}
-	if ring.Finalized(m.GetTable()) >= ring.Level3 {
-		if err := r.checkLevel(ctx, ring.Level3, "the backup's data needs"); err != nil {
+	if level := ring.Finalized(m.GetTable()); level >= ring.Level3 {
+		if err := r.checkLevel(ctx, level, "the backup's data needs"); err != nil {
 			return err
 		}
 	}

@@ -153,8 +153,8 @@ type Config struct {
 }
 
 // MaxSkew is the maximum difference between the feature levels of connected programs. A
-// cluster is upgraded node by node, and each level can read the previous one. Level 3 counts
-// as level 2 here: it can also read level 1.
+// cluster is upgraded node by node, and each level can read the previous one. Levels 3 and 4
+// count as level 2 here: they can also read level 1.
 const MaxSkew = 1
 
 // typesMax limits Config.Types and the types that a peer may announce.

@@ -56,19 +56,22 @@ func TestFeatureLevels(t *testing.T) {
 	}
 }
 
-// Programs of level 1 refuse a hello whose level is above 2. A program of level 3 must link to
+// Programs of level 1 refuse a hello whose level is above 2. A program of level 4 must link to
 // them until the upgrade is finalized, and only to its like afterwards.
-func TestLevel3LinksToEveryRelease(t *testing.T) {
+func TestLevel4LinksToEveryRelease(t *testing.T) {
 	var needed atomic.Uint32
 	b := newBook()
-	one := startNode(t, b, "one", func(c *Config) { c.Level, c.LevelNeeded = 3, needed.Load })
-	if h := one.hello("two", 0); h.GetLevel() != 2 || h.GetNewestLevel() != 3 {
-		t.Errorf("the hello has level %d and newest level %d, want 2 and 3", h.GetLevel(), h.GetNewestLevel())
+	one := startNode(t, b, "one", func(c *Config) { c.Level, c.LevelNeeded = 4, needed.Load })
+	if h := one.hello("two", 0); h.GetLevel() != 2 || h.GetNewestLevel() != 4 {
+		t.Errorf("the hello has level %d and newest level %d, want 2 and 4", h.GetLevel(), h.GetNewestLevel())
 	}
 	for _, test := range []struct {
 		needed, level, newest uint32
 		fits                  bool
-	}{{0, 1, 0, true}, {0, 2, 0, true}, {2, 1, 0, false}, {2, 2, 0, true}, {3, 2, 0, false}, {3, 2, 3, true}} {
+	}{
+		{0, 1, 0, true}, {0, 2, 0, true}, {0, 2, 3, true}, {2, 1, 0, false}, {2, 2, 0, true},
+		{3, 2, 0, false}, {3, 2, 3, true}, {4, 2, 3, false}, {4, 2, 4, true},
+	} {
 		h := validHello()
 		h.Level, h.NewestLevel = test.level, test.newest
 		needed.Store(test.needed)
@@ -76,11 +79,11 @@ func TestLevel3LinksToEveryRelease(t *testing.T) {
 			t.Errorf("%+v: %v", test, r)
 		}
 	}
-	two := startNode(t, b, "two", func(c *Config) { c.Level = 3 })
+	two := startNode(t, b, "two", func(c *Config) { c.Level = 4 })
 	two.Connect("one")
 	two.wantNotice(t, "one", true)
-	if got := two.Peers()[0].Level; got != 3 {
-		t.Errorf("node one reports level %d, want 3", got)
+	if got := two.Peers()[0].Level; got != 4 {
+		t.Errorf("node one reports level %d, want 4", got)
 	}
 }
 
