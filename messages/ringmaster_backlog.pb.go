@@ -141,9 +141,14 @@ type Backlog struct {
 	Newer []*NewerActors `protobuf:"bytes,6,rep,name=newer,proto3" json:"newer,omitempty"`
 	// The kinds of the actors that handle the failing work, the overdue timers and the stalled
 	// sends. Sorted.
-	FailingKinds  []string `protobuf:"bytes,7,rep,name=failing_kinds,json=failingKinds,proto3" json:"failing_kinds,omitempty"`
-	OverdueKinds  []string `protobuf:"bytes,8,rep,name=overdue_kinds,json=overdueKinds,proto3" json:"overdue_kinds,omitempty"`
-	StalledKinds  []string `protobuf:"bytes,9,rep,name=stalled_kinds,json=stalledKinds,proto3" json:"stalled_kinds,omitempty"`
+	FailingKinds []string `protobuf:"bytes,7,rep,name=failing_kinds,json=failingKinds,proto3" json:"failing_kinds,omitempty"`
+	OverdueKinds []string `protobuf:"bytes,8,rep,name=overdue_kinds,json=overdueKinds,proto3" json:"overdue_kinds,omitempty"`
+	StalledKinds []string `protobuf:"bytes,9,rep,name=stalled_kinds,json=stalledKinds,proto3" json:"stalled_kinds,omitempty"`
+	// The kinds whose calls a master has refused, because only nodes that can't take over serve
+	// them. Sorted.
+	RefusedKinds []string `protobuf:"bytes,160,rep,name=refused_kinds,json=refusedKinds,proto3" json:"refused_kinds,omitempty"`
+	// How far the time of a group is ahead of the clocks, in nanoseconds; the highest of all groups.
+	TimeAhead     int64 `protobuf:"varint,161,opt,name=time_ahead,json=timeAhead,proto3" json:"time_ahead,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -239,6 +244,20 @@ func (x *Backlog) GetStalledKinds() []string {
 		return x.StalledKinds
 	}
 	return nil
+}
+
+func (x *Backlog) GetRefusedKinds() []string {
+	if x != nil {
+		return x.RefusedKinds
+	}
+	return nil
+}
+
+func (x *Backlog) GetTimeAhead() int64 {
+	if x != nil {
+		return x.TimeAhead
+	}
+	return 0
 }
 
 // NewerActors are actors that their master refuses, because a newer version of their behavior
@@ -634,7 +653,7 @@ var File_ringmaster_backlog_proto protoreflect.FileDescriptor
 const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\n" +
 	"\x18ringmaster_backlog.proto\x12\n" +
-	"ringmaster\"\xe4\x02\n" +
+	"ringmaster\"\xaa\x03\n" +
 	"\aBacklog\x12%\n" +
 	"\x0efailing_timers\x18\x01 \x01(\x04R\rfailingTimers\x12#\n" +
 	"\rfailing_sends\x18\x02 \x01(\x04R\ffailingSends\x12#\n" +
@@ -644,7 +663,10 @@ const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\x05newer\x18\x06 \x03(\v2\x17.ringmaster.NewerActorsR\x05newer\x12#\n" +
 	"\rfailing_kinds\x18\a \x03(\tR\ffailingKinds\x12#\n" +
 	"\roverdue_kinds\x18\b \x03(\tR\foverdueKinds\x12#\n" +
-	"\rstalled_kinds\x18\t \x03(\tR\fstalledKinds\"k\n" +
+	"\rstalled_kinds\x18\t \x03(\tR\fstalledKinds\x12$\n" +
+	"\rrefused_kinds\x18\xa0\x01 \x03(\tR\frefusedKinds\x12\x1e\n" +
+	"\n" +
+	"time_ahead\x18\xa1\x01 \x01(\x03R\ttimeAhead\"k\n" +
 	"\vNewerActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\x04R\awritten\x12\x18\n" +

@@ -3934,7 +3934,9 @@ type OwnerView struct {
 	// Moves start automatically. Otherwise they wait for an approved plan.
 	Automatic bool `protobuf:"varint,11,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	// With OwnerAsk.health.
-	Health        *ClusterHealth `protobuf:"bytes,20,opt,name=health,proto3" json:"health,omitempty"`
+	Health *ClusterHealth `protobuf:"bytes,20,opt,name=health,proto3" json:"health,omitempty"`
+	// See ClusterHealth.joining.
+	Joining       []*JoiningNode `protobuf:"bytes,160,rep,name=joining,proto3" json:"joining,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4053,6 +4055,13 @@ func (x *OwnerView) GetHealth() *ClusterHealth {
 	return nil
 }
 
+func (x *OwnerView) GetJoining() []*JoiningNode {
+	if x != nil {
+		return x.Joining
+	}
+	return nil
+}
+
 // ClusterHealth is the health of all partitions, including the system partition, by the
 // reports of their masters. See package actors/health.
 type ClusterHealth struct {
@@ -4071,7 +4080,9 @@ type ClusterHealth struct {
 	// reports, and no group needs a replica there.
 	Removable []string `protobuf:"bytes,5,rep,name=removable,proto3" json:"removable,omitempty"`
 	// The sum over all masters.
-	Backlog       *Backlog `protobuf:"bytes,6,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Backlog *Backlog `protobuf:"bytes,6,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// The running nodes that wait for their first replicas, by node ID.
+	Joining       []*JoiningNode `protobuf:"bytes,160,rep,name=joining,proto3" json:"joining,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4148,6 +4159,102 @@ func (x *ClusterHealth) GetBacklog() *Backlog {
 	return nil
 }
 
+func (x *ClusterHealth) GetJoining() []*JoiningNode {
+	if x != nil {
+		return x.Joining
+	}
+	return nil
+}
+
+// JoiningNode is a node that waits to be registered as a member, or for its first replicas.
+type JoiningNode struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// It is a member in the table.
+	Registered bool `protobuf:"varint,3,opt,name=registered,proto3" json:"registered,omitempty"`
+	// A human-readable reason for the wait.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The time since its first report to this ring owner.
+	WaitedMs uint64 `protobuf:"varint,5,opt,name=waited_ms,json=waitedMs,proto3" json:"waited_ms,omitempty"`
+	// The longest wait that is normal; 0: any, because moves are running or need approval.
+	NormalMs      uint64 `protobuf:"varint,6,opt,name=normal_ms,json=normalMs,proto3" json:"normal_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoiningNode) Reset() {
+	*x = JoiningNode{}
+	mi := &file_wire_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoiningNode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoiningNode) ProtoMessage() {}
+
+func (x *JoiningNode) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
+func (*JoiningNode) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *JoiningNode) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *JoiningNode) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *JoiningNode) GetRegistered() bool {
+	if x != nil {
+		return x.Registered
+	}
+	return false
+}
+
+func (x *JoiningNode) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *JoiningNode) GetWaitedMs() uint64 {
+	if x != nil {
+		return x.WaitedMs
+	}
+	return 0
+}
+
+func (x *JoiningNode) GetNormalMs() uint64 {
+	if x != nil {
+		return x.NormalMs
+	}
+	return 0
+}
+
 // PartitionHealth is the health of one partition.
 type PartitionHealth struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -4169,7 +4276,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4181,7 +4288,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4194,7 +4301,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4268,7 +4375,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4280,7 +4387,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4293,7 +4400,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4363,7 +4470,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4375,7 +4482,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4388,7 +4495,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4460,7 +4567,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4472,7 +4579,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4485,7 +4592,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4564,7 +4671,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4576,7 +4683,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4589,7 +4696,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4658,7 +4765,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4777,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4790,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4703,7 +4810,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4715,7 +4822,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4728,7 +4835,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4749,7 +4856,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +4868,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +4881,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4801,7 +4908,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4813,7 +4920,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4826,7 +4933,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -4855,7 +4962,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4867,7 +4974,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4880,7 +4987,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -4938,7 +5045,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5057,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5070,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -4999,7 +5106,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5011,7 +5118,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5024,7 +5131,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5044,7 +5151,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5056,7 +5163,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5069,7 +5176,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5095,7 +5202,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5214,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5227,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5155,7 +5262,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5167,7 +5274,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5180,7 +5287,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5523,7 +5630,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\bR\x04plan\x12\x16\n" +
 	"\x06health\x18\n" +
-	" \x01(\bR\x06health\"\x84\x03\n" +
+	" \x01(\bR\x06health\"\xb8\x03\n" +
 	"\tOwnerView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +
@@ -5537,7 +5644,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x04plan\x18\n" +
 	" \x03(\v2\x16.ringmaster.AssignmentR\x04plan\x12\x1c\n" +
 	"\tautomatic\x18\v \x01(\bR\tautomatic\x121\n" +
-	"\x06health\x18\x14 \x01(\v2\x19.ringmaster.ClusterHealthR\x06health\"\xfe\x01\n" +
+	"\x06health\x18\x14 \x01(\v2\x19.ringmaster.ClusterHealthR\x06health\x122\n" +
+	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\"\xb2\x02\n" +
 	"\rClusterHealth\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x19\n" +
 	"\bcan_lose\x18\x02 \x01(\x11R\acanLose\x12;\n" +
@@ -5546,7 +5654,17 @@ const file_wire_proto_rawDesc = "" +
 	"partitions\x122\n" +
 	"\amembers\x18\x04 \x03(\v2\x18.ringmaster.MemberHealthR\amembers\x12\x1c\n" +
 	"\tremovable\x18\x05 \x03(\tR\tremovable\x12-\n" +
-	"\abacklog\x18\x06 \x01(\v2\x13.ringmaster.BacklogR\abacklog\"\xc8\x01\n" +
+	"\abacklog\x18\x06 \x01(\v2\x13.ringmaster.BacklogR\abacklog\x122\n" +
+	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\"\xac\x01\n" +
+	"\vJoiningNode\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"registered\x18\x03 \x01(\bR\n" +
+	"registered\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1b\n" +
+	"\twaited_ms\x18\x05 \x01(\x04R\bwaitedMs\x12\x1b\n" +
+	"\tnormal_ms\x18\x06 \x01(\x04R\bnormalMs\"\xc8\x01\n" +
 	"\x0fPartitionHealth\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
 	"\x06master\x18\x02 \x01(\tR\x06master\x12\x18\n" +
@@ -5662,7 +5780,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -5708,67 +5826,68 @@ var file_wire_proto_goTypes = []any{
 	(*OwnerAsk)(nil),           // 41: ringmaster.OwnerAsk
 	(*OwnerView)(nil),          // 42: ringmaster.OwnerView
 	(*ClusterHealth)(nil),      // 43: ringmaster.ClusterHealth
-	(*PartitionHealth)(nil),    // 44: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 45: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 46: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 47: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 48: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 49: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 50: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 51: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 52: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 53: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 54: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 55: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 56: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 57: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 58: ringmaster.Mastership
-	(*RequestID)(nil),          // 59: ringmaster.RequestID
-	(*Cause)(nil),              // 60: ringmaster.Cause
-	(*TraceContext)(nil),       // 61: ringmaster.TraceContext
-	(*FindActors)(nil),         // 62: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 63: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 64: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 65: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 66: ringmaster.TimerChange
-	(*EventRow)(nil),           // 67: ringmaster.EventRow
-	(*Rejection)(nil),          // 68: ringmaster.Rejection
-	(*Member)(nil),             // 69: ringmaster.Member
-	(*AppliedRow)(nil),         // 70: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 71: ringmaster.LogSplit
-	(*Backlog)(nil),            // 72: ringmaster.Backlog
-	(*Assignment)(nil),         // 73: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 74: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 75: ringmaster.StandingState
-	(*Table)(nil),              // 76: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 77: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 78: ringmaster.Purges
+	(*JoiningNode)(nil),        // 44: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 45: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 46: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 47: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 48: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 49: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 50: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 51: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 52: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 53: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 54: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 55: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 56: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 57: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 58: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 59: ringmaster.Mastership
+	(*RequestID)(nil),          // 60: ringmaster.RequestID
+	(*Cause)(nil),              // 61: ringmaster.Cause
+	(*TraceContext)(nil),       // 62: ringmaster.TraceContext
+	(*FindActors)(nil),         // 63: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 64: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 65: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 66: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 67: ringmaster.TimerChange
+	(*EventRow)(nil),           // 68: ringmaster.EventRow
+	(*Rejection)(nil),          // 69: ringmaster.Rejection
+	(*Member)(nil),             // 70: ringmaster.Member
+	(*AppliedRow)(nil),         // 71: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 72: ringmaster.LogSplit
+	(*Backlog)(nil),            // 73: ringmaster.Backlog
+	(*Assignment)(nil),         // 74: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 75: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 76: ringmaster.StandingState
+	(*Table)(nil),              // 77: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 78: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 79: ringmaster.Purges
 }
 var file_wire_proto_depIdxs = []int32{
-	59, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	60, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	60, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	61, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	61, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	62, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
 	8,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	62, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	63, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	63, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	64, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
 	9,  // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
 	14, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
 	19, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
 	23, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	64, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	65, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
 	7,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
 	8,  // 16: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	62, // 17: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	63, // 17: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
 	11, // 18: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	65, // 19: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	66, // 19: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
 	13, // 20: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
 	12, // 21: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
 	11, // 22: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	66, // 23: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	67, // 23: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
 	18, // 24: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
 	16, // 25: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
 	17, // 26: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
@@ -5776,46 +5895,48 @@ var file_wire_proto_depIdxs = []int32{
 	22, // 28: ringmaster.EventList.events:type_name -> ringmaster.Event
 	20, // 29: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
 	20, // 30: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	67, // 31: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	59, // 32: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	68, // 31: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	60, // 32: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
 	0,  // 33: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	68, // 34: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	69, // 34: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
 	1,  // 35: ringmaster.Reply.code:type_name -> ringmaster.Code
-	68, // 36: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	69, // 36: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
 	2,  // 37: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
 	25, // 38: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
 	28, // 39: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	69, // 40: ringmaster.Route.members:type_name -> ringmaster.Member
+	70, // 40: ringmaster.Route.members:type_name -> ringmaster.Member
 	31, // 41: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	70, // 42: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	71, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	69, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	71, // 42: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	72, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	70, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
 	34, // 45: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	48, // 46: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	49, // 46: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
 	36, // 47: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
 	35, // 48: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	72, // 49: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	46, // 50: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	47, // 51: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	73, // 52: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	73, // 49: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	47, // 50: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	48, // 51: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	74, // 52: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
 	43, // 53: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 54: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	45, // 55: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	72, // 56: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	74, // 57: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	74, // 58: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	36, // 59: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	75, // 60: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	76, // 61: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	77, // 62: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	77, // 63: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	58, // 64: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	78, // 65: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	66, // [66:66] is the sub-list for method output_type
-	66, // [66:66] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	44, // 54: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	45, // 55: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	46, // 56: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	73, // 57: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	44, // 58: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	75, // 59: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	75, // 60: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	36, // 61: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	76, // 62: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	77, // 63: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	78, // 64: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	78, // 65: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	59, // 66: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	79, // 67: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5847,7 +5968,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
