@@ -53,7 +53,10 @@ type BackupManifest struct {
 	Lost []uint64 `protobuf:"varint,81,rep,packed,name=lost,proto3" json:"lost,omitempty"`
 	// The programs that the nodes ran: one, or more during a rolling upgrade. Empty in backups of
 	// older programs. A restore ignores them.
-	Programs      []*ProgramDescription `protobuf:"bytes,82,rep,name=programs,proto3" json:"programs,omitempty"`
+	Programs []*ProgramDescription `protobuf:"bytes,82,rep,name=programs,proto3" json:"programs,omitempty"`
+	// What the backup lacks because no replica could read it: actors as kind/key, and descriptions of
+	// ranges of rows.
+	Skipped       []string `protobuf:"bytes,140,rep,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +178,13 @@ func (x *BackupManifest) GetLost() []uint64 {
 func (x *BackupManifest) GetPrograms() []*ProgramDescription {
 	if x != nil {
 		return x.Programs
+	}
+	return nil
+}
+
+func (x *BackupManifest) GetSkipped() []string {
+	if x != nil {
+		return x.Skipped
 	}
 	return nil
 }
@@ -641,7 +651,10 @@ type BackupChunk struct {
 	TotalRows     uint64      `protobuf:"varint,7,opt,name=total_rows,json=totalRows,proto3" json:"total_rows,omitempty"`
 	TotalChecksum uint64      `protobuf:"fixed64,8,opt,name=total_checksum,json=totalChecksum,proto3" json:"total_checksum,omitempty"`
 	// Why the rest is missing; never set in a file.
-	Failure       string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Only in the last chunk that a node sends, never in a file: what the chunks lack because it is
+	// damaged; see BackupManifest.skipped.
+	Skipped       []string `protobuf:"bytes,140,rep,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -737,6 +750,13 @@ func (x *BackupChunk) GetFailure() string {
 		return x.Failure
 	}
 	return ""
+}
+
+func (x *BackupChunk) GetSkipped() []string {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
 }
 
 // BackupHold asks a node's masters to pause.
@@ -1778,7 +1798,7 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"\fbackup.proto\x12\n" +
 	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\xbc\x03\n" +
+	"wire.proto\"\xd7\x03\n" +
 	"\x0eBackupManifest\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1d\n" +
@@ -1794,7 +1814,8 @@ const file_backup_proto_rawDesc = "" +
 	" \x01(\rR\battempts\x12/\n" +
 	"\x06served\x18P \x03(\v2\x17.ringmaster.KindVersionR\x06served\x12\x12\n" +
 	"\x04lost\x18Q \x03(\x04R\x04lost\x12:\n" +
-	"\bprograms\x18R \x03(\v2\x1e.ringmaster.ProgramDescriptionR\bprograms\"\x8d\x01\n" +
+	"\bprograms\x18R \x03(\v2\x1e.ringmaster.ProgramDescriptionR\bprograms\x12\x19\n" +
+	"\askipped\x18\x8c\x01 \x03(\tR\askipped\"\x8d\x01\n" +
 	"\x12ProgramDescription\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x121\n" +
 	"\x05kinds\x18\x02 \x03(\v2\x1b.ringmaster.KindDescriptionR\x05kinds\x12\x14\n" +
@@ -1833,7 +1854,7 @@ const file_backup_proto_rawDesc = "" +
 	"\x06chunks\x18\x06 \x01(\x04R\x06chunks\x12\x14\n" +
 	"\x05index\x18\a \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\b \x01(\x04R\x04term\x12\x12\n" +
-	"\x04node\x18\t \x01(\tR\x04node\"\xaa\x02\n" +
+	"\x04node\x18\t \x01(\tR\x04node\"\xc5\x02\n" +
 	"\vBackupChunk\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12#\n" +
@@ -1844,7 +1865,8 @@ const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"total_rows\x18\a \x01(\x04R\ttotalRows\x12%\n" +
 	"\x0etotal_checksum\x18\b \x01(\x06R\rtotalChecksum\x12\x18\n" +
-	"\afailure\x18\t \x01(\tR\afailure\"U\n" +
+	"\afailure\x18\t \x01(\tR\afailure\x12\x19\n" +
+	"\askipped\x18\x8c\x01 \x03(\tR\askipped\"U\n" +
 	"\n" +
 	"BackupHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +

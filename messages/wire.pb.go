@@ -2987,7 +2987,9 @@ type NodeReport struct {
 	// The node is transferring its masterships, to leave or to restart.
 	Draining bool `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`
 	// Members without a working link to this node.
-	Unreachable   []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// Absent if its store has no known damage.
+	Damage        *DamageReport `protobuf:"bytes,140,opt,name=damage,proto3" json:"damage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3053,6 +3055,13 @@ func (x *NodeReport) GetDraining() bool {
 func (x *NodeReport) GetUnreachable() []string {
 	if x != nil {
 		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *NodeReport) GetDamage() *DamageReport {
+	if x != nil {
+		return x.Damage
 	}
 	return nil
 }
@@ -4368,7 +4377,9 @@ type MemberHealth struct {
 	// It has not reported long enough for an assessment.
 	Fresh bool `protobuf:"varint,6,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	// Its disk is lost for good: another node has replaced it.
-	Replaced      bool `protobuf:"varint,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	Replaced bool `protobuf:"varint,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// Absent if its store has no known damage.
+	Damage        *DamageReport `protobuf:"bytes,140,opt,name=damage,proto3" json:"damage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4450,6 +4461,13 @@ func (x *MemberHealth) GetReplaced() bool {
 		return x.Replaced
 	}
 	return false
+}
+
+func (x *MemberHealth) GetDamage() *DamageReport {
+	if x != nil {
+		return x.Damage
+	}
+	return nil
 }
 
 // OwnerMove is the move of one partition.
@@ -5310,7 +5328,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x16ringmaster_index.proto\"\xc6\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x16ringmaster_index.proto\"\xc6\x05\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -5538,7 +5556,7 @@ const file_wire_proto_rawDesc = "" +
 	"\aattempt\x18\x04 \x01(\x04R\aattempt\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12\x18\n" +
 	"\arefused\x18\x06 \x01(\bR\arefused\x12\x16\n" +
-	"\x06resume\x18\a \x01(\bR\x06resume\"\xc3\x01\n" +
+	"\x06resume\x18\a \x01(\bR\x06resume\"\xf6\x01\n" +
 	"\n" +
 	"NodeReport\x12*\n" +
 	"\x06member\x18\x01 \x01(\v2\x12.ringmaster.MemberR\x06member\x12\x14\n" +
@@ -5546,7 +5564,8 @@ const file_wire_proto_rawDesc = "" +
 	"\breplicas\x18\x03 \x03(\v2\x19.ringmaster.ReplicaReportR\breplicas\x12\x1a\n" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12 \n" +
 	"\vunreachable\x18\n" +
-	" \x03(\tR\vunreachable\"\xac\a\n" +
+	" \x03(\tR\vunreachable\x121\n" +
+	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xac\a\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
@@ -5672,7 +5691,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06wanted\x18\x04 \x01(\rR\x06wanted\x12\x18\n" +
 	"\alacking\x18\x05 \x03(\tR\alacking\x12\x19\n" +
 	"\bcan_lose\x18\x06 \x01(\x11R\acanLose\x12\x18\n" +
-	"\ablocked\x18\a \x01(\tR\ablocked\"\xc5\x01\n" +
+	"\ablocked\x18\a \x01(\tR\ablocked\"\xf8\x01\n" +
 	"\fMemberHealth\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12\x18\n" +
@@ -5680,7 +5699,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x06coming\x18\x04 \x01(\rR\x06coming\x12 \n" +
 	"\vunreachable\x18\x05 \x03(\tR\vunreachable\x12\x14\n" +
 	"\x05fresh\x18\x06 \x01(\bR\x05fresh\x12\x1a\n" +
-	"\breplaced\x18\a \x01(\bR\breplaced\"\xf9\x01\n" +
+	"\breplaced\x18\a \x01(\bR\breplaced\x121\n" +
+	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xf9\x01\n" +
 	"\tOwnerMove\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12.\n" +
 	"\x04from\x18\x02 \x03(\v2\x1a.ringmaster.ReplicaAddressR\x04from\x12*\n" +
@@ -5826,6 +5846,7 @@ var file_wire_proto_goTypes = []any{
 	(*OwnerAsk)(nil),           // 41: ringmaster.OwnerAsk
 	(*OwnerView)(nil),          // 42: ringmaster.OwnerView
 	(*ClusterHealth)(nil),      // 43: ringmaster.ClusterHealth
+<<<<<<< HEAD
 	(*JoiningNode)(nil),        // 44: ringmaster.JoiningNode
 	(*PartitionHealth)(nil),    // 45: ringmaster.PartitionHealth
 	(*MemberHealth)(nil),       // 46: ringmaster.MemberHealth
@@ -5855,6 +5876,37 @@ var file_wire_proto_goTypes = []any{
 	(*Member)(nil),             // 70: ringmaster.Member
 	(*AppliedRow)(nil),         // 71: ringmaster.AppliedRow
 	(*LogSplit)(nil),           // 72: ringmaster.LogSplit
+=======
+	(*PartitionHealth)(nil),    // 44: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 45: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 46: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 47: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 48: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 49: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 50: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 51: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 52: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 53: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 54: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 55: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 56: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 57: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 58: ringmaster.Mastership
+	(*RequestID)(nil),          // 59: ringmaster.RequestID
+	(*Cause)(nil),              // 60: ringmaster.Cause
+	(*TraceContext)(nil),       // 61: ringmaster.TraceContext
+	(*FindActors)(nil),         // 62: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 63: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 64: ringmaster.AskFailing
+	(*IndexStatus)(nil),        // 65: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 66: ringmaster.TimerChange
+	(*EventRow)(nil),           // 67: ringmaster.EventRow
+	(*Rejection)(nil),          // 68: ringmaster.Rejection
+	(*Member)(nil),             // 69: ringmaster.Member
+	(*AppliedRow)(nil),         // 70: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 71: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 72: ringmaster.DamageReport
+>>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
 	(*Backlog)(nil),            // 73: ringmaster.Backlog
 	(*Assignment)(nil),         // 74: ringmaster.Assignment
 	(*ReplicaAddress)(nil),     // 75: ringmaster.ReplicaAddress
@@ -5910,6 +5962,7 @@ var file_wire_proto_depIdxs = []int32{
 	72, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
 	70, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
 	34, // 45: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+<<<<<<< HEAD
 	49, // 46: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
 	36, // 47: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
 	35, // 48: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
@@ -5923,6 +5976,21 @@ var file_wire_proto_depIdxs = []int32{
 	46, // 56: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
 	73, // 57: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
 	44, // 58: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+=======
+	72, // 46: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	48, // 47: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	36, // 48: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	35, // 49: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	73, // 50: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	46, // 51: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	47, // 52: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	74, // 53: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	43, // 54: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	44, // 55: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	45, // 56: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	73, // 57: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	72, // 58: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+>>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
 	75, // 59: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
 	75, // 60: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
 	36, // 61: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
@@ -5930,7 +5998,11 @@ var file_wire_proto_depIdxs = []int32{
 	77, // 63: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
 	78, // 64: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
 	78, // 65: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+<<<<<<< HEAD
 	59, // 66: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+=======
+	58, // 66: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+>>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
 	79, // 67: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
 	68, // [68:68] is the sub-list for method output_type
 	68, // [68:68] is the sub-list for method input_type
@@ -5946,6 +6018,7 @@ func file_wire_proto_init() {
 	}
 	file_log_proto_init()
 	file_ringmaster_backlog_proto_init()
+	file_ringmaster_damage_proto_init()
 	file_ringmaster_index_proto_init()
 	file_wire_proto_msgTypes[4].OneofWrappers = []any{
 		(*Question_List)(nil),
