@@ -11,13 +11,15 @@ import (
 // reads all other rows, and accepts all writes.
 //
 // The damage of one row ends with any write that puts or deletes the row. In a damaged range, the store
-// does not know which rows it had. That damage ends where a DeleteRange covers it. Until then, Get finds
-// only the rows that were put afterwards, and fails for all other keys.
+// does not know which rows it had. That damage ends where a DeleteRange covers it. Until then, reads fail
+// there even for rows that were put afterwards. A snapshot keeps the damage of its time.
 type Damage struct {
 	// From and To limit the keys: From <= key < To. Callers must not change them.
 	From, To []byte
 	// Cause is human-readable, and names the file.
 	Cause string
+	// Matches reports whether a value has the length and the checksum of the damaged row's; nil: they are unknown.
+	Matches func(value []byte) bool
 }
 
 // RowDamage returns the damage of one row.
@@ -59,6 +61,7 @@ func AsDamage(err error) (Damage, bool) {
 // DamageRecorder is a Store that records the damage that reads and its own checks find, also across restarts.
 type DamageRecorder interface {
 	// Damage returns the damage that no write has ended yet, sorted by From. It does not read the disk.
+	// Callers must not change the result.
 	Damage() []Damage
 }
 

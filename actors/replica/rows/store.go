@@ -60,6 +60,9 @@ const (
 	Delete
 	// DeleteRange removes every row with Key <= k < Value.
 	DeleteRange
+	// Lose gives Key a value that cannot be read, as if the disk had damaged it; see [Damage]. It is for a row whose
+	// new value depends on a damaged one. Only a store that has reported damage gets this operation.
+	Lose
 )
 
 // Op is one step of a Write; the steps are applied in order.
