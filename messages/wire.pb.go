@@ -2190,8 +2190,10 @@ type Reply struct {
 	DependsOnTime bool `protobuf:"varint,92,opt,name=depends_on_time,json=dependsOnTime,proto3" json:"depends_on_time,omitempty"`
 	// The query's handler has read its caller, so no other caller may get this reply.
 	DependsOnCaller bool `protobuf:"varint,100,opt,name=depends_on_caller,json=dependsOnCaller,proto3" json:"depends_on_caller,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The work did not run, because it is held for crashes: the ID of its CrashRecord.
+	Hold          uint64 `protobuf:"varint,141,opt,name=hold,proto3" json:"hold,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
@@ -2376,6 +2378,13 @@ func (x *Reply) GetDependsOnCaller() bool {
 		return x.DependsOnCaller
 	}
 	return false
+}
+
+func (x *Reply) GetHold() uint64 {
+	if x != nil {
+		return x.Hold
+	}
+	return 0
 }
 
 // CallBatch carries calls on client connections.
@@ -5213,7 +5222,9 @@ type MasterAnnounce struct {
 	// The sender is shutting down: it accepts no more masterships.
 	Ending bool `protobuf:"varint,2,opt,name=ending,proto3" json:"ending,omitempty"`
 	// The sender's progress with erasures. Absent if it knows of none, or has sent it recently.
-	Purges        *Purges `protobuf:"bytes,130,opt,name=purges,proto3" json:"purges,omitempty"`
+	Purges *Purges `protobuf:"bytes,130,opt,name=purges,proto3" json:"purges,omitempty"`
+	// Absent unless they have changed, or are repeated.
+	Crashes       *CrashRecords `protobuf:"bytes,141,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5265,6 +5276,13 @@ func (x *MasterAnnounce) GetEnding() bool {
 func (x *MasterAnnounce) GetPurges() *Purges {
 	if x != nil {
 		return x.Purges
+	}
+	return nil
+}
+
+func (x *MasterAnnounce) GetCrashes() *CrashRecords {
+	if x != nil {
+		return x.Crashes
 	}
 	return nil
 }
@@ -5479,7 +5497,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xa8\x05\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\xbd\x05\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -5504,7 +5522,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x06digest\x18Z \x01(\fR\x06digest\x12\x1c\n" +
 	"\tunchanged\x18[ \x01(\bR\tunchanged\x12&\n" +
 	"\x0fdepends_on_time\x18\\ \x01(\bR\rdependsOnTime\x12*\n" +
-	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\"3\n" +
+	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\x12\x13\n" +
+	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +
@@ -5753,11 +5772,12 @@ const file_wire_proto_rawDesc = "" +
 	"\x10BootstrapRelease\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\">\n" +
 	"\rBootstrapDone\x12-\n" +
-	"\x04plan\x18\x01 \x01(\v2\x19.ringmaster.BootstrapPlanR\x04plan\"\x87\x01\n" +
+	"\x04plan\x18\x01 \x01(\v2\x19.ringmaster.BootstrapPlanR\x04plan\"\xbc\x01\n" +
 	"\x0eMasterAnnounce\x120\n" +
 	"\amasters\x18\x01 \x03(\v2\x16.ringmaster.MastershipR\amasters\x12\x16\n" +
 	"\x06ending\x18\x02 \x01(\bR\x06ending\x12+\n" +
-	"\x06purges\x18\x82\x01 \x01(\v2\x12.ringmaster.PurgesR\x06purges\">\n" +
+	"\x06purges\x18\x82\x01 \x01(\v2\x12.ringmaster.PurgesR\x06purges\x123\n" +
+	"\acrashes\x18\x8d\x01 \x01(\v2\x18.ringmaster.CrashRecordsR\acrashes\">\n" +
 	"\n" +
 	"Mastership\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
@@ -5846,7 +5866,6 @@ var file_wire_proto_goTypes = []any{
 	(*OwnerAsk)(nil),           // 41: ringmaster.OwnerAsk
 	(*OwnerView)(nil),          // 42: ringmaster.OwnerView
 	(*ClusterHealth)(nil),      // 43: ringmaster.ClusterHealth
-<<<<<<< HEAD
 	(*JoiningNode)(nil),        // 44: ringmaster.JoiningNode
 	(*PartitionHealth)(nil),    // 45: ringmaster.PartitionHealth
 	(*MemberHealth)(nil),       // 46: ringmaster.MemberHealth
@@ -5876,44 +5895,15 @@ var file_wire_proto_goTypes = []any{
 	(*Member)(nil),             // 70: ringmaster.Member
 	(*AppliedRow)(nil),         // 71: ringmaster.AppliedRow
 	(*LogSplit)(nil),           // 72: ringmaster.LogSplit
-=======
-	(*PartitionHealth)(nil),    // 44: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 45: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 46: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 47: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 48: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 49: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 50: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 51: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 52: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 53: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 54: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 55: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 56: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 57: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 58: ringmaster.Mastership
-	(*RequestID)(nil),          // 59: ringmaster.RequestID
-	(*Cause)(nil),              // 60: ringmaster.Cause
-	(*TraceContext)(nil),       // 61: ringmaster.TraceContext
-	(*FindActors)(nil),         // 62: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 63: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 64: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 65: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 66: ringmaster.TimerChange
-	(*EventRow)(nil),           // 67: ringmaster.EventRow
-	(*Rejection)(nil),          // 68: ringmaster.Rejection
-	(*Member)(nil),             // 69: ringmaster.Member
-	(*AppliedRow)(nil),         // 70: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 71: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 72: ringmaster.DamageReport
->>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
-	(*Backlog)(nil),            // 73: ringmaster.Backlog
-	(*Assignment)(nil),         // 74: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 75: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 76: ringmaster.StandingState
-	(*Table)(nil),              // 77: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 78: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 79: ringmaster.Purges
+	(*DamageReport)(nil),       // 73: ringmaster.DamageReport
+	(*Backlog)(nil),            // 74: ringmaster.Backlog
+	(*Assignment)(nil),         // 75: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 76: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 77: ringmaster.StandingState
+	(*Table)(nil),              // 78: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 79: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 80: ringmaster.Purges
+	(*CrashRecords)(nil),       // 81: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
 	60, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
@@ -5962,53 +5952,36 @@ var file_wire_proto_depIdxs = []int32{
 	72, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
 	70, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
 	34, // 45: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-<<<<<<< HEAD
-	49, // 46: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	36, // 47: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	35, // 48: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	73, // 49: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	47, // 50: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	48, // 51: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	74, // 52: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	43, // 53: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 54: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	45, // 55: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	46, // 56: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	73, // 57: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	44, // 58: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-=======
-	72, // 46: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	48, // 47: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	73, // 46: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	49, // 47: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
 	36, // 48: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
 	35, // 49: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	73, // 50: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	46, // 51: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	47, // 52: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	74, // 53: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	74, // 50: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	47, // 51: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	48, // 52: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	75, // 53: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
 	43, // 54: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 55: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	45, // 56: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	73, // 57: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	72, // 58: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
->>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
-	75, // 59: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	75, // 60: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	36, // 61: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	76, // 62: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	77, // 63: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	78, // 64: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	78, // 65: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-<<<<<<< HEAD
-	59, // 66: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-=======
-	58, // 66: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
->>>>>>> 55590993 (messages: add the messages that repair and report damaged rows)
-	79, // 67: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	44, // 55: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	45, // 56: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	46, // 57: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	74, // 58: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	44, // 59: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	73, // 60: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	76, // 61: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	76, // 62: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	36, // 63: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	77, // 64: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	78, // 65: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	79, // 66: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	79, // 67: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	59, // 68: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	80, // 69: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	81, // 70: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	71, // [71:71] is the sub-list for method output_type
+	71, // [71:71] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }

@@ -125,6 +125,7 @@ func cloneReply(r *messages.Reply) *messages.Reply {
 	return &messages.Reply{
 		Code: r.GetCode(), Payload: r.GetPayload(), Rejection: r.GetRejection(), Message: r.GetMessage(),
 		MasterNode: r.GetMasterNode(), RetryAfterMs: r.GetRetryAfterMs(), NeedsProgram: r.GetNeedsProgram(), Replayed: true,
+		Hold: r.GetHold(),
 	}
 }
 
