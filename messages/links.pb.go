@@ -563,8 +563,11 @@ func (x *GossipMeta) GetLeaving() bool {
 // Two nodes exchange it when they synchronize. A node that missed the announcement would
 // otherwise report a failure.
 type GossipDepartures struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Departures    []*GossipDeparture     `protobuf:"bytes,1,rep,name=departures,proto3" json:"departures,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Departures []*GossipDeparture     `protobuf:"bytes,1,rep,name=departures,proto3" json:"departures,omitempty"`
+	// When one of the two nodes joins the other: the sender, and its clock in nanoseconds since 1970.
+	Sender        string `protobuf:"bytes,2,opt,name=sender,proto3" json:"sender,omitempty"`
+	Clock         int64  `protobuf:"varint,3,opt,name=clock,proto3" json:"clock,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -604,6 +607,20 @@ func (x *GossipDepartures) GetDepartures() []*GossipDeparture {
 		return x.Departures
 	}
 	return nil
+}
+
+func (x *GossipDepartures) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+func (x *GossipDepartures) GetClock() int64 {
+	if x != nil {
+		return x.Clock
+	}
+	return 0
 }
 
 // GossipDeparture is one boot of a node that shut down.
@@ -864,11 +881,13 @@ const file_links_proto_rawDesc = "" +
 	"cluster_id\x18\x02 \x01(\tR\tclusterId\x12\x16\n" +
 	"\x06expect\x18\x03 \x01(\rR\x06expect\x12\x18\n" +
 	"\astarted\x18\x04 \x01(\x03R\astarted\x12\x18\n" +
-	"\aleaving\x18\x05 \x01(\bR\aleaving\"O\n" +
+	"\aleaving\x18\x05 \x01(\bR\aleaving\"}\n" +
 	"\x10GossipDepartures\x12;\n" +
 	"\n" +
 	"departures\x18\x01 \x03(\v2\x1b.ringmaster.GossipDepartureR\n" +
-	"departures\">\n" +
+	"departures\x12\x16\n" +
+	"\x06sender\x18\x02 \x01(\tR\x06sender\x12\x14\n" +
+	"\x05clock\x18\x03 \x01(\x03R\x05clock\">\n" +
 	"\x0fGossipDeparture\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\"\xc3\x01\n" +
