@@ -36,7 +36,9 @@ type DamageReport struct {
 	// The groups whose replicas have damage, sorted.
 	Groups []uint64 `protobuf:"varint,4,rep,packed,name=groups,proto3" json:"groups,omitempty"`
 	// Human-readable names of a few of them, the worst first.
-	Examples      []string `protobuf:"bytes,5,rep,name=examples,proto3" json:"examples,omitempty"`
+	Examples []string `protobuf:"bytes,5,rep,name=examples,proto3" json:"examples,omitempty"`
+	// Set if the damage includes the node's own records, which no other node has.
+	NodeRecords   bool `protobuf:"varint,6,opt,name=node_records,json=nodeRecords,proto3" json:"node_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -104,6 +106,13 @@ func (x *DamageReport) GetExamples() []string {
 		return x.Examples
 	}
 	return nil
+}
+
+func (x *DamageReport) GetNodeRecords() bool {
+	if x != nil {
+		return x.NodeRecords
+	}
+	return false
 }
 
 // RepairRequest asks a node for its copy of rows, or of a log entry. Older programs ignore it.
@@ -195,14 +204,12 @@ type RepairResponse struct {
 	// The group's applied row in the view that the ranges come from. Absent: the node has no rows
 	// that are new enough.
 	Applied *AppliedRow `protobuf:"bytes,3,opt,name=applied,proto3" json:"applied,omitempty"`
-	// The parts of the requested ranges that the node can read.
+	// The parts of the requested ranges that the node can read, up to a size limit.
 	Ranges []*RowRange `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`
-	// Set if the size limit ended the ranges.
-	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// The stored form of the requested log entry; empty if the node lacks it.
-	LogEntry []byte `protobuf:"bytes,6,opt,name=log_entry,json=logEntry,proto3" json:"log_entry,omitempty"`
+	LogEntry []byte `protobuf:"bytes,5,opt,name=log_entry,json=logEntry,proto3" json:"log_entry,omitempty"`
 	// Set if the node's replica knows a master of the group.
-	HasMaster     bool `protobuf:"varint,7,opt,name=has_master,json=hasMaster,proto3" json:"has_master,omitempty"`
+	HasMaster     bool `protobuf:"varint,6,opt,name=has_master,json=hasMaster,proto3" json:"has_master,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -263,13 +270,6 @@ func (x *RepairResponse) GetRanges() []*RowRange {
 		return x.Ranges
 	}
 	return nil
-}
-
-func (x *RepairResponse) GetMore() bool {
-	if x != nil {
-		return x.More
-	}
-	return false
 }
 
 func (x *RepairResponse) GetLogEntry() []byte {
@@ -370,7 +370,7 @@ var File_ringmaster_damage_proto protoreflect.FileDescriptor
 const file_ringmaster_damage_proto_rawDesc = "" +
 	"\n" +
 	"\x17ringmaster_damage.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\x8c\x01\n" +
+	"ringmaster\x1a\tlog.proto\"\xaf\x01\n" +
 	"\fDamageReport\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x04R\x05count\x12\x1e\n" +
 	"\n" +
@@ -378,22 +378,22 @@ const file_ringmaster_damage_proto_rawDesc = "" +
 	"unrepaired\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\x04R\x04lost\x12\x16\n" +
 	"\x06groups\x18\x04 \x03(\x04R\x06groups\x12\x1a\n" +
-	"\bexamples\x18\x05 \x03(\tR\bexamples\"\x9d\x01\n" +
+	"\bexamples\x18\x05 \x03(\tR\bexamples\x12!\n" +
+	"\fnode_records\x18\x06 \x01(\bR\vnodeRecords\"\x9d\x01\n" +
 	"\rRepairRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1b\n" +
 	"\tmin_index\x18\x03 \x01(\x04R\bminIndex\x12,\n" +
 	"\x06ranges\x18\x04 \x03(\v2\x14.ringmaster.RowRangeR\x06ranges\x12\x1b\n" +
-	"\tlog_index\x18\x05 \x01(\x04R\blogIndex\"\xe6\x01\n" +
+	"\tlog_index\x18\x05 \x01(\x04R\blogIndex\"\xd2\x01\n" +
 	"\x0eRepairResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x120\n" +
 	"\aapplied\x18\x03 \x01(\v2\x16.ringmaster.AppliedRowR\aapplied\x12,\n" +
-	"\x06ranges\x18\x04 \x03(\v2\x14.ringmaster.RowRangeR\x06ranges\x12\x12\n" +
-	"\x04more\x18\x05 \x01(\bR\x04more\x12\x1b\n" +
-	"\tlog_entry\x18\x06 \x01(\fR\blogEntry\x12\x1d\n" +
+	"\x06ranges\x18\x04 \x03(\v2\x14.ringmaster.RowRangeR\x06ranges\x12\x1b\n" +
+	"\tlog_entry\x18\x05 \x01(\fR\blogEntry\x12\x1d\n" +
 	"\n" +
-	"has_master\x18\a \x01(\bR\thasMaster\"x\n" +
+	"has_master\x18\x06 \x01(\bR\thasMaster\"x\n" +
 	"\bRowRange\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\fR\x04from\x12\x0e\n" +
