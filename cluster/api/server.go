@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"runtime/debug"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -21,6 +22,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
+
+// goAwayTimeout is longer than the round trip to any client. Only one that does not answer makes a shutdown wait for it.
+const goAwayTimeout = time.Second
 
 // Server serves the clients of one node. Its methods are safe for concurrent use.
 type Server struct {
@@ -89,7 +93,8 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.h2 = h2.Install(s.http, h2.Config{
 		Logger: cfg.Logger, HeaderBytes: cfg.Limits.HeaderBytes,
-		PrefaceTimeout: cfg.Limits.HeaderTimeout, IdleTimeout: cfg.Limits.IdleTimeout, DrainTimeout: cfg.Limits.WriteTimeout,
+		PrefaceTimeout: cfg.Limits.HeaderTimeout, IdleTimeout: cfg.Limits.IdleTimeout, WriteTimeout: cfg.Limits.WriteTimeout,
+		GoAwayTimeout: goAwayTimeout,
 	})
 	return s, nil
 }

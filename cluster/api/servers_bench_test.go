@@ -91,7 +91,7 @@ func echoWithH2(l net.Listener) (stop func()) {
 	s := &http.Server{Handler: unary.Handler(echo, echoWithConnect(), unary.Options{MaxBytes: 1 << 20}), ReadHeaderTimeout: time.Minute}
 	conns := h2.Install(s, h2.Config{
 		Logger: slog.New(slog.DiscardHandler), HeaderBytes: 64 << 10,
-		PrefaceTimeout: time.Minute, IdleTimeout: time.Minute, DrainTimeout: time.Minute,
+		PrefaceTimeout: time.Minute, IdleTimeout: time.Minute, WriteTimeout: time.Minute, GoAwayTimeout: time.Minute,
 	})
 	go s.Serve(l)
 	return func() {

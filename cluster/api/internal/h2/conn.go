@@ -7,38 +7,22 @@ import (
 	"errors"
 	"net"
 	"runtime"
-	"slices"
+	"runtime/debug"
 	"sync"
 	"time"
 
 	"golang.org/x/net/http2"
 )
 
-// FreeBytes is how much of a body a handler can read before the client may send the rest. Until then,
-// the handler can pause without blocking other requests of the connection.
-const FreeBytes = 16 << 10
-
 const (
 	// maxStreams limits the open requests of a connection. Clients queue further ones.
 	maxStreams = 250
 	// maxHandlers also counts the handlers of canceled requests that have not returned yet.
 	maxHandlers = 4 * maxStreams
-	// firstWindow limits the unread bytes of a request body until its handler reads beyond FreeBytes.
-	firstWindow = 2 * FreeBytes
-	// streamWindow limits them afterwards.
-	streamWindow = 1 << 20
-	// connWindow limits those of a connection. It has room for every first window, so neither handlers that
-	// wait for memory nor one that stops reading can block the others.
-	connWindow = maxStreams*firstWindow + 2*streamWindow
-	// defaultWindow is the size of all windows until a peer changes it.
-	defaultWindow = 1<<16 - 1
-	// maxWindow is the largest window that the protocol allows.
-	maxWindow = 1<<31 - 1
+	// maxStreamID is the highest ID that the protocol allows.
+	maxStreamID = 1<<31 - 1
 	// queueFull is the size of the queue from which handlers wait.
 	queueFull = 64 << 10
-	// queueLimit is the size of the queue that closes the connection. Only a client that provokes
-	// control frames without reading them reaches it.
-	queueLimit = 1 << 20
 	// linger is how long a connection reads after its last frame. Closing a socket with unread
 	// data would reset it, and the client could lose responses.
 	linger = time.Second
@@ -61,18 +45,26 @@ type conn struct {
 	queued sync.Cond
 	// blocked are the streams that wait for the queue or a window, in the order of their arrival.
 	blocked []*stream
+	// sentData counts the frames of responses that have data, and sentHeaders those that begin one.
+	sentData, sentHeaders uint64
 
 	streams map[uint32]*stream
 	// lastID is the highest stream ID that the client has used.
-	lastID   uint32
-	handlers int
-	inflow   inflow
+	lastID uint32
+	// lastReset is the highest ID of a stream that the server has reset. Frames for closed streams up to
+	// it may have been on their way, so they get no answer (RFC 9113, section 5.1).
+	lastReset uint32
+	handlers  int
+	inflow    inflow
+	// spareWindow is the part of extraWindows that no stream has.
+	spareWindow int
 	// sendWindow is the client's window for the connection; initialWindow is that of a new stream.
 	sendWindow, initialWindow int64
 
 	idleSince time.Time
-	idleTimer *time.Timer
-	// draining means that GOAWAY is queued; ended means that no frame will follow the queued ones.
+	// goAwayTimer is set once the first GOAWAY of drain is queued.
+	idleTimer, goAwayTimer *time.Timer
+	// draining means that the final GOAWAY is queued; ended means that no frame will follow the queued ones.
 	draining, ended bool
 }
 
@@ -89,8 +81,10 @@ type stream struct {
 	// missing is the rest of the declared Content-Length, or negative without one.
 	missing int64
 	inflow  inflow
-	// widened means that the window has grown to streamWindow. Before that, consumed bytes are not returned.
+	// widened means that the handler reads beyond FreeBytes. Before that, consumed bytes are not returned.
 	widened bool
+	// extraWindow is the part of the stream's window beyond firstWindow.
+	extraWindow int
 	// received means that the request is complete; discards, that the handler has closed its body.
 	received, discards bool
 	// expectsContinue means that the client waits for status 100 before it sends the body.
@@ -99,31 +93,15 @@ type stream struct {
 
 	// sendCredit is the stream's window minus the connection's initialWindow, which can change.
 	sendCredit int64
-	// needsWindow means that the next frame has data.
-	needsWindow bool
-	writeTimer  *time.Timer
-}
-
-// inflow is a window that the server grants.
-type inflow struct {
-	// open is what the client may still send; consumed is what the next update returns to it.
-	open, consumed int
-}
-
-// release returns the increment to send after n more bytes were consumed, or 0 if it can wait.
-func (f *inflow) release(n int) (increment int) {
-	f.consumed += n
-	if f.consumed < streamWindow/8 && f.consumed < f.open {
-		return 0
-	}
-	increment, f.open, f.consumed = f.consumed, f.open+f.consumed, 0
-	return increment
+	// needs is what a blocked stream waits for.
+	needs      need
+	writeTimer *time.Timer
 }
 
 func newConn(socket net.Conn, cfg Config) *conn {
 	c := &conn{
 		socket: socket, cfg: cfg, queue: queue{encoder: newEncoder()}, streams: map[uint32]*stream{}, inflow: inflow{open: connWindow},
-		sendWindow: defaultWindow, initialWindow: defaultWindow, idleSince: time.Now(),
+		spareWindow: extraWindows, sendWindow: defaultWindow, initialWindow: defaultWindow, idleSince: time.Now(),
 	}
 	c.queued.L = &c.mu
 	c.queue.settings(
@@ -163,7 +141,7 @@ func (c *conn) checkIdle() {
 		left -= time.Since(c.idleSince)
 	}
 	if left <= 0 {
-		c.goAway(http2.ErrCodeNo)
+		c.announceEnd()
 	} else if !c.ended {
 		c.idleTimer.Reset(left)
 	}
@@ -173,7 +151,15 @@ func (c *conn) checkIdle() {
 func (c *conn) drain() {
 	c.mu.Lock()
 	defer c.unlock()
-	c.goAway(http2.ErrCodeNo)
+	c.announceEnd()
+}
+
+// recovered ends the connection after a panic of its reader or writer, which would otherwise end the process.
+func (c *conn) recovered() {
+	if cause := recover(); cause != nil {
+		c.cfg.Logger.Error("HTTP/2 connection panicked", "from", c.socket.RemoteAddr(), "cause", cause, "stack", string(debug.Stack()))
+		c.abort()
+	}
 }
 
 // abort closes the connection immediately.
@@ -190,10 +176,13 @@ func (c *conn) abort() {
 
 // writeFrames writes the queue until the connection ends.
 func (c *conn) writeFrames() {
+	defer c.recovered()
 	for {
 		frames, last := c.nextFrames()
 		if frames != nil {
+			c.socket.SetWriteDeadline(time.Now().Add(c.cfg.WriteTimeout))
 			_, err := c.socket.Write(frames.Bytes())
+			c.socket.SetWriteDeadline(time.Time{}) // TLS also writes during reads
 			recycle(frames)
 			if err != nil {
 				c.abort()
@@ -228,6 +217,24 @@ func (c *conn) nextFrames() (frames *bytes.Buffer, last bool) {
 
 // The remaining methods need the mutex.
 
+// goAwayPing identifies the PING of announceEnd.
+var goAwayPing = [8]byte{'g', 'o', ' ', 'a', 'w', 'a', 'y'}
+
+// announceEnd asks the client to send no more requests, but still accepts those on their way: proxies
+// don't retry a refused POST. The answer to a PING shows that all have arrived (RFC 9113, section 6.8).
+func (c *conn) announceEnd() {
+	if c.ended || c.draining || c.goAwayTimer != nil {
+		return
+	}
+	c.queue.goAway(maxStreamID, http2.ErrCodeNo)
+	c.queue.frame(http2.FramePing, 0, 0, goAwayPing[:])
+	c.goAwayTimer = time.AfterFunc(c.cfg.GoAwayTimeout, func() {
+		c.mu.Lock()
+		defer c.unlock()
+		c.goAway(http2.ErrCodeNo)
+	})
+}
+
 // goAway tells the client which requests the server has accepted. It may retry all later ones.
 func (c *conn) goAway(code http2.ErrCode) {
 	if c.ended {
@@ -251,24 +258,30 @@ func (c *conn) end() {
 	for _, st := range c.streams {
 		c.closeStream(st, errDisconnected)
 	}
-	if c.idleTimer != nil {
-		c.idleTimer.Stop()
+	for _, timer := range []*time.Timer{c.idleTimer, c.goAwayTimer} {
+		if timer != nil {
+			timer.Stop()
+		}
 	}
-	c.socket.SetWriteDeadline(time.Now().Add(c.cfg.DrainTimeout))
 }
 
 // reset ends a stream before its response is complete.
 func (c *conn) reset(st *stream, code http2.ErrCode, why error) {
 	if st.err == nil {
-		c.queue.reset(st.id, code)
+		c.sendReset(st.id, code)
 		c.closeStream(st, why)
 	}
+}
+
+func (c *conn) sendReset(id uint32, code http2.ErrCode) {
+	c.lastReset = max(c.lastReset, id)
+	c.queue.reset(id, code)
 }
 
 // finish ends a stream whose last frame is queued.
 func (c *conn) finish(st *stream) {
 	if !st.received {
-		c.queue.reset(st.id, http2.ErrCodeNo) // the client can stop sending
+		c.sendReset(st.id, http2.ErrCodeNo) // the client can stop sending
 	}
 	c.closeStream(st, errFinished)
 }
@@ -286,81 +299,5 @@ func (c *conn) closeStream(st *stream, why error) {
 		if c.draining {
 			c.end()
 		}
-	}
-}
-
-// discardBody drops the unread part of a request, and all that follows.
-func (c *conn) discardBody(st *stream) {
-	c.release(st.body.Len())
-	st.body, st.discards = bytes.Buffer{}, true
-	st.changed.Broadcast()
-}
-
-// release returns consumed bytes to the connection's window.
-func (c *conn) release(n int) {
-	if increment := c.inflow.release(n); increment > 0 && !c.ended {
-		c.queue.windowUpdate(0, increment)
-	}
-}
-
-// releaseStream returns consumed bytes to the windows of a stream and its connection.
-func (c *conn) releaseStream(st *stream, n int) {
-	c.release(n)
-	if !st.widened {
-		st.inflow.consumed += n
-	} else if increment := st.inflow.release(n); increment > 0 && !st.received {
-		c.queue.windowUpdate(st.id, increment)
-	}
-}
-
-// widen lets the client send the rest of a body whose handler reads beyond FreeBytes.
-func (c *conn) widen(st *stream) {
-	if !st.widened && st.inflow.consumed >= FreeBytes && !st.received && !st.discards {
-		st.widened = true
-		c.queue.windowUpdate(st.id, st.inflow.release(streamWindow-firstWindow))
-		c.wake()
-	}
-}
-
-// awaitRoom waits until the queue has room and the client accepts some of n bytes of a response.
-// It returns how many. Streams take turns, so a large response cannot starve the others.
-func (c *conn) awaitRoom(st *stream, n int) (int, error) {
-	st.needsWindow = n > 0
-	if len(c.blocked) > 0 || !c.canSend(st) {
-		c.blocked = append(c.blocked, st)
-		for st.err == nil && c.nextSender() != st {
-			c.wake()
-			st.changed.Wait()
-		}
-		c.blocked = slices.DeleteFunc(c.blocked, func(other *stream) bool { return other == st })
-	}
-	if st.err != nil {
-		return 0, st.err
-	}
-	return int(max(0, min(int64(n), frameBytes, c.window(st)))), nil
-}
-
-// window returns how much data the client accepts on a stream. It can be negative.
-func (c *conn) window(st *stream) int64 { return min(c.sendWindow, c.initialWindow+st.sendCredit) }
-
-func (c *conn) canSend(st *stream) bool {
-	return c.queue.size() < queueFull && (!st.needsWindow || c.window(st) > 0)
-}
-
-// nextSender returns the first blocked stream that can send now, or nil.
-func (c *conn) nextSender() *stream {
-	if i := slices.IndexFunc(c.blocked, c.canSend); i >= 0 {
-		return c.blocked[i]
-	}
-	return nil
-}
-
-// wake wakes the writer and a blocked stream, if they can proceed.
-func (c *conn) wake() {
-	if c.queue.size() > 0 || c.ended {
-		c.queued.Signal()
-	}
-	if st := c.nextSender(); st != nil {
-		st.changed.Broadcast()
 	}
 }

@@ -21,10 +21,12 @@ type exchange struct {
 	response response
 	request  *http.Request
 	handler  http.Handler
+	// congested means that the connection could send no data when the request arrived.
+	congested bool
 }
 
 func newExchange(ctx context.Context, c *conn, id uint32, r *http.Request, h http.Handler) *exchange {
-	e := &exchange{handler: h}
+	e := &exchange{handler: h, congested: c.congested()}
 	st := &e.stream
 	st.id, st.missing, st.inflow.open, st.changed.L = id, r.ContentLength, firstWindow, &c.mu
 	e.body = body{c, st}
@@ -54,8 +56,22 @@ func (e *exchange) run() {
 		c.handlers--
 		c.reset(&e.stream, http2.ErrCodeInternal, errReset) // does nothing after a complete response
 	}()
+	if e.congested {
+		e.awaitTurn()
+	}
 	if e.request.Context().Err() == nil {
 		e.response.serve(e.handler, e.request)
+	}
+}
+
+// awaitTurn delays a request until its response could be sent, so that responses don't pile up for a
+// client that has stopped reading. An incomplete request starts: its client may read only after sending it.
+func (e *exchange) awaitTurn() {
+	c, st := e.response.conn, &e.stream
+	c.mu.Lock()
+	defer c.unlock()
+	if st.received {
+		_ = c.awaitTurn(st, needsConnWindow) // an error cancels the request
 	}
 }
 
@@ -89,6 +105,9 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 	n, _ := st.body.Read(p)
 	c.releaseStream(st, n)
+	if st.received && st.body.Len() == 0 {
+		c.narrow(st)
+	}
 	return n, nil
 }
 

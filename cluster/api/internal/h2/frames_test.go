@@ -2,13 +2,12 @@ package h2
 
 import (
 	"bytes"
-	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
 	"golang.org/x/net/http2"
@@ -63,8 +62,10 @@ func (p *peer) headers(id uint32, end bool, headers ...string) {
 func (p *peer) next() string {
 	for {
 		frame, err := p.ReadFrame()
-		if err != nil {
+		if errors.Is(err, io.EOF) || errors.As(err, new(*net.OpError)) {
 			return "EOF"
+		} else if err != nil {
+			return err.Error()
 		}
 		end := ""
 		if frame.Header().Flags.Has(http2.FlagDataEndStream) {
@@ -135,7 +136,7 @@ func TestMistakesOfClients(t *testing.T) {
 		{"header of HTTP/1", "HEADERS 1 400", func(p *peer) { p.request(1, true, "transfer-encoding", "chunked") }},
 		{"large headers", "HEADERS 1 431", func(p *peer) { p.request(1, true, "a", large, "b", large) }},
 		{"data after the end", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(1, true); p.fill(1, 1) }},
-		{"lower stream ID", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(3, true); p.request(1, true) }},
+		{"lower stream ID", "GOAWAY 3 PROTOCOL_ERROR", func(p *peer) { p.request(3, true); p.request(1, true) }},
 		{"beyond the stream's window", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, false); p.fill(1, defaultWindow+1) }},
 		{"stream window too large", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, true); p.WriteWindowUpdate(1, maxWindow) }},
 		{"beyond the connection's window", fmt.Sprint("GOAWAY ", 2*(connWindow/defaultWindow)+1, " FLOW_CONTROL_ERROR"), func(p *peer) {
@@ -145,6 +146,20 @@ func TestMistakesOfClients(t *testing.T) {
 			}
 		}},
 		{"connection window too large", "GOAWAY 0 FLOW_CONTROL_ERROR", func(p *peer) { p.WriteWindowUpdate(0, maxWindow) }},
+		{"stream window too large after settings", "GOAWAY 1 FLOW_CONTROL_ERROR", func(p *peer) {
+			p.request(1, true)
+			p.WriteWindowUpdate(1, maxWindow-defaultWindow)
+			p.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: defaultWindow + 1})
+		}},
+		{"too many settings", "GOAWAY 0 ENHANCE_YOUR_CALM", func(p *peer) { p.WriteSettings(make([]http2.Setting, maxSettings+1)...) }},
+		{"data after a reset", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(1, false); p.WriteRSTStream(1, 0); p.fill(1, 3*frameBytes) }},
+		{"headers that depend on themselves", malformed, func(p *peer) {
+			p.WriteHeaders(http2.HeadersFrameParam{
+				StreamID: 1, BlockFragment: []byte{0x83, 0x86, 0x84}, EndHeaders: true, Priority: http2.PriorityParam{StreamDep: 1},
+			})
+		}},
+		{"stream that depends on itself", malformed, func(p *peer) { p.request(1, true); p.WritePriority(1, http2.PriorityParam{StreamDep: 1}) }},
+		{"error of an idle stream", broken, func(p *peer) { p.WriteWindowUpdate(1, 0) }},
 		{"even stream ID", broken, func(p *peer) { p.request(2, true) }},
 		{"data without headers", broken, func(p *peer) { p.fill(1, 1) }},
 		{"invalid setting", broken, func(p *peer) { p.WriteSettings(http2.Setting{ID: http2.SettingMaxFrameSize, Val: 1}) }},
@@ -206,16 +221,17 @@ func TestHandlersOfCanceledRequestsAreLimited(t *testing.T) {
 }
 
 func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
-	s := Install(&http.Server{Handler: http.HandlerFunc(echo)}, patient)
+	s := Install(&http.Server{Handler: http.HandlerFunc(echo)}, *impatient())
 	client, server := net.Pipe() // it has no buffer
 	defer client.Close()
 	go s.serve(server, server)
 	io.WriteString(client, http2.ClientPreface)
-	http2.NewFramer(client, nil).WriteSettings()
-	var ping bytes.Buffer
-	http2.NewFramer(&ping, nil).WritePing(false, [8]byte{})
-	if _, err := client.Write(bytes.Repeat(ping.Bytes(), 3*queueLimit/ping.Len())); err == nil {
-		t.Error("the server queued all answers")
+	framer := http2.NewFramer(client, nil)
+	for err := framer.WriteSettings(); err == nil; {
+		err = framer.WritePing(false, [8]byte{})
+	}
+	if err := s.Shutdown(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -241,36 +257,8 @@ func TestBlockedStreamsTakeTurns(t *testing.T) {
 		http2.Setting{ID: http2.SettingInitialWindowSize, Val: 1 << 20})
 	p.request(1, true)
 	p.expect("HEADERS 1 200", "DATA 1 16384", "DATA 1 16384", "DATA 1 16384", "DATA 1 16383")
-	p.request(3, true)
+	p.request(3, false)
 	p.expect("HEADERS 3 200")
 	p.WriteWindowUpdate(0, 4*frameBytes)
 	p.expect("DATA 1 16384", "DATA 3 16384", "DATA 1 16384", "DATA 3 16384")
-}
-
-// FuzzFrames checks that no frames make the server panic or keep a connection that its client has closed.
-func FuzzFrames(f *testing.F) {
-	var seed bytes.Buffer
-	p := &peer{Framer: http2.NewFramer(&seed, nil)}
-	p.encoder = hpack.NewEncoder(&p.block)
-	p.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 2})
-	p.request(1, false, "expect", "100-continue", "content-length", "3")
-	p.WriteDataPadded(1, true, []byte("abc"), []byte{0})
-	p.request(3, false)
-	p.WriteWindowUpdate(1, 1)
-	p.headers(3, true, "a", "b")
-	p.WriteRSTStream(3, http2.ErrCodeCancel)
-	p.WriteGoAway(0, http2.ErrCodeNo, nil)
-	f.Add(seed.Bytes())
-	f.Fuzz(func(t *testing.T, frames []byte) {
-		s := Install(&http.Server{Handler: http.HandlerFunc(echo)}, patient)
-		client, server := net.Pipe()
-		var all sync.WaitGroup
-		all.Go(func() { s.serve(server, server) })
-		all.Go(func() { io.Copy(io.Discard, client) })
-		client.Write(append([]byte(http2.ClientPreface), frames...))
-		if err := cmp.Or(client.Close(), s.Shutdown(t.Context())); err != nil {
-			t.Error(err)
-		}
-		all.Wait()
-	})
 }

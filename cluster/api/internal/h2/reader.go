@@ -19,6 +19,8 @@ const (
 	readBytes = 8 << 10
 	// headerTableBytes is the protocol's default size of the table that compresses headers.
 	headerTableBytes = 4096
+	// maxSettings limits the entries of one SETTINGS frame. The protocol defines fewer than ten.
+	maxSettings = 100
 )
 
 // reader reads the frames of a connection and starts the handlers of its requests.
@@ -26,8 +28,13 @@ type reader struct {
 	conn    *conn
 	ctx     context.Context
 	handler http.Handler
-	from    *bufio.Reader
-	framer  *http2.Framer
+	// source has the client's bytes, and from buffers them.
+	source io.Reader
+	from   *bufio.Reader
+	framer *http2.Framer
+	// frameRead counts the bytes from source since the current frame began.
+	frameRead int64
+	floods    floods
 	// These are the same for all requests.
 	remoteAddr string
 	tls        *tls.ConnectionState
@@ -36,26 +43,30 @@ type reader struct {
 	accepted []*exchange
 }
 
-// readerFunc is an io.Reader.
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
-
 func newReader(ctx context.Context, c *conn, from io.Reader, h http.Handler) *reader {
-	r := &reader{conn: c, ctx: ctx, handler: h, remoteAddr: c.socket.RemoteAddr().String()}
+	r := &reader{conn: c, ctx: ctx, handler: h, source: from, remoteAddr: c.socket.RemoteAddr().String()}
 	if secure, ok := c.socket.(*tls.Conn); ok {
 		r.tls = new(secure.ConnectionState())
 	}
-	r.from = bufio.NewReaderSize(readerFunc(func(p []byte) (int, error) {
-		r.startHandlers()
-		return from.Read(p)
-	}), readBytes)
+	r.from = bufio.NewReaderSize(r, readBytes)
 	r.framer = http2.NewFramer(nil, r.from)
 	r.framer.SetReuseFrames()
 	r.framer.SetMaxReadFrameSize(frameBytes)
 	r.framer.ReadMetaHeaders = hpack.NewDecoder(headerTableBytes, nil)
 	r.framer.MaxHeaderListSize = headerListBytes(c.cfg)
 	return r
+}
+
+// Read fills the buffer. It also ends a series of CONTINUATION frames, of which the framer would accept any
+// number if they are empty.
+func (r *reader) Read(p []byte) (int, error) {
+	r.startHandlers()
+	if r.frameRead > 4*int64(r.framer.MaxHeaderListSize)+2*frameBytes {
+		return 0, errFlood
+	}
+	n, err := r.source.Read(p)
+	r.frameRead += int64(n)
+	return n, err
 }
 
 func (r *reader) startHandlers() {
@@ -81,7 +92,7 @@ func (r *reader) run() {
 	} else if err != nil {
 		return
 	}
-	_, _ = io.Copy(io.Discard, r.from) // until the client closes, or the writer's deadline; see linger
+	_, _ = io.Copy(io.Discard, r.source) // until the client closes, or the writer's deadline; see linger
 }
 
 // readFrames returns nil when the server has ended the connection.
@@ -90,6 +101,7 @@ func (r *reader) readFrames() error {
 		return err
 	}
 	for first := true; ; first = false {
+		r.frameRead = 0
 		header, err := r.framer.ReadFrameHeader()
 		if err != nil {
 			return err
@@ -134,30 +146,35 @@ func (r *reader) process(header http2.FrameHeader, frame http2.Frame, err error)
 	if err == nil {
 		err = r.apply(frame)
 	}
-	if err != nil {
-		e, ok := errors.AsType[http2.StreamError](err)
-		if !ok {
-			return false, err
-		}
-		if header.Type == http2.FrameHeaders {
-			if frame == nil && e.Cause == nil {
-				return false, errProtocol // the framer has skipped these headers, so it cannot decode later ones
-			}
-			c.lastID = max(c.lastID, e.StreamID)
-		}
-		if st := c.streams[e.StreamID]; st != nil {
-			c.reset(st, e.Code, errReset)
-		} else {
-			c.queue.reset(e.StreamID, e.Code)
-		}
+	if e, ok := errors.AsType[http2.StreamError](err); ok {
+		err = r.onStreamError(header, frame != nil, e)
 	}
-	if c.queue.size() > queueLimit {
-		return false, errors.New("the client does not read")
-	}
-	return false, nil
+	return false, err
 }
 
-// apply and the methods that it calls need the connection's mutex.
+// The remaining methods need the connection's mutex.
+
+// onStreamError resets a stream, or returns the error that ends the connection.
+func (r *reader) onStreamError(header http2.FrameHeader, parsed bool, e http2.StreamError) error {
+	c := r.conn
+	switch {
+	case header.Type == http2.FrameHeaders && !parsed && e.Cause == nil:
+		return errProtocol // the framer has skipped these headers, so it cannot decode later ones
+	case e.StreamID%2 == 0 || e.StreamID > c.lastID && header.Type != http2.FrameHeaders:
+		return errProtocol // a stream that never existed cannot be reset
+	}
+	c.lastID = max(c.lastID, e.StreamID)
+	switch st := c.streams[e.StreamID]; {
+	case st != nil:
+		c.reset(st, e.Code, errReset)
+	case e.StreamID > c.lastReset:
+		c.sendReset(e.StreamID, e.Code)
+	case header.Type == http2.FrameData && header.Length > 0:
+		return nil // the rest of a body
+	}
+	return r.floods.countReset(c)
+}
+
 func (r *reader) apply(frame http2.Frame) error {
 	c := r.conn
 	id := frame.Header().StreamID
@@ -168,8 +185,14 @@ func (r *reader) apply(frame http2.Frame) error {
 			return errProtocol // the stream never existed
 		}
 	}
+	if isOverhead(frame) && r.floods.overhead.add(c) > maxOverhead {
+		return errFlood
+	}
 	switch f := frame.(type) {
 	case *http2.MetaHeadersFrame:
+		if f.HasPriority() && f.Priority.StreamDep == id {
+			return streamError(id, http2.ErrCodeProtocol)
+		}
 		if st != nil {
 			return onTrailers(st, f)
 		}
@@ -180,6 +203,11 @@ func (r *reader) apply(frame http2.Frame) error {
 		if st != nil {
 			c.closeStream(st, errReset)
 		}
+		return r.floods.countReset(c)
+	case *http2.PriorityFrame:
+		if f.StreamDep == id {
+			return streamError(id, http2.ErrCodeProtocol)
+		}
 	case *http2.WindowUpdateFrame:
 		return r.onWindowUpdate(st, f)
 	case *http2.SettingsFrame:
@@ -187,6 +215,8 @@ func (r *reader) apply(frame http2.Frame) error {
 	case *http2.PingFrame:
 		if !f.IsAck() {
 			c.queue.frame(http2.FramePing, http2.FlagPingAck, 0, f.Data[:])
+		} else if f.Data == goAwayPing && c.goAwayTimer != nil {
+			c.goAway(http2.ErrCodeNo)
 		}
 	case *http2.GoAwayFrame:
 		c.goAway(http2.ErrCodeNo)
@@ -203,10 +233,10 @@ func streamError(id uint32, code http2.ErrCode) error {
 func (r *reader) onHeaders(f *http2.MetaHeadersFrame) error {
 	c, id := r.conn, f.StreamID
 	switch {
-	case id%2 == 0:
-		return errProtocol
-	case id <= c.lastID: // such as the trailers of a request that is already answered
+	case id <= c.lastReset: // such as the trailers of a request that is already answered
 		return streamError(id, http2.ErrCodeStreamClosed)
+	case id%2 == 0 || id <= c.lastID:
+		return errProtocol
 	case c.draining || len(c.streams) >= maxStreams || c.handlers >= maxHandlers:
 		return streamError(id, http2.ErrCodeRefusedStream)
 	}
@@ -288,7 +318,7 @@ func (r *reader) onWindowUpdate(st *stream, f *http2.WindowUpdateFrame) error {
 			return http2.ConnectionError(http2.ErrCodeFlowControl)
 		}
 	case st != nil:
-		if st.sendCredit += int64(f.Increment); c.initialWindow+st.sendCredit > maxWindow {
+		if st.sendCredit += int64(f.Increment); c.streamWindow(st) > maxWindow {
 			return streamError(st.id, http2.ErrCodeFlowControl)
 		}
 	}
@@ -299,6 +329,9 @@ func (r *reader) onSettings(f *http2.SettingsFrame) error {
 	if f.IsAck() {
 		return nil
 	}
+	if f.NumSettings() > maxSettings {
+		return errFlood
+	}
 	c := r.conn
 	err := f.ForeachSetting(func(s http2.Setting) error {
 		if err := s.Valid(); err != nil {
@@ -308,7 +341,7 @@ func (r *reader) onSettings(f *http2.SettingsFrame) error {
 		case http2.SettingHeaderTableSize:
 			c.queue.encoder.resize(s.Val)
 		case http2.SettingInitialWindowSize:
-			c.initialWindow = int64(s.Val)
+			return c.setInitialWindow(int64(s.Val))
 		}
 		return nil
 	})

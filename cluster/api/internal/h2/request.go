@@ -30,7 +30,7 @@ func parseRequest(r *http.Request, f *http2.MetaHeadersFrame) (own http.Handler,
 	}
 	for _, field := range f.RegularFields() {
 		if ofConnection(field.Name) || field.Name == "te" && field.Value != "trailers" && field.Value != "" {
-			return answer(http.StatusBadRequest, fmt.Sprintf("HTTP/2 does not allow the header %s: %.40q", field.Name, field.Value)), true
+			return malformed(fmt.Sprintf("HTTP/2 does not allow the header %s: %.40q", field.Name, field.Value)), true
 		}
 	}
 	if r.Method == http.MethodOptions && r.RequestURI == "*" {
@@ -41,6 +41,16 @@ func parseRequest(r *http.Request, f *http2.MetaHeadersFrame) (own http.Handler,
 
 func answer(status int, text string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, text, status) })
+}
+
+// malformed explains a mistake before it resets the stream (RFC 9113, section 8.1.1).
+func malformed(text string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, text, http.StatusBadRequest)
+		own, _ := w.(*response)
+		own.Flush()
+		own.reset(http2.ErrCodeProtocol)
+	})
 }
 
 // ofConnection reports whether a header, in lower case, exists only in HTTP/1.

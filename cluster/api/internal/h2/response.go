@@ -192,21 +192,23 @@ func (w *response) send(fields []hpack.HeaderField, data []byte, trailers []hpac
 	c, st := w.conn, w.stream
 	c.mu.Lock()
 	defer c.unlock()
-	if _, err := c.awaitRoom(st, 0); err != nil {
+	if err := c.awaitTurn(st, needsQueue); err != nil {
 		return err
 	}
 	endsWithoutTrailers := last && len(trailers) == 0
 	if len(fields) > 0 {
+		c.sentHeaders++
 		st.expectsContinue = st.expectsContinue && w.status == 0
 		c.queue.headers(st.id, fields, endsWithoutTrailers && len(data) == 0)
 	} else if endsWithoutTrailers && len(data) == 0 {
 		c.queue.data(st.id, nil, true)
 	}
 	for len(data) > 0 {
-		n, err := c.awaitRoom(st, len(data))
-		if err != nil {
+		if err := c.awaitTurn(st, needsWindows); err != nil {
 			return err
 		}
+		n := int(min(int64(len(data)), frameBytes, c.sendWindow, c.streamWindow(st)))
+		c.sentData++
 		c.sendWindow -= int64(n)
 		st.sendCredit -= int64(n)
 		c.queue.data(st.id, data[:n], endsWithoutTrailers && n == len(data))
@@ -219,6 +221,13 @@ func (w *response) send(fields []hpack.HeaderField, data []byte, trailers []hpac
 		c.finish(st)
 	}
 	return nil
+}
+
+// reset ends the stream with an error, after the frames that are queued.
+func (w *response) reset(code http2.ErrCode) {
+	w.conn.mu.Lock()
+	defer w.conn.unlock()
+	w.conn.reset(w.stream, code, errReset)
 }
 
 // SetReadDeadline limits the waits for the request's body, including one in progress.

@@ -6,8 +6,10 @@
 // handlers append theirs to a queue, and one goroutine writes the whole queue. Package
 // golang.org/x/net/http2 parses frames and headers.
 //
-// Whatever a client sends or fails to read, its connection has at most maxHandlers handlers,
-// connWindow bytes of unread request bodies and queueLimit bytes of unsent frames.
+// Whatever a client sends or fails to read, its connection has at most maxHandlers handlers and
+// connWindow bytes of unread request bodies. A stream that pauses in either direction blocks no other. A
+// response that its client does not accept ends after Config.WriteTimeout, and a flood of frames that
+// serve no request ends its connection.
 //
 // It has no server push, priorities or CONNECT, and it discards the trailers of requests.
 package h2
@@ -29,7 +31,7 @@ import (
 
 // Config configures a Server. All fields are required.
 type Config struct {
-	// Logger gets protocol errors at level debug, and panics of handlers.
+	// Logger gets protocol errors at level debug, and panics.
 	Logger *slog.Logger
 	// HeaderBytes limits the headers of a request.
 	HeaderBytes int
@@ -37,8 +39,10 @@ type Config struct {
 	PrefaceTimeout time.Duration
 	// IdleTimeout closes a connection without requests.
 	IdleTimeout time.Duration
-	// DrainTimeout limits how long a closing connection waits for its client to read the last responses.
-	DrainTimeout time.Duration
+	// WriteTimeout ends a stream or a connection whose client accepts nothing for this long.
+	WriteTimeout time.Duration
+	// GoAwayTimeout limits how long a closing connection accepts the requests that are on their way.
+	GoAwayTimeout time.Duration
 }
 
 // Server has the open connections. Its methods are safe for concurrent use.
@@ -46,6 +50,8 @@ type Server struct {
 	cfg     Config
 	handler http.Handler
 	base    context.Context
+	// connContext is that of the host. It may be nil.
+	connContext func(context.Context, net.Conn) context.Context
 
 	mu               sync.Mutex
 	conns            map[*conn]struct{}
@@ -60,7 +66,7 @@ type Server struct {
 func Install(host *http.Server, cfg Config) *Server {
 	drained := make(chan struct{})
 	s := &Server{
-		cfg: cfg, handler: host.Handler, conns: map[*conn]struct{}{},
+		cfg: cfg, handler: host.Handler, connContext: host.ConnContext, conns: map[*conn]struct{}{},
 		// Without this key, httputil.ReverseProxy would end a truncated response as if it were complete.
 		base:    context.WithValue(context.Background(), http.ServerContextKey, host),
 		drained: drained, markDrained: sync.OnceFunc(func() { close(drained) }),
@@ -104,10 +110,14 @@ func (s *Server) serve(socket net.Conn, from io.Reader) {
 	defer s.remove(c)
 	var writer sync.WaitGroup
 	writer.Go(c.writeFrames)
+	defer writer.Wait()
+	defer c.abort()
+	defer c.recovered()
 	ctx := context.WithValue(s.base, http.LocalAddrContextKey, socket.LocalAddr())
+	if s.connContext != nil {
+		ctx = s.connContext(ctx, socket)
+	}
 	newReader(ctx, c, from, s.handler).run()
-	c.abort()
-	writer.Wait()
 }
 
 func (s *Server) add(c *conn) bool {

@@ -25,8 +25,11 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var patient = Config{
 	Logger: slog.New(slog.DiscardHandler), HeaderBytes: 64 << 10,
-	PrefaceTimeout: time.Hour, IdleTimeout: time.Hour, DrainTimeout: time.Hour,
+	PrefaceTimeout: time.Hour, IdleTimeout: time.Hour, WriteTimeout: time.Hour, GoAwayTimeout: time.Hour,
 }
+
+// goingAway is the first GOAWAY of a connection that ends without an error.
+var goingAway = fmt.Sprint("GOAWAY ", maxStreamID, " NO_ERROR")
 
 // site is a server with a client of net/http.
 type site struct {
@@ -281,9 +284,13 @@ func TestShutdownAnswersOpenRequests(t *testing.T) {
 	if err := s.h2.Shutdown(canceled); !errors.Is(err, context.Canceled) {
 		t.Fatalf("with an open request: %v", err)
 	}
-	p.expect("GOAWAY 1 NO_ERROR")
-	p.request(3, true)
-	p.expect("RST_STREAM 3 REFUSED_STREAM")
+	p.expect(goingAway, "PING")
+	p.request(3, true) // it was on its way
+	p.expect("HEADERS 3 200 end")
+	p.WritePing(true, goAwayPing)
+	p.expect("GOAWAY 3 NO_ERROR")
+	p.request(5, true)
+	p.expect("RST_STREAM 5 REFUSED_STREAM")
 	p.WriteData(1, true, []byte("abc"))
 	p.expect("HEADERS 1 200", "DATA 1 3 end", "EOF")
 	p.socket.Close()
@@ -321,8 +328,8 @@ func TestRequestsEndWithTheirConnection(t *testing.T) {
 
 func TestIdleConnectionCloses(t *testing.T) {
 	cfg := patient
-	cfg.IdleTimeout = time.Millisecond
-	dial(t, newSite(t, &cfg, false, echo)).expect("GOAWAY 0 NO_ERROR", "EOF")
+	cfg.IdleTimeout, cfg.GoAwayTimeout = time.Millisecond, time.Millisecond
+	dial(t, newSite(t, &cfg, false, echo)).expect(goingAway, "PING", "GOAWAY 0 NO_ERROR", "EOF")
 }
 
 func TestIncompletePrefaceTimesOut(t *testing.T) {
