@@ -42,6 +42,20 @@ func TestEventSourceReconnectsAfterTemporaryProblems(t *testing.T) {
 	}
 }
 
+func TestEventSourceReconnectsWhileItsQueryFails(t *testing.T) {
+	n := start(t)
+	n.alwaysReply(&messages.Reply{Code: actors.CodeFailed, Message: "division by zero"})
+	want := regexp.MustCompile(`^retry: 3\d{3}\nevent: problem\ndata: {"code":"failed".*division by zero.*}$`)
+	if got := n.do(http.MethodGet, livePath, "", "Accept", "text/event-stream"); got.status != http.StatusOK || !want.MatchString(got.body) {
+		t.Errorf("got %+v", got)
+	}
+	if got := n.do(http.MethodGet, livePath, ""); got.status != http.StatusInternalServerError {
+		t.Errorf("another client: got %+v", got)
+	}
+	n.engine.setHold(nil)
+	live(t, n.client, "http://"+n.addr+livePath, "Accept", "text/event-stream").expect("", `{"value":"0"}`)
+}
+
 func TestPagesOfAProxy(t *testing.T) {
 	n := start(t)
 	for _, test := range []struct {

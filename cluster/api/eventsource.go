@@ -11,9 +11,13 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
+// failedRetrySeconds is the pause after a query has failed. Each attempt runs the query again, and an
+// actor that panics often backs off.
+const failedRetrySeconds = 3
+
 // eventSourceWriter answers a browser's EventSource, which gives up for good at any status but 200.
-// It turns a temporary problem into a stream that has it as its only event, so that the browser
-// reconnects.
+// It turns a problem that can end without a change of the request into a stream that has it as its only
+// event, so that the browser reconnects. A query that fails may succeed with the actor's next state.
 type eventSourceWriter struct {
 	http.ResponseWriter
 	// retries is set once the response has become such a stream.
@@ -30,13 +34,16 @@ func (w *eventSourceWriter) Unwrap() http.ResponseWriter { return w.ResponseWrit
 
 // WriteHeader implements http.ResponseWriter. The body that follows a problem is one line of JSON.
 func (w *eventSourceWriter) WriteHeader(status int) {
-	if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable {
+	if status != http.StatusTooManyRequests && status < http.StatusInternalServerError {
 		w.ResponseWriter.WriteHeader(status)
 		return
 	}
 	w.retries = true
 	h := w.Header()
 	seconds, _ := strconv.Atoi(h.Get("Retry-After"))
+	if status == http.StatusInternalServerError {
+		seconds = max(seconds, failedRetrySeconds)
+	}
 	h.Del("Content-Length")
 	h.Set("Content-Type", streams.ContentType)
 	w.ResponseWriter.WriteHeader(http.StatusOK)
