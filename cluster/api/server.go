@@ -162,6 +162,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint); body != nil {
 		defer body.finish()
 	}
+	if isGRPC(r) {
+		grpc := &trailersOnlyWriter{ResponseWriter: w}
+		defer grpc.finish()
+		w = grpc
+	}
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
 	}
