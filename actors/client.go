@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -287,7 +288,22 @@ func (e *Event) Message() (proto.Message, error) {
 // between actors. A program that stores [Event.Position] together with its results and
 // continues from there misses no event.
 func Watch(ctx context.Context, d Directory, kind, key string, from Position) iter.Seq2[Event, error] {
-	return d.WatchEvents(ctx, kind, key, from)
+	events := d.WatchEvents(ctx, kind, key, from)
+	if attempt.From(ctx) == nil {
+		return events
+	}
+	return func(yield func(Event, error) bool) {
+		done := attempt.Await(ctx)
+		defer func() { done() }()
+		for e, err := range events {
+			done()
+			done = func() {}
+			if !yield(e, err) {
+				return
+			}
+			done = attempt.Await(ctx)
+		}
+	}
 }
 
 // Request identifies a request whose outcome is unknown; see [Error.Request]. It can be stored,

@@ -8,6 +8,8 @@ import (
 	"iter"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
 // LiveCursor is the reply that the follower of a live query has; see [Invocation.Live]. The zero
@@ -42,7 +44,9 @@ func (q Query[Req, Rep]) Live(ctx context.Context, client Client, key string, ms
 		for cursor := (&LiveCursor{}); ; {
 			before := cursor.Digest
 			inv := Invocation{Actor: ActorID{q.kind, key}, Method: q.name, Query: true, Live: cursor}
+			done := attempt.Await(ctx)
 			rep, err := invoke[Req, Rep](ctx, client, inv, msg)
+			done()
 			switch isReply := err == nil || CodeOf(err) == CodeRejected; {
 			case CodeOf(err) == CodeUnavailable && len(before) > 0 && ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded):
 				// An interceptor's deadline has ended this wait, but not the query.

@@ -22,7 +22,7 @@ type TaskPolicy struct {
 	// Timeout ends the context of an attempt after this time; 0 means no limit.
 	Timeout time.Duration
 	// Concurrency is how many attempts of this task run on one node at a time, for all actors
-	// together; 0 means no limit but the node's.
+	// together; 0 means no limit but the task's share of the node's, which is at most three quarters.
 	Concurrency int
 }
 

@@ -176,7 +176,7 @@ type Config struct {
 	CoordinatorLimits coordinator.Limits
 	APILimits         api.Limits
 	// Works limits how many tasks of behaviors (actors.Do) run on this node at a time; more
-	// wait. Default 256: most tasks wait for the network and use little CPU time.
+	// wait. One task name gets three quarters of them. Default 256: most tasks wait for the network and use little CPU time.
 	Works int
 	// Workers limits how many slow handlers run or wait for something at a time; more are queued. One
 	// kind gets three quarters of them. Default 1024: each costs a goroutine and its batch of turns.

@@ -11,6 +11,7 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	c.MemTableBytes, c.CacheBytes = plan.MemTable, plan.Cache
 	setDefault(&c.ReplicaLimits.ActivationBytes, plan.Activations)
 	setDefault(&c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
+	setDefault(&c.ReplicaLimits.TaskBytes, plan.Tasks)
 	// The store copies a write of half a memtable or more once again, and keeps it until the next flush.
 	setDefault(&c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
 	setDefault(&c.ReplicaLimits.LiveBytes, plan.LivePolls)

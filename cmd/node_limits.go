@@ -18,7 +18,7 @@ func limitFlags(f *pflag.FlagSet, n *noderun.Settings) {
 	f.DurationVar(&replicas.IdleAfter, "idle-after", 10*time.Minute, "how long an idle actor stays in memory, unless its behavior decides")
 	f.IntVar(&replicas.QueuedRequests, "queued-requests-max", 8192, "maximum pending requests per partition")
 	f.IntVar(&n.Workers, "workers-max", 1024, "maximum slow handlers that run at a time")
-	f.IntVar(&n.Works, "tasks-max", 256, "maximum tasks that run at a time")
+	f.IntVar(&n.Works, "tasks-max", 256, "maximum tasks that run at a time; one task name gets three quarters")
 	f.IntVar(&clients.Links, "links-max", 4096, "maximum connections of Go clients")
 	f.IntVar(&clients.Watches, "watches-max", 1024, "maximum open watches over HTTP and gRPC, and per partition")
 	f.DurationVar(&clients.CallTimeout, "call-timeout", 5*time.Second, "timeout of calls that set none, up to 2m")

@@ -10,6 +10,9 @@ import (
 // Task describes an open task on a node.
 type Task = call.Task
 
+// TaskStall is a name whose tasks wait on a node without progress.
+type TaskStall = call.TaskStall
+
 // The states of a [Task].
 const (
 	// TaskRunning has an attempt on this node, which is its master.
@@ -20,6 +23,9 @@ const (
 	TaskRetrying = call.TaskRetrying
 	// TaskFinishing has an attempt on this node, which is no longer its master.
 	TaskFinishing = call.TaskFinishing
+	// TaskStuck is an attempt whose function has not returned, although its context has ended. Its task may
+	// have ended, or have another entry.
+	TaskStuck = call.TaskStuck
 )
 
 // The outcomes of an attempt; see Observer.TaskAttempt.
@@ -49,12 +55,15 @@ type Tasks struct {
 	Counts []TaskCount
 	// List has the tasks with the oldest Since, oldest first.
 	List []Task
+	// Stalled does not depend on the query.
+	Stalled []TaskStall
 }
 
 // TaskCount counts the tasks of one name by state.
 type TaskCount struct {
 	Kind, Name                            string
 	Running, Waiting, Retrying, Finishing int
+	Stuck                                 int
 }
 
 type (
@@ -74,35 +83,18 @@ func (n *Node) Tasks(q TaskQuery, reply func(*Tasks)) { n.send(&tasksRequest{q, 
 func (n *Node) FinishTasks(done func()) { n.send(&finishTasks{done}) }
 
 func (r *root) onTasks(m *tasksRequest) {
-	q, counts, tasks := m.query, call.TaskCounts{}, &Tasks{}
+	q, counts, tasks := call.TaskQuery(m.query), call.TaskCounts{}, &Tasks{Stalled: r.host.StalledTasks()}
 	if q.Limit <= 0 && q.Key == "" {
 		r.host.CountTasks(counts)
 	} else {
-		r.host.EachTask(func(t Task) {
-			if !matches(q.Key, t.Actor.Key) || !q.selects(t.Class()) {
-				return
-			}
-			if counts[t.Class()]++; q.Limit <= 0 {
-				return
-			}
-			if tasks.List = append(tasks.List, t); len(tasks.List)/2 >= q.Limit {
-				tasks.List = oldestTasks(tasks.List, q.Limit)
-			}
-		})
-		tasks.List = oldestTasks(tasks.List, max(q.Limit, 0))
+		counts, tasks.List = r.host.SelectTasks(q)
 	}
 	for class, n := range counts {
-		if q.selects(class) {
+		if n > 0 && q.Selects(class) {
 			tasks.add(class, n)
 		}
 	}
 	m.reply(tasks)
-}
-
-func matches(want, got string) bool { return want == "" || want == got }
-
-func (q *TaskQuery) selects(c call.TaskClass) bool {
-	return matches(q.Kind, c.Kind) && matches(q.Name, c.Name) && matches(q.State, c.State)
 }
 
 // add counts n tasks of a class.
@@ -122,10 +114,7 @@ func (t *Tasks) add(class call.TaskClass, n int) {
 		c.Retrying += n
 	case TaskFinishing:
 		c.Finishing += n
+	case TaskStuck:
+		c.Stuck += n
 	}
-}
-
-func oldestTasks(list []Task, limit int) []Task {
-	slices.SortFunc(list, func(a, b Task) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
-	return list[:min(len(list), limit)]
 }

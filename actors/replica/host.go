@@ -2,6 +2,7 @@ package replica
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -158,15 +160,37 @@ func (h *Host) TickTasks() { h.masters.Tasks.Tick() }
 // FinishTasks starts no more attempts, and calls done once none is left.
 func (h *Host) FinishTasks(done func()) { h.masters.Tasks.Finish(done) }
 
-// EachTask visits the node's attempts and the other open tasks of its masters, in no order.
+// EachTask visits the node's attempts and the other open tasks of its masters, oldest first. It reads
+// all waiting tasks from the store, so [Host.SelectTasks] is the better choice for a node with many.
 func (h *Host) EachTask(visit func(call.Task)) {
-	h.masters.Tasks.Each(visit)
-	for _, r := range h.replicas {
-		if m := r.master(); m != nil {
-			m.EachWaitingTask(visit)
-		}
+	for _, t := range h.selectTasks(call.TaskQuery{Limit: math.MaxInt}).List(math.MaxInt) {
+		visit(t)
 	}
 }
+
+// listedScans is how many times Limits.ScanBytes a list of tasks may read.
+const listedScans = 4
+
+// SelectTasks counts the tasks that match a query, and lists the oldest ones. Tasks with large requests
+// shorten the list.
+func (h *Host) SelectTasks(q call.TaskQuery) (call.TaskCounts, []call.Task) {
+	s := h.selectTasks(q)
+	return s.Counts, s.List(listedScans * h.node.Cfg.Limits.ScanBytes)
+}
+
+func (h *Host) selectTasks(q call.TaskQuery) *tasks.Selection {
+	s := &tasks.Selection{Query: q, Counts: call.TaskCounts{}}
+	h.masters.Tasks.Each(s.Add)
+	for _, r := range h.replicas {
+		if m := r.master(); m != nil {
+			m.SelectWaitingTasks(s)
+		}
+	}
+	return s
+}
+
+// StalledTasks returns the names whose tasks wait on this node without progress.
+func (h *Host) StalledTasks() []call.TaskStall { return h.masters.Tasks.Stalled() }
 
 // CountTasks adds the tasks that EachTask would visit to counts, without a pass over those that wait.
 func (h *Host) CountTasks(counts call.TaskCounts) {

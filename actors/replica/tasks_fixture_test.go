@@ -248,7 +248,7 @@ func (o *orders) expect(key, want string, attempts int) {
 	}
 }
 
-// listed returns the states of the tasks that the running nodes list, sorted.
+// listed returns the states of the tasks that the running nodes list, sorted. Stuck attempts are no tasks.
 func (o *orders) listed() string {
 	var states []string
 	listed, counted := call.TaskCounts{}, call.TaskCounts{}
@@ -261,6 +261,7 @@ func (o *orders) listed() string {
 	if !maps.Equal(listed, counted) {
 		o.t.Errorf("the nodes list %v and count %v", listed, counted)
 	}
+	states = slices.DeleteFunc(states, func(state string) bool { return state == call.TaskStuck })
 	slices.Sort(states)
 	return strings.Join(states, " ")
 }

@@ -171,6 +171,8 @@ const (
 	TaskRetrying = views.TaskRetrying
 	// TaskFinishing: an attempt runs on a node that is no longer the actor's master.
 	TaskFinishing = views.TaskFinishing
+	// TaskStuck: an attempt's function has not returned, although its context has ended.
+	TaskStuck = views.TaskStuck
 )
 
 // FailingView is the response of these routes.

@@ -35,6 +35,7 @@ type Attempt struct {
 	// ended returns the error of the attempt's context.
 	ended    func() error
 	reported atomic.Pointer[[]byte]
+	awaits   atomic.Int32
 }
 
 type contextKey struct{}
@@ -50,6 +51,20 @@ func From(ctx context.Context) *Attempt {
 	a, _ := ctx.Value(contextKey{}).(*Attempt)
 	return a
 }
+
+// Await marks the attempt in a context, if there is one, as waiting for something that happens in the
+// cluster, until done is called. That may take other tasks.
+func Await(ctx context.Context) (done func()) {
+	a := From(ctx)
+	if a == nil {
+		return func() {}
+	}
+	a.awaits.Add(1)
+	return func() { a.awaits.Add(-1) }
+}
+
+// Awaiting reports whether a goroutine of the attempt waits in that way.
+func (a *Attempt) Awaiting() bool { return a.awaits.Load() > 0 }
 
 // Report delivers a report, and waits for its turn.
 func (a *Attempt) Report(ctx context.Context, report []byte) error {

@@ -36,12 +36,32 @@ func (t *Task) Class() TaskClass { return TaskClass{t.Actor.Kind, t.Name, t.Stat
 // TaskCounts counts open tasks.
 type TaskCounts map[TaskClass]int
 
+// TaskQuery has the fields of node.TaskQuery, which converts to it.
+type TaskQuery struct {
+	Kind, Key, Name, State string
+	Limit                  int
+}
+
+// Selects reports whether tasks of a class can match the query.
+func (q *TaskQuery) Selects(c TaskClass) bool {
+	matches := func(want, got string) bool { return want == "" || want == got }
+	return matches(q.Kind, c.Kind) && matches(q.Name, c.Name) && matches(q.State, c.State)
+}
+
+// TaskStall is a name whose tasks wait on a node, while none has started or reported for half a minute.
+type TaskStall struct {
+	Kind, Name string
+	// Reason names the limit, and says what the attempts do that fill it.
+	Reason string
+}
+
 // The states of a task, and the outcomes of an attempt. Package node explains them.
 const (
 	TaskRunning   = "running"
 	TaskWaiting   = "waiting"
 	TaskRetrying  = "retrying"
 	TaskFinishing = "finishing"
+	TaskStuck     = "stuck"
 
 	AttemptSucceeded = "succeeded"
 	AttemptFailed    = "failed"

@@ -62,7 +62,7 @@ type tasksCollector struct {
 func newTasksCollector(cfg *Config) *tasksCollector {
 	return &tasksCollector{
 		attempts: cfg.Attempts, status: cfg.Status,
-		open: desc("tasks", "Tasks on this node: running, waiting for a limit, retrying after a failure, or finishing for another master.", "kind", "task", "state"),
+		open: desc("tasks", "Tasks on this node: running, waiting for a limit, retrying after a failure, finishing for another master, or stuck after their context ended.", "kind", "task", "state"),
 	}
 }
 
@@ -88,7 +88,10 @@ func (c *tasksCollector) Collect(ch chan<- prometheus.Metric) {
 		counts[[2]string{count.Kind, count.Name}] = count.TaskStates
 	}
 	for name, s := range counts {
-		for state, n := range map[string]uint64{api.TaskRunning: s.Running, api.TaskWaiting: s.Waiting, api.TaskRetrying: s.Retrying, api.TaskFinishing: s.Finishing} {
+		for state, n := range map[string]uint64{
+			api.TaskRunning: s.Running, api.TaskWaiting: s.Waiting, api.TaskRetrying: s.Retrying, api.TaskFinishing: s.Finishing,
+			api.TaskStuck: s.Stuck,
+		} {
 			ch <- gaugeOf(c.open, float64(n), name[0], name[1], state)
 		}
 	}

@@ -101,14 +101,15 @@ func (r *Reader) now(ctx context.Context) (*api.Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	tasks, err := r.Tasks(ctx, api.TaskQuery{})
+	tasks, err := r.tasksOfEngine(ctx, api.TaskQuery{})
 	if err != nil {
 		return nil, err
 	}
 	status := r.combine(s)
 	for _, c := range tasks.Counts {
-		status.Tasks.Add(c.TaskStates)
+		status.Tasks.Add(statesOf(c))
 	}
+	status.Alerts = append(status.Alerts, taskAlerts(tasks, status.Name)...)
 	status.Reasons = status.Unready()
 	status.Cluster = operator.Judge(status)
 	return status, nil

@@ -6,15 +6,24 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // Tasks returns the node's tasks that match a query. It waits for the engine until the context ends.
 func (r *Reader) Tasks(ctx context.Context, q api.TaskQuery) (*api.TasksView, error) {
+	tasks, err := r.tasksOfEngine(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return tasksView(tasks, r.cfg.Self.GetName()), nil
+}
+
+func (r *Reader) tasksOfEngine(ctx context.Context, q api.TaskQuery) (*node.Tasks, error) {
 	got := make(chan *node.Tasks, 1)
 	r.cfg.Engine.Tasks(node.TaskQuery(q), func(t *node.Tasks) { got <- t })
 	select {
 	case tasks := <-got:
-		return tasksView(tasks, r.cfg.Self.GetName()), nil
+		return tasks, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("node %s: %w", r.cfg.Self.GetName(), ctx.Err())
 	}
@@ -23,7 +32,7 @@ func (r *Reader) Tasks(ctx context.Context, q api.TaskQuery) (*api.TasksView, er
 func tasksView(tasks *node.Tasks, name string) *api.TasksView {
 	view := &api.TasksView{Tasks: []api.TaskView{}, Counts: []api.TaskCount{}}
 	for _, c := range tasks.Counts {
-		states := api.TaskStates{Running: uint64(c.Running), Waiting: uint64(c.Waiting), Retrying: uint64(c.Retrying), Finishing: uint64(c.Finishing)}
+		states := statesOf(c)
 		view.Counts, view.Total = append(view.Counts, api.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
 	}
 	for i := range tasks.List {
@@ -35,4 +44,34 @@ func tasksView(tasks *node.Tasks, name string) *api.TasksView {
 		})
 	}
 	return view
+}
+
+func statesOf(c node.TaskCount) api.TaskStates {
+	return api.TaskStates{
+		Running: uint64(c.Running), Waiting: uint64(c.Waiting), Retrying: uint64(c.Retrying), Finishing: uint64(c.Finishing),
+		Stuck: uint64(c.Stuck),
+	}
+}
+
+// taskAlerts names the tasks of a node that make no progress.
+func taskAlerts(tasks *node.Tasks, name string) []api.Alert {
+	var alerts []api.Alert
+	for _, c := range tasks.Counts {
+		if c.Stuck > 0 {
+			alerts = append(alerts, api.Alert{
+				Name: "stuck_tasks",
+				Message: fmt.Sprintf("task %s.%s has %s on %s: the function has not returned after its context ended",
+					c.Kind, c.Name, english.Count(c.Stuck, "stuck attempt"), name),
+				Fix: "pass the task's context to every call that can block. To free the slots now, restart the affected nodes one at a time",
+			})
+		}
+	}
+	for _, s := range tasks.Stalled {
+		alerts = append(alerts, api.Alert{
+			Name:    "stalled_tasks",
+			Message: fmt.Sprintf("tasks %s.%s wait on %s, and none has started for more than 30 s: %s", s.Kind, s.Name, name, s.Reason),
+			Fix:     "see 'ringmaster tasks' and 'ringmaster failing'; give the task a Timeout, or raise the limit",
+		})
+	}
+	return alerts
 }

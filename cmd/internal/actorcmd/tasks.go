@@ -25,7 +25,8 @@ func Tasks(env *cli.Env) *cobra.Command {
 		Short: "List running, waiting and retrying tasks",
 		Long: `Lists the tasks that have not ended, oldest first, with their last errors.
 A task is 'finishing' while it runs on a node that has given its actor's
-mastership away. Exits with 4 if a node does not answer.`,
+mastership away. An attempt is 'stuck' if its function has not returned after
+its context ended. Exits with 4 if a node does not answer.`,
 		Example: "  ringmaster tasks\n  ringmaster tasks order --state retrying\n  ringmaster tasks --node n2 -w\n  ringmaster tasks order/1001 -o json",
 		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,10 +47,10 @@ mastership away. Exits with 4 if a node does not answer.`,
 	v.AddFlags(c)
 	f := c.Flags()
 	f.String("task", "", "show only tasks with this name, such as Charge")
-	f.String("state", "", "show only tasks in this state: running, waiting, retrying or finishing")
+	f.String("state", "", "show only tasks in this state: running, waiting, retrying, finishing or stuck")
 	f.String("node", "", "show only the tasks of this node")
 	f.IntVar(&limit, "limit", 100, "maximum number of rows, oldest first; 0: only count")
-	states := []string{api.TaskRunning, api.TaskWaiting, api.TaskRetrying, api.TaskFinishing}
+	states := []string{api.TaskRunning, api.TaskWaiting, api.TaskRetrying, api.TaskFinishing, api.TaskStuck}
 	_ = c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(states, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("node", cli.CompleteMember(&v.Remote))
 	return c
@@ -85,12 +86,12 @@ func taskCountsText(p *term.Page, counts []api.TaskCount) {
 	var rows [][]string
 	for _, c := range counts {
 		row := []string{c.Kind, c.Name}
-		for _, n := range []uint64{c.Running, c.Waiting, c.Retrying, c.Finishing} {
+		for _, n := range []uint64{c.Running, c.Waiting, c.Retrying, c.Finishing, c.Stuck} {
 			row = append(row, strconv.FormatUint(n, 10))
 		}
 		rows = append(rows, row)
 	}
-	p.Table([]string{"KIND", "TASK", "RUNNING", "WAITING", "RETRYING", "FINISHING"}, rows)
+	p.Table([]string{"KIND", "TASK", "RUNNING", "WAITING", "RETRYING", "FINISHING", "STUCK"}, rows)
 }
 
 // errorRunesMax limits an error in a table that is not wide.

@@ -160,11 +160,14 @@ func (o *overview) tasksText(p *term.Page) {
 	if t.Total() == 0 {
 		return
 	}
-	finishing := ""
+	rare := ""
 	if t.Finishing > 0 {
-		finishing = fmt.Sprintf(", %d finishing on a former master", t.Finishing)
+		rare = fmt.Sprintf(", %d finishing on a former master", t.Finishing)
 	}
-	p.Linef("  tasks: %d running, %d waiting, %d retrying%s; see 'ringmaster tasks'", t.Running, t.Waiting, t.Retrying, finishing)
+	if t.Stuck > 0 {
+		rare += fmt.Sprintf(", %d stuck", t.Stuck)
+	}
+	p.Linef("  tasks: %d running, %d waiting, %d retrying%s; see 'ringmaster tasks'", t.Running, t.Waiting, t.Retrying, rare)
 }
 
 // handlersText names slow handlers. They run on workers, see docs/concepts/life.md.

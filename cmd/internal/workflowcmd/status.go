@@ -54,7 +54,8 @@ type tasks []api.TaskView
 
 // of returns the task of a step, or nil.
 func (t tasks) of(s *runs.Step) *api.TaskView {
-	if i := slices.IndexFunc(t, func(task api.TaskView) bool { return task.ID == s.ID }); i >= 0 && s.Status == stepOpen {
+	current := func(task api.TaskView) bool { return task.ID == s.ID && task.State != api.TaskStuck }
+	if i := slices.IndexFunc(t, current); i >= 0 && s.Status == stepOpen {
 		return &t[i]
 	}
 	return nil

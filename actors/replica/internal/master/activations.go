@@ -48,6 +48,8 @@ type activation struct {
 	pt *apply.Partition
 	// warm is set while the actor is activated, and continues from its own state.
 	warm bool
+	// behindTasks is set while it is in runner.behindTasks.
+	behindTasks bool
 	// stored is the read of its state in the background, until it is activated.
 	stored  *stateRead
 	version uint64

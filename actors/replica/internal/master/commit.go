@@ -178,7 +178,7 @@ func (m *Master) startEffects(b *batch) {
 			}
 		}
 		m.firing.queue.Committed(t)
-		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t)
+		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t, b.index)
 	}
 }
 
@@ -193,6 +193,7 @@ func (m *Master) RowsWritten(index uint64) {
 	}
 	m.active.written(index)
 	m.sets.Written(index)
+	m.tasks.Written()
 	m.sessions.erasuresWritten(index)
 	m.sessions.forget(index)
 }

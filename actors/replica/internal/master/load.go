@@ -37,8 +37,8 @@ func (m *Master) load() {
 	m.clock.Start()
 	m.env.ReachedIf(len(m.active.live.byActor) > 0, "a new master found committed effects that were not in the rows")
 	m.env.ReachedIf(m.outbox.Count() > 0, "a new master found sends to deliver")
-	m.env.ReachedIf(m.tasks.Len() > 0, "a new master found tasks to run")
 	m.tasks.Start()
+	m.env.ReachedIf(m.tasks.Len() > 0, "a new master found tasks to run")
 	announceSubscriptions(m.env, m.state, &m.active.live)
 	m.env.ObserveEach(0, m.state.Count(), shared.EventMaster, m.state.Applied, "")
 	m.log.Announce()
@@ -46,7 +46,8 @@ func (m *Master) load() {
 
 func (m *Master) recall() (err error) {
 	for _, pt := range m.state.Partitions() {
-		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.tasks.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
+		m.tasks.Load(pt)
+		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
 			return err
 		}
 	}
@@ -72,6 +73,6 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 	if t.Erasure != nil {
 		m.sessions.erase(t, index)
 	}
-	m.tasks.Recall(pt, t)
+	m.tasks.Recall(pt, t, index)
 	return m.sets.Recall(pt, t, index)
 }

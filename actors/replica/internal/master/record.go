@@ -175,7 +175,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		rc.tasks.Record(t.pt, e, canceled)
 	}
 	if e.Erasure != nil {
-		rc.tasks.CancelAll(e)
+		rc.tasks.CancelAll(t.pt, e)
 	}
 	if t.session != nil {
 		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest

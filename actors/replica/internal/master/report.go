@@ -59,6 +59,7 @@ func (m *Master) backlog() *messages.Backlog {
 		*counts[w.GetType()]++
 		failed[w.GetKind()] = true
 	}
+	m.tasks.Unlisted(func(kind string, count int) { b.FailingTasks, failed[kind] = b.FailingTasks+uint64(count), true })
 	old := m.env.Tick - min(m.env.Tick, uint64(overdueAfter/m.env.Cfg.Limits.Tick))
 	for d := range m.firing.queue.AllDue() {
 		if max(d.Since, m.firing.pausedAt) < old {
@@ -105,7 +106,7 @@ func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
 	case m.kinds.newer.counting(), !m.failing.Idle(), !m.polls.Idle():
 		return false
-	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue)+m.tasks.Len() > 0:
+	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false
 	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed) > 0:
 		return false

@@ -40,6 +40,10 @@ type runner struct {
 	recorder *recorder
 
 	stateReads stateReads
+	// behindTasks are the actors whose turns wait until the tasks of their partitions are loaded.
+	// loadsLeft is the number of partitions that were not loaded when they last tried to start.
+	behindTasks []*activation
+	loadsLeft   int
 	// closed is set once its speculation is dropped. Results that arrive later do nothing.
 	closed bool
 }
@@ -82,7 +86,7 @@ func (rn *runner) start(a *activation) {
 			return
 		}
 	}
-	if !a.warm && rn.awaitsState(a) {
+	if rn.awaitsTasks(a) || !a.warm && rn.awaitsState(a) {
 		return
 	}
 	run := rn.host.spareRuns.get()

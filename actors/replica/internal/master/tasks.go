@@ -13,16 +13,45 @@ import (
 // TaskStatus takes the news of an attempt on this node or another one.
 func (m *Master) TaskStatus(status *messages.AttemptStatus) { m.tasks.Status(status) }
 
-// EachWaitingTask visits the open tasks that have no attempt.
-func (m *Master) EachWaitingTask(visit func(call.Task)) { m.tasks.EachWaiting(visit) }
+// SelectWaitingTasks offers the open tasks that have no attempt.
+func (m *Master) SelectWaitingTasks(s *tasks.Selection) { m.tasks.Select(s) }
 
 // CountWaitingTasks adds those tasks to counts.
 func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaiting(counts) }
 
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {
+	m.runner.startBehindTasks()
 	if m.mode.Allows(mode.StartWork) && m.env.Tick >= m.stepsAt {
 		m.tasks.Advance(m.takeStep)
+	}
+}
+
+// awaitsTasks reports whether an actor's turns have to wait, because they could cancel tasks that are not loaded yet.
+func (rn *runner) awaitsTasks(a *activation) bool {
+	if !rn.tasks.Loading(a.pt) || len(a.Behavior.Works()) == 0 {
+		return false
+	}
+	if !a.behindTasks {
+		rn.env.Reached("a turn waited until tasks were loaded")
+		a.behindTasks, rn.behindTasks = true, append(rn.behindTasks, a)
+		if len(rn.behindTasks) == 1 {
+			rn.loadsLeft = rn.tasks.LoadsLeft()
+		}
+	}
+	return true
+}
+
+// startBehindTasks starts the turns that no longer have to wait for that.
+func (rn *runner) startBehindTasks() {
+	if rn.loadsLeft == rn.tasks.LoadsLeft() {
+		return
+	}
+	waiting := rn.behindTasks
+	rn.behindTasks, rn.loadsLeft = nil, rn.tasks.LoadsLeft()
+	for _, a := range waiting {
+		a.behindTasks = false
+		rn.start(a)
 	}
 }
 

@@ -62,6 +62,9 @@ type Limits struct {
 	// UnwrittenBytes limits the committed effects of all groups of a node that are not written as rows
 	// yet; above it, the largest groups write theirs. It also limits their logs in memory. Default 96 MiB.
 	UnwrittenBytes int
+	// TaskBytes limits the memory of a node's attempts of tasks, by estimate: 16 KiB each, twice the request, and the
+	// result until it is committed. Further tasks wait on disk. One task name gets three quarters. Default 128 MiB.
+	TaskBytes int
 	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
 	// of it stays on disk for each partition after the first. Default 1 MiB.
 	LogBytes int
@@ -202,6 +205,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.BusyFlushTicks, 100)
 	set(&l.FlushBytes, 8<<20)
 	set(&l.UnwrittenBytes, 96<<20)
+	set(&l.TaskBytes, 128<<20)
 	set(&l.LogBytes, 1<<20)
 	set(&l.LogBytesMax, 16<<20)
 	set(&l.KeptLogBytes, 0)

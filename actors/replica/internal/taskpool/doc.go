@@ -16,5 +16,8 @@
 //   - Config.TaskContext has ended.
 //
 // It keeps its slot until its function returns, so the limits hold for functions that ignore their
-// context. Everything but these functions runs on the node's loop.
+// context. It keeps its part of the memory until its end is committed, so results that no command takes
+// can't pile up. A function that waits for the cluster lends its slot, because it may wait for another task.
+//
+// Everything but these functions runs on the node's loop.
 package taskpool

@@ -18,22 +18,40 @@ func Describe(partition uint64, row *messages.Work, id, state string, since int6
 	}
 }
 
+// RowBytes is the size of the parts of a task's row that can be large.
+func RowBytes(row *messages.Work) int {
+	return len(row.GetPayload()) + len(row.GetIfFailed().GetPayload()) + len(row.GetState().GetCheckpoint())
+}
+
+// each visits the attempts, and the stuck functions of dropped ones, in no order.
+func (p *Pool) each(visit func(*run)) {
+	for _, r := range p.runs {
+		visit(r)
+	}
+	for r := range p.functions {
+		if r.stuck && p.runs[keyOf(r.id)] != r {
+			visit(r)
+		}
+	}
+}
+
 // Each visits the attempts, in no order.
 func (p *Pool) Each(visit func(call.Task)) {
-	for _, r := range p.runs {
-		visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, r.state(), r.since))
-	}
+	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, r.state(), r.since)) })
 }
 
 // Count adds the attempts to counts.
 func (p *Pool) Count(counts call.TaskCounts) {
-	for _, r := range p.runs {
+	p.each(func(r *run) {
 		counts[call.TaskClass{Kind: r.attempt.Work.GetKind(), Name: r.attempt.Work.GetName(), State: r.state()}]++
-	}
+	})
 }
 
 func (r *run) state() string {
-	if r.movedAt != 0 {
+	switch {
+	case r.stuck:
+		return call.TaskStuck
+	case r.movedAt != 0:
 		return call.TaskFinishing
 	}
 	return call.TaskRunning

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -40,8 +41,12 @@ type Pool struct {
 	Slots
 	node *shared.Node
 	runs map[key]*run
-	// functions counts the functions that have not returned, including those of dropped attempts.
-	functions int
+	// functions has the attempts whose functions have not returned, including dropped ones.
+	functions map[*run]struct{}
+	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
+	// the pages of stored tasks that masters read in the background.
+	BlockedBytes int
+	Scans        atomic.Int32
 	// finished wait until no attempt is left, at most until the steady clock reaches finishBy.
 	finished []func()
 	finishBy int64
@@ -58,8 +63,8 @@ func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTas
 // New returns the pool of a node.
 func New(node *shared.Node) *Pool {
 	return &Pool{
-		Slots: Slots{limit: node.Cfg.TasksMax, queues: map[*actors.WorkMethod]*queue{}},
-		node:  node, runs: map[key]*run{},
+		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*actors.WorkMethod]*queue{}},
+		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{},
 	}
 }
 
@@ -143,25 +148,33 @@ func (p *Pool) drop(r *run, cause error) {
 	if r.endedAt == 0 {
 		p.ended(r, call.AttemptCanceled)
 	}
-	r.cancel(cause)
+	p.cancel(r, cause)
 	for _, e := range r.events {
 		if e.done != nil {
 			e.done(r.ctx.Err())
 		}
 	}
 	r.events = nil
+	p.account(r)
 	if r.master != nil {
 		p.send(r.master, &messages.AttemptStatus{Gone: true})
 	}
 }
 
-// Tick ends the attempts that have run past a time limit.
+// cancel ends the context of an attempt.
+func (p *Pool) cancel(r *run, cause error) {
+	if r.cancel(cause); r.canceledAt == 0 {
+		r.canceledAt = p.node.Cfg.Steady()
+	}
+}
+
+// Tick ends the attempts that have run past a time limit, and reports those that make no progress.
 func (p *Pool) Tick() {
 	now := p.node.Cfg.Steady()
 	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {
 		if r.timedOut(now) {
 			p.node.Reached("an attempt ran past its timeout")
-			if r.cancel(attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
+			if p.cancel(r, attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
 				p.add(r, r.end(nil, attempt.TimedOut(nil)))
 			}
 		}
@@ -171,6 +184,8 @@ func (p *Pool) Tick() {
 			p.interrupt(r, cause)
 		}
 	}
+	p.watchFunctions(now)
+	p.watchQueues(now)
 	p.continueFinish()
 }
 
@@ -206,11 +221,14 @@ func (p *Pool) sorted(match func(*run) bool) []*run {
 			list = append(list, r)
 		}
 	}
-	slices.SortFunc(list, func(a, b *run) int {
-		x, y := keyOf(a.id), keyOf(b.id)
-		return cmp.Or(cmp.Compare(x.partition, y.partition), cmp.Compare(x.task, y.task), cmp.Compare(x.number, y.number))
-	})
+	slices.SortFunc(list, compareRuns)
 	return list
+}
+
+func compareRuns(a, b *run) int {
+	x, y := keyOf(a.id), keyOf(b.id)
+	return cmp.Or(cmp.Compare(x.partition, y.partition), cmp.Compare(x.task, y.task), cmp.Compare(x.number, y.number),
+		cmp.Compare(a.startedAt, b.startedAt))
 }
 
 // Finish grants no more slots. It calls done once the end of every attempt is committed.
@@ -225,7 +243,7 @@ func (p *Pool) Finish(done func()) {
 
 func (p *Pool) continueFinish() {
 	// Held slots without a function belong to attempts that start after a commit.
-	if len(p.runs) > 0 || p.held > p.functions && p.node.Cfg.Steady() < p.finishBy {
+	if len(p.runs) > 0 || p.slots[slotHeld]+p.slots[slotLent] > len(p.functions) && p.node.Cfg.Steady() < p.finishBy {
 		return
 	}
 	for _, done := range p.finished {

@@ -16,9 +16,12 @@ import (
 // concurrent callers, or callers that give up, queue several.
 const reportsMax = 64
 
-// stackInterval is the least time between two logged stacks of one task name, since a bug makes every
-// attempt panic.
-const stackInterval = time.Minute
+// logInterval is the least time between two logged stacks, or stuck functions, of one task name. A bug affects
+// every attempt.
+const logInterval = time.Minute
+
+// resultBytes estimates the memory of an attempt whose function has returned, beside its request and its result.
+const resultBytes = 4 << 10
 
 var errTooManyReports = fmt.Errorf("actors.Report: %d earlier reports of this task are not committed yet; wait for each report", reportsMax)
 
@@ -34,6 +37,10 @@ type run struct {
 	since int64
 	// timeoutAt is 0 without a timeout.
 	startedAt, timeoutAt int64
+	// workedAt is the newest tick at which the function did not wait for the cluster. canceledAt is set once its
+	// context has ended, and stuck while it has not returned some time after that.
+	workedAt, canceledAt int64
+	stuck                bool
 
 	// events are not committed yet, oldest first. sequence is the number of the newest one.
 	events   []event
@@ -96,7 +103,8 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 		ctx, r.trace = span.Into(ctx), span.Context()
 	}
 	p.runs[keyOf(r.id)] = r
-	p.functions++
+	p.functions[r], r.workedAt = struct{}{}, r.startedAt
+	p.change(slot, slotHeld, runningBytes(RowBytes(row)))
 	finish := func(result []byte, err error) {
 		if span != nil && err != nil {
 			span.Fail("failed")
@@ -135,13 +143,30 @@ func (p *Pool) onReturn(m *returned) {
 	if p.node.Cfg.TaskContext.Err() != nil {
 		p.Stop() // the closing of the node may have caused the outcome
 	}
-	p.functions--
+	delete(p.functions, r)
+	r.stuck = false
 	p.logPanic(r, m.err)
-	p.Release(r.slot)
 	p.node.ReachedIf(r.movedAt != 0, "a task ended after its mastership")
 	if r.endedAt == 0 {
 		p.add(r, m.end)
 	}
+	p.account(r)
+}
+
+// account frees the slot of an attempt whose function has returned. Its memory counts until it is dropped.
+func (p *Pool) account(r *run) {
+	if _, running := p.functions[r]; running {
+		return
+	}
+	if p.runs[keyOf(r.id)] != r {
+		p.Release(r.slot)
+		return
+	}
+	bytes := resultBytes + RowBytes(r.attempt.Work)
+	for _, e := range r.events {
+		bytes += len(e.GetPayload())
+	}
+	p.change(r.slot, slotReturned, bytes)
 }
 
 // logPanic logs the stack of an attempt that panicked. The stored failure has only the panic's value.
@@ -152,7 +177,7 @@ func (p *Pool) logPanic(r *run, err error) {
 		return
 	}
 	if now := p.node.Cfg.Steady(); q.nextStackAt == 0 || now >= q.nextStackAt {
-		q.nextStackAt = now + int64(stackInterval)
+		q.nextStackAt = now + int64(logInterval)
 		logger.Error("task panicked", "actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "attempt", r.id.GetNumber(),
 			"error", attempt.Failure(err).GetMessage(), "stack", string(e.Stack))
 	}
@@ -174,6 +199,9 @@ func (p *Pool) onReport(m *reported) {
 // add numbers an event, and sends it unless earlier ones are pending.
 func (p *Pool) add(r *run, e event) {
 	r.sequence++
+	if !e.GetEnd() {
+		r.slot.queue.waitingSince = 0
+	}
 	e.Sequence, e.Trace = r.sequence, r.trace
 	r.events = append(r.events, e)
 	switch {

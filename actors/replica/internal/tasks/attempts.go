@@ -121,9 +121,9 @@ func (tb *Table) interrupted(t *task) {
 	tb.wake(t)
 }
 
-// Tick continues after a pause, polls the attempts, and gives up those whose nodes are silent.
+// Tick continues to load tasks, polls the attempts, and gives up those whose nodes are silent.
 func (tb *Table) Tick() {
-	tb.wakeHeld()
+	tb.continueLoad()
 	if len(tb.polled) == 0 {
 		return
 	}

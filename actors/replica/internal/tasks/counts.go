@@ -1,65 +1,59 @@
 package tasks
 
 import (
-	"time"
-
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// recount updates the counts after a change of running, ended or retrying.
+// recount updates the counts after a change of running, ended or queued.
 func (tb *Table) recount(t *task) {
-	state := call.TaskWaiting
-	if t.running || t.ended {
-		state = ""
-	} else if t.retrying {
-		state = call.TaskRetrying
-	}
-	if state == t.counted {
+	waiting := !t.running && !t.ended && !t.queued
+	if waiting == t.counted {
 		return
 	}
-	if t.counted != "" {
-		tb.waiting[t.class()]--
-	}
-	if t.counted = state; state != "" {
-		tb.waiting[t.class()]++
+	if t.counted = waiting; waiting {
+		tb.waiting[nameOf(t.row)]++
+	} else {
+		tb.waiting[nameOf(t.row)]--
 	}
 }
 
-func (t *task) class() call.TaskClass {
-	return call.TaskClass{Kind: t.row.GetKind(), Name: t.row.GetName(), State: t.counted}
+func (tb *Table) countOpen(pt *apply.Partition, change int) {
+	tb.count += change
+	tb.openIn[pt.Offset] += change
 }
 
 // Len is the number of open tasks.
-func (tb *Table) Len() int { return len(tb.open) }
+func (tb *Table) Len() int { return tb.count }
+
+// Idle reports whether the table has no task, and none to load.
+func (tb *Table) Idle() bool { return tb.count+len(tb.loads) == 0 }
 
 // CountByPartition adds the open tasks to the figures of the partitions, which are by offset.
 func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
 	for offset, f := range figures {
-		f.WorksOpen += tb.openIn[uint32(offset)]
+		f.WorksOpen += uint64(tb.openIn[uint32(offset)])
 	}
 }
 
-// CountWaiting adds the tasks that EachWaiting would visit to counts.
+// CountWaiting adds the tasks without an attempt to counts. The pools have the others.
 func (tb *Table) CountWaiting(counts call.TaskCounts) {
-	for class, n := range tb.waiting {
+	add := func(name taskName, state string, n int) {
 		if n > 0 {
-			counts[class] += n
+			counts[name.class(state)] += n
 		}
+	}
+	for name, n := range tb.waiting {
+		add(name, call.TaskWaiting, n)
+	}
+	for _, l := range tb.lines {
+		tb.hasReady(l)
+		add(l.taskName, call.TaskWaiting, l.ready)
+		add(l.taskName, call.TaskRetrying, l.len-l.ready)
 	}
 }
 
-// EachWaiting visits the tasks without an attempt, in no order. The pools have the others.
-func (tb *Table) EachWaiting(visit func(call.Task)) {
-	for _, t := range tb.open {
-		if t.counted == "" {
-			continue
-		}
-		info := taskpool.Describe(t.pt.Number, t.row, t.uid, t.counted, t.since)
-		if t.retrying {
-			info.RetryAt = time.Unix(0, t.state().GetRetryAt())
-		}
-		visit(info)
-	}
+func (n taskName) class(state string) call.TaskClass {
+	return call.TaskClass{Kind: n.kind, Name: n.name, State: state}
 }

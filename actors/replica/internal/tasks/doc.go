@@ -16,6 +16,12 @@
 // event therefore takes effect once and in order, whichever masters get it. A canceled task takes no
 // step from the moment at which the canceling turn is recorded.
 //
+// # Waiting tasks
+//
+// A task that waits for a slot, for its retry or for the end of a pause is queued: it has an entry of 32 bytes in
+// the line of its name. Once the store has its row, nothing else of it stays in memory, and the master reads
+// the row again to start, cancel or list the task. A new master builds the lines from the rows, a page at a time.
+//
 // # Handover
 //
 // A new master polls the node in the row of each task, and starts the next attempt only if that node

@@ -2,9 +2,6 @@ package tasks
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -32,17 +29,6 @@ func (tb *Table) wake(t *task) {
 	tb.Env.Wake()
 }
 
-// wakeHeld looks at all tasks again once an operator has resumed them.
-func (tb *Table) wakeHeld() {
-	if !tb.held || tb.Env.Paused(paused.Tasks) {
-		return
-	}
-	tb.held = false
-	for _, t := range slices.SortedFunc(maps.Values(tb.open), compareTasks) {
-		tb.wake(t)
-	}
-}
-
 // Advance passes the steps that tasks can take now to take. The master calls it only while it may
 // start work, so that a transfer or a backup waits for no new turn.
 func (tb *Table) Advance(take func(*Step)) {
@@ -50,19 +36,22 @@ func (tb *Table) Advance(take func(*Step)) {
 		ready := tb.ready
 		tb.ready = nil
 		for _, t := range ready {
-			if t.busy || t.ended {
-				continue
-			}
-			if s := tb.next(t); s != nil {
-				tb.submit(t, s, take)
+			if !t.busy && !t.ended && !t.queued {
+				tb.takeStep(t, take)
 			}
 		}
 	}
+	tb.startQueued(take)
 }
 
-// backoffCheck is how often a task compares the time of its retry with the clock. Ticks alone would
-// miss a clock that is corrected.
-const backoffCheck = time.Minute
+// takeStep takes the next step of a task, and reports whether there is one.
+func (tb *Table) takeStep(t *task, take func(*Step)) bool {
+	s := tb.next(t)
+	if s != nil {
+		tb.submit(t, s, take)
+	}
+	return s != nil
+}
 
 // next returns the next step of a task, or nil if the task waits for something.
 func (tb *Table) next(t *task) *Step {
@@ -75,25 +64,17 @@ func (tb *Table) next(t *task) *Step {
 	case t.running:
 		return nil
 	}
-	wait := time.Duration(t.state().GetRetryAt() - tb.Clock.Now())
-	t.retrying = wait > 0
-	tb.recount(t)
-	if t.retrying {
-		tb.pause(t)
-		tb.Failing.After(uint64(min(wait, backoffCheck)/tb.Env.Cfg.Limits.Tick)+1, func() { tb.resume(t) })
-		return nil
-	}
-	if tb.Env.Paused(paused.Tasks) {
-		tb.Pool.Release(t.slot)
-		t.slot, tb.held = nil, true
+	if retryAt := t.state().GetRetryAt(); retryAt > tb.Clock.Now() || tb.Env.Paused(paused.Tasks) {
+		tb.enqueue(t, retryAt)
 		return nil
 	}
 	method, refusal := tb.method(t)
 	if refusal != nil {
-		tb.repeat(t, refusal)
+		tb.block(t, refusal)
 		return nil
 	}
-	if !tb.reserve(t, method) {
+	if tb.setBlocked(t, 0); !tb.reserve(t, method) {
+		tb.enqueue(t, 0)
 		return nil
 	}
 	return t.updateStep(&messages.TaskUpdate{
@@ -293,13 +274,4 @@ func (tb *Table) method(t *task) (*actors.WorkMethod, *messages.Reply) {
 		return method, nil
 	}
 	return nil, shared.WaitForProgram(&messages.Reply{Message: fmt.Sprintf("%s has no task %q", t.row.GetKind(), t.row.GetName())})
-}
-
-// reserve reports whether a task holds a slot. If not, the task is woken when it does.
-func (tb *Table) reserve(t *task, method *actors.WorkMethod) bool {
-	if t.slot == nil {
-		t.slot = tb.Pool.Reserve(method, func() { tb.wake(t) })
-		tb.Env.ReachedIf(!t.slot.Held(), "a task waited for a slot")
-	}
-	return t.slot.Held()
 }

@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/internal/taskid"
@@ -23,6 +19,7 @@ import (
 // Config connects a table to its master.
 type Config struct {
 	Env     *shared.Env
+	State   *apply.State
 	Clock   *clock.Clock
 	Failing *failing.List
 	Pool    *taskpool.Pool
@@ -36,12 +33,23 @@ type Table struct {
 	term uint64
 	// lastID has the newest ID of a task, by partition.
 	lastID map[uint64]uint64
+	// partitions are by offset. loads are those whose stored tasks are not all read, and scanning is set
+	// while a page of those is.
+	partitions []*apply.Partition
+	loads      []*load
+	scanning   bool
+	// open has the tasks that are in memory. Of most queued tasks, only their lines have an entry.
 	open   map[taskID]*task
-	// waiting counts the open tasks without an attempt, and openIn all open tasks by their partition's
-	// offset. Metrics and reports read them, so they must not cost a pass over the tasks.
-	waiting call.TaskCounts
-	openIn  map[uint32]uint64
-	// labeled has the tasks that a turn can still cancel.
+	lines  []*line
+	byName map[taskName]*line
+	// unwritten has the queued tasks that stay in memory until their rows are written.
+	unwritten []*task
+	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks, and
+	// openIn that by partition's offset. Metrics and reports read them, so they must not cost a pass over the tasks.
+	waiting map[taskName]int
+	count   int
+	openIn  map[uint32]int
+	// labeled has the tasks in memory that a turn can still cancel.
 	labeled map[taskLabel]*task
 	// ready are the tasks that may be able to take a step.
 	ready []*task
@@ -49,9 +57,7 @@ type Table struct {
 	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
 	polledAt int64
-	// held is set if a task was not started because tasks are paused.
-	held   bool
-	closed bool
+	closed   bool
 }
 
 // taskID identifies a task in a cluster.
@@ -63,22 +69,25 @@ type taskLabel struct {
 	task, label string
 }
 
-// task is an open task.
+// task is an open task in memory.
 type task struct {
 	pt *apply.Partition
 	// row has the committed steps. It is replaced, never changed.
 	row *messages.Work
 	uid string
+	// index is that of the newest entry that has changed the row; 0: the row is from the store.
+	index uint64
 	// since is when the task began to wait, by the wall clock.
 	since int64
 
 	// busy is set while the turn that creates the task, or one of its steps, is not committed or waits
 	// to be repeated. ended is set once a turn is recorded that ends or cancels the task.
 	busy, ended bool
-	// retrying is set until the time of its retry has come.
-	retrying bool
-	// counted is the state in which Table.waiting counts it, or empty.
-	counted string
+	// queued is set while the task is in its line, unwritten while it is in Table.unwritten, and counted while
+	// Table.waiting counts it.
+	queued, unwritten, counted bool
+	// blockedBytes is its part of Pool.BlockedBytes.
+	blockedBytes int
 	// slot is for the next attempt.
 	slot *taskpool.Slot
 	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
@@ -114,55 +123,7 @@ func compareTasks(a, b *task) int {
 func New(cfg Config) *Table {
 	return &Table{
 		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
-		waiting: call.TaskCounts{}, openIn: map[uint32]uint64{},
-	}
-}
-
-// Load reads the tasks of a partition from the store.
-func (tb *Table) Load(pt *apply.Partition) error {
-	tb.lastID[pt.Number] = pt.Base.GetLastWork()
-	from, to := rows.WorkSpan(pt.Space)
-	return tb.Env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		w := &messages.Work{}
-		if err := proto.Unmarshal(value, w); err != nil {
-			return rows.Corrupt("task", key, err)
-		}
-		tb.wake(tb.add(pt, w))
-		return nil
-	})
-}
-
-// Recall takes what a turn did that is committed and not in the rows.
-func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn) {
-	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
-		if row := attempt.After(t.row, turn.GetCause(), turn.GetRejection()); row != nil {
-			t.row = row
-		} else if !tb.Env.Planted("task-result-twice") {
-			tb.remove(t)
-		}
-	}
-	for _, id := range turn.GetCanceledTasks() {
-		if t := tb.open[taskID{pt.Number, id}]; t != nil {
-			tb.remove(t)
-		}
-	}
-	for _, w := range turn.GetWorks() {
-		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], w.GetId())
-		tb.wake(tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, w)))
-	}
-}
-
-// Start takes over the attempts of the loaded tasks.
-func (tb *Table) Start() {
-	for _, t := range tb.ready {
-		if t.state().GetFailures() > 0 && tb.Env.Planted("task-attempts-forgotten") {
-			t.row = proto.CloneOf(t.row)
-			t.row.State.Failures, t.row.State.RetryAt = 0, 0
-		}
-		if !t.ended && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
-			tb.follow(t)
-			tb.poll(t)
-		}
+		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{},
 	}
 }
 
@@ -173,12 +134,18 @@ func (tb *Table) Close() {
 	}
 	tb.closed = true
 	// Slots that wait leave first, or they would get the held ones.
+	for _, l := range tb.lines {
+		if !l.slot.Held() {
+			tb.Pool.Release(l.slot)
+		}
+	}
+	for _, l := range tb.lines {
+		tb.Pool.Release(l.slot)
+	}
 	var holders []*task
 	for _, t := range tb.open {
-		if t.slot.Held() {
+		if tb.setBlocked(t, 0); t.slot != nil {
 			holders = append(holders, t)
-		} else {
-			tb.Pool.Release(t.slot)
 		}
 	}
 	slices.SortFunc(holders, compareTasks)
@@ -192,28 +159,56 @@ func (tb *Table) Close() {
 	}
 }
 
+func (tb *Table) newTask(pt *apply.Partition, row *messages.Work) *task {
+	return &task{pt: pt, row: row, uid: taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+}
+
+// add adds a task that the table did not know.
 func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {
-	t := &task{pt: pt, row: row, uid: taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
-	if tb.open[t.id()] = t; row.GetLabel() != "" {
-		tb.labeled[t.label()] = t
-	}
-	tb.openIn[pt.Offset]++
+	t := tb.newTask(pt, row)
+	tb.remember(t)
+	tb.countOpen(pt, 1)
 	tb.recount(t)
 	return t
 }
 
-// end marks a task that takes no further step. Its label is free again.
-func (tb *Table) end(t *task) {
-	if t.ended = true; tb.labeled[t.label()] == t {
+// remember keeps a task in memory, until forget.
+func (tb *Table) remember(t *task) {
+	if tb.open[t.id()] = t; t.row.GetLabel() != "" {
+		tb.labeled[t.label()] = t
+	}
+}
+
+func (tb *Table) forget(t *task) {
+	tb.freeLabel(t)
+	tb.setBlocked(t, 0)
+	delete(tb.open, t.id())
+}
+
+func (tb *Table) freeLabel(t *task) {
+	if tb.labeled[t.label()] == t {
 		delete(tb.labeled, t.label())
 	}
+}
+
+// end marks a task that takes no further step. Its label is free again.
+func (tb *Table) end(t *task) {
+	t.ended = true
+	tb.freeLabel(t)
+	tb.dequeue(t)
 	tb.recount(t)
 }
 
 func (tb *Table) remove(t *task) {
 	tb.end(t)
-	delete(tb.open, t.id())
-	tb.openIn[t.pt.Offset]--
+	tb.forget(t)
+	tb.countOpen(t.pt, -1)
+}
+
+// cancel makes a turn end a task.
+func (tb *Table) cancel(turn *messages.Turn, t *task) {
+	tb.end(t)
+	turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
 }
 
 // Record completes a turn that is about to join the open entry: it ends the tasks with the canceled
@@ -224,9 +219,13 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 		tb.end(t)
 	}
 	for _, c := range canceled {
-		if t := tb.labeled[taskLabel{id, c.Name, c.Label}]; t != nil {
-			tb.end(t)
-			turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
+		tb.finishLoad(pt)
+		label := taskLabel{id, c.Name, c.Label}
+		if t := tb.labeled[label]; t != nil {
+			tb.cancel(turn, t)
+		} else if l := tb.byName[taskName{id.Kind, c.Name}]; l != nil && l.len > 0 {
+			hash := hashOf(id.Key, c.Label)
+			tb.cancelQueued(turn, l, hash, hash, func(t *task) bool { return t.label() == label })
 		}
 	}
 	for _, w := range turn.GetWorks() {
@@ -235,12 +234,18 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 }
 
 // CancelAll ends all open tasks of a turn's actor. It follows Record.
-func (tb *Table) CancelAll(turn *messages.Turn) {
+func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
+	tb.finishLoad(pt)
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
 	for _, t := range tb.open {
-		if !t.ended && t.actor() == id {
-			tb.end(t)
-			turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
+		if !t.ended && !t.queued && t.actor() == id {
+			tb.cancel(turn, t)
+		}
+	}
+	hash := hashOf(id.Key, "")
+	for _, l := range tb.lines {
+		if l.kind == id.Kind {
+			tb.cancelQueued(turn, l, hash&^labelBits, hash|labelBits, func(t *task) bool { return t.actor() == id })
 		}
 	}
 	slices.Sort(turn.CanceledTasks)
@@ -264,9 +269,10 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work
 	}
 }
 
-// Committed takes what a committed turn did to tasks.
-func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn) {
+// Committed takes what a committed turn did to tasks. index is that of its entry.
+func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint64) {
 	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
+		t.index = index
 		tb.stepCommitted(t, turn.GetCause(), turn.GetRejection())
 	}
 	for _, id := range turn.GetCanceledTasks() {
@@ -277,7 +283,7 @@ func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn) {
 	}
 	for _, w := range turn.GetWorks() {
 		t := tb.open[taskID{pt.Number, w.GetId()}]
-		if t.busy = false; t.state().GetNode() != "" {
+		if t.busy, t.index = false, index; t.state().GetNode() != "" {
 			tb.launch(t)
 		} else {
 			tb.wake(t)

@@ -182,7 +182,7 @@ func parseTaskQuery(r *http.Request, further ...string) (views.TaskQuery, url.Va
 			return q, nil, respond.Invalid("the parameter %s is empty; give it a value or leave it out", name)
 		}
 	}
-	states := []string{views.TaskRunning, views.TaskWaiting, views.TaskRetrying, views.TaskFinishing}
+	states := []string{views.TaskRunning, views.TaskWaiting, views.TaskRetrying, views.TaskFinishing, views.TaskStuck}
 	if q.State != "" && !slices.Contains(states, q.State) {
 		return q, nil, respond.Invalid("%s", respond.Unknown("state", q.State, "tasks can be", states).Message)
 	}

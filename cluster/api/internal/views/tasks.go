@@ -23,7 +23,7 @@ type TaskView struct {
 	Actor string `json:"actor"`
 	Name  string `json:"name"`
 	Label string `json:"label,omitempty"`
-	// State is TaskRunning, TaskWaiting, TaskRetrying or TaskFinishing.
+	// State is TaskRunning, TaskWaiting, TaskRetrying, TaskFinishing or TaskStuck.
 	State string `json:"state"`
 	// Node runs the task or, between attempts, is its actor's master.
 	Node string `json:"node"`
@@ -47,6 +47,9 @@ const (
 	TaskRetrying = "retrying"
 	// TaskFinishing: an attempt runs on a node that is no longer the actor's master.
 	TaskFinishing = "finishing"
+	// TaskStuck: an attempt's function has not returned, although its context has ended. Its task may
+	// have ended, or have another entry.
+	TaskStuck = "stuck"
 )
 
 // TaskStates counts tasks by state.
@@ -55,15 +58,19 @@ type TaskStates struct {
 	Waiting   uint64 `json:"waiting"`
 	Retrying  uint64 `json:"retrying"`
 	Finishing uint64 `json:"finishing"`
+	Stuck     uint64 `json:"stuck,omitempty"`
 }
 
 // Add adds other counts.
 func (s *TaskStates) Add(o TaskStates) {
 	s.Running, s.Waiting, s.Retrying, s.Finishing = s.Running+o.Running, s.Waiting+o.Waiting, s.Retrying+o.Retrying, s.Finishing+o.Finishing
+	s.Stuck += o.Stuck
 }
 
 // Total returns the number of tasks in all states.
-func (s *TaskStates) Total() uint64 { return s.Running + s.Waiting + s.Retrying + s.Finishing }
+func (s *TaskStates) Total() uint64 {
+	return s.Running + s.Waiting + s.Retrying + s.Finishing + s.Stuck
+}
 
 // TaskCount counts the tasks of one kind and name.
 type TaskCount struct {

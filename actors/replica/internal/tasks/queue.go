@@ -1,0 +1,176 @@
+package tasks
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+)
+
+// entry is what a master keeps in memory of a task that waits for a slot or for its retry. It has 32 bytes
+// and no pointers.
+type entry struct {
+	// hash has that of the actor's key in its upper half, and that of the label in its lower half.
+	hash uint64
+	id   uint64
+	// due is the time of the retry, by the group's clock; 0: the task is ready.
+	due int64
+	// since is when the task began to wait, in seconds of the wall clock.
+	since uint32
+	// offset is that of the partition, and kib the size of the row.
+	offset, kib uint16
+}
+
+func compareEntries(a, b entry) int {
+	if a.hash != b.hash {
+		return cmp.Compare(a.hash, b.hash)
+	}
+	return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.offset, b.offset))
+}
+
+func (e *entry) olderThan(o *entry) bool {
+	return e.since < o.since || e.since == o.since && e.id < o.id
+}
+
+const (
+	// blockMax entries make a change of one block about as expensive as a pass over the blocks of a million.
+	blockMax = 256
+	// blockSpare is the most unused capacity that a block gets. Doubling would waste a third of the memory.
+	blockSpare = 16
+)
+
+// queue has the entries of one task name. They are sorted by hash, so that a turn finds the tasks of its actor. Each
+// block has a summary, so that the oldest ready task needs no second index.
+type queue struct {
+	blocks []block
+	// len counts all entries, and ready those without a due time.
+	len, ready int
+	// nextDue is not after any due time.
+	nextDue int64
+}
+
+// block is a part of a queue, and is never empty.
+type block struct {
+	entries []entry
+	// oldest is the oldest ready entry, if hasReady is set. nextDue is the earliest due time.
+	oldest   entry
+	hasReady bool
+	nextDue  int64
+}
+
+func newBlock(entries []entry) block {
+	b := block{entries: append(make([]entry, 0, len(entries)+blockSpare), entries...)}
+	b.summarize()
+	return b
+}
+
+func (b *block) summarize() {
+	b.hasReady, b.nextDue = false, math.MaxInt64
+	for i := range b.entries {
+		b.include(&b.entries[i])
+	}
+}
+
+func (b *block) include(e *entry) {
+	if e.due != 0 {
+		b.nextDue = min(b.nextDue, e.due)
+	} else if !b.hasReady || e.olderThan(&b.oldest) {
+		b.oldest, b.hasReady = *e, true
+	}
+}
+
+// find returns the place of an entry, or that at which it belongs. The queue must not be empty.
+func (q *queue) find(e entry) (blockAt, at int) {
+	blockAt, _ = slices.BinarySearchFunc(q.blocks[:len(q.blocks)-1], e, func(b block, e entry) int {
+		return compareEntries(b.entries[len(b.entries)-1], e)
+	})
+	at, _ = slices.BinarySearchFunc(q.blocks[blockAt].entries, e, compareEntries)
+	return blockAt, at
+}
+
+func (q *queue) add(e entry) {
+	if q.len++; e.due == 0 {
+		q.ready++
+	} else {
+		q.nextDue = min(q.nextDue, e.due)
+	}
+	if len(q.blocks) == 0 {
+		q.blocks = append(q.blocks, newBlock([]entry{e}))
+		return
+	}
+	blockAt, at := q.find(e)
+	b := &q.blocks[blockAt]
+	if len(b.entries) == cap(b.entries) {
+		*b = newBlock(b.entries)
+	}
+	b.entries = slices.Insert(b.entries, at, e)
+	b.include(&e)
+	if all := b.entries; len(all) >= blockMax {
+		q.blocks = slices.Replace(q.blocks, blockAt, blockAt+1, newBlock(all[:blockMax/2]), newBlock(all[blockMax/2:]))
+	}
+}
+
+// remove removes the entry with the hash, ID and offset of e, which must exist.
+func (q *queue) remove(e entry) {
+	blockAt, at := q.find(e)
+	b := &q.blocks[blockAt]
+	if q.len--; b.entries[at].due == 0 {
+		q.ready--
+	}
+	switch b.entries = slices.Delete(b.entries, at, at+1); {
+	case len(b.entries) == 0:
+		q.blocks = slices.Delete(q.blocks, blockAt, blockAt+1)
+	case cap(b.entries)-len(b.entries) > 2*blockSpare:
+		*b = newBlock(b.entries)
+	default:
+		b.summarize()
+	}
+}
+
+// advance makes the entries ready whose time has come.
+func (q *queue) advance(now int64) {
+	if now < q.nextDue {
+		return
+	}
+	q.nextDue = math.MaxInt64
+	for i := range q.blocks {
+		b := &q.blocks[i]
+		if b.nextDue <= now {
+			for j := range b.entries {
+				if e := &b.entries[j]; e.due != 0 && e.due <= now {
+					e.due = 0
+					q.ready++
+				}
+			}
+			b.summarize()
+		}
+		q.nextDue = min(q.nextDue, b.nextDue)
+	}
+}
+
+// oldest returns the ready entry that has waited longest. There must be one.
+func (q *queue) oldest() entry {
+	var oldest *entry
+	for i := range q.blocks {
+		if b := &q.blocks[i]; b.hasReady && (oldest == nil || b.oldest.olderThan(oldest)) {
+			oldest = &b.oldest
+		}
+	}
+	return *oldest
+}
+
+// between yields the entries whose hashes are from first to last. The queue must not change meanwhile.
+func (q *queue) between(first, last uint64) iter.Seq[entry] {
+	return func(yield func(entry) bool) {
+		if q.len == 0 {
+			return
+		}
+		for blockAt, at := q.find(entry{hash: first}); blockAt < len(q.blocks); blockAt, at = blockAt+1, 0 {
+			for _, e := range q.blocks[blockAt].entries[at:] {
+				if e.hash > last || !yield(e) {
+					return
+				}
+			}
+		}
+	}
+}

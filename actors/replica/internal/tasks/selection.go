@@ -1,0 +1,131 @@
+package tasks
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
+	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Selection finds the oldest tasks of a node that match a query. It reads only the rows of those that it lists.
+type Selection struct {
+	Query call.TaskQuery
+	// Counts has all tasks that match.
+	Counts call.TaskCounts
+
+	found []candidate
+	// full is set once Limit candidates began to wait no later than newest.
+	full   bool
+	newest int64
+}
+
+// candidate is a task that may be listed. Without task, it is an entry of a table.
+type candidate struct {
+	since int64
+	task  *call.Task
+	table *Table
+	entry entry
+}
+
+// Add offers a task that is in memory.
+func (s *Selection) Add(t call.Task) {
+	if (s.Query.Key == "" || s.Query.Key == t.Actor.Key) && s.Query.Selects(t.Class()) {
+		s.Counts[t.Class()]++
+		s.offer(candidate{since: t.Since.UnixNano(), task: &t})
+	}
+}
+
+func (s *Selection) offer(c candidate) {
+	if s.Query.Limit <= 0 || s.full && c.since >= s.newest {
+		return
+	}
+	if s.found = append(s.found, c); len(s.found)/2 >= s.Query.Limit {
+		s.cut()
+		s.full, s.newest = true, s.found[len(s.found)-1].since
+	}
+}
+
+func (s *Selection) cut() {
+	slices.SortStableFunc(s.found, func(a, b candidate) int { return cmp.Compare(a.since, b.since) })
+	s.found = s.found[:min(len(s.found), max(s.Query.Limit, 0))]
+}
+
+// List returns the oldest tasks, oldest first. It ends early once it has read that many bytes of rows.
+func (s *Selection) List(bytes int) []call.Task {
+	s.cut()
+	var list []call.Task
+	for _, c := range s.found {
+		if c.task != nil {
+			list = append(list, *c.task)
+			continue
+		}
+		if bytes <= 0 {
+			break
+		}
+		bytes -= int(c.entry.kib) << 10
+		if t := c.table.describe(c.entry); s.Query.Key == "" || s.Query.Key == t.Actor.Key {
+			list = append(list, t)
+		} else { // another key has the same hash
+			s.Counts[t.Class()]--
+		}
+	}
+	slices.SortFunc(list, func(a, b call.Task) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
+	return list
+}
+
+// Select offers the tasks without an attempt. The pools have the others.
+func (tb *Table) Select(s *Selection) {
+	for _, t := range tb.open {
+		if t.counted {
+			s.Add(taskpool.Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since))
+		}
+	}
+	first, last := uint64(0), uint64(math.MaxUint64)
+	if s.Query.Key != "" {
+		first = hashOf(s.Query.Key, "") &^ labelBits
+		last = first | labelBits
+	}
+	for _, l := range tb.lines {
+		tb.hasReady(l)
+		s.addEntries(tb, l, call.TaskWaiting, first, last)
+		s.addEntries(tb, l, call.TaskRetrying, first, last)
+	}
+}
+
+func (s *Selection) addEntries(tb *Table, l *line, state string, first, last uint64) {
+	ready, count := state == call.TaskWaiting, 0
+	if !s.Query.Selects(l.class(state)) || ready && l.ready == 0 || !ready && l.ready == l.len {
+		return
+	}
+	for e := range l.between(first, last) {
+		if ready == (e.due == 0) {
+			count++
+			s.offer(candidate{since: int64(e.since) * int64(time.Second), table: tb, entry: e})
+		}
+	}
+	if count > 0 {
+		s.Counts[l.class(state)] += count
+	}
+}
+
+// describe returns a queued task for a list.
+func (tb *Table) describe(e entry) call.Task {
+	pt := tb.partitions[e.offset]
+	var row *messages.Work
+	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
+		row = t.row
+	} else {
+		row = tb.readQueued(e)
+	}
+	id := taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row)
+	info := taskpool.Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
+	if e.due != 0 {
+		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
+	}
+	return info
+}

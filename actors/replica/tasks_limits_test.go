@@ -1,0 +1,205 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// oneNode returns orders on a single node, whose attempts may take some bytes.
+func oneNode(t *testing.T, taskBytes int, policy actors.TaskPolicy) *orders {
+	return newOrders(t, newGroup(t, 1, 1, Limits{TaskBytes: taskBytes, ScanRows: 8, SendFailures: 2}), ring.Level3, policy)
+}
+
+// startMany calls a command of the actors 0, 1, 2, ... with a request of some bytes.
+func (o *orders) startMany(method string, count, bytes int) {
+	for i := range count {
+		c := orderCall(fmt.Sprint(i), method)
+		c.Payload, _ = proto.Marshal(wrapperspb.String(strings.Repeat("x", bytes)))
+		o.do(c)
+	}
+}
+
+// count returns the number of tasks in a state on all nodes.
+func (o *orders) count(state string) (total int) {
+	for _, n := range o.nodes {
+		counts := call.TaskCounts{}
+		if n.up {
+			n.host.CountTasks(counts)
+		}
+		for class, n := range counts {
+			if class.State == state {
+				total += n
+			}
+		}
+	}
+	return total
+}
+
+func (o *orders) stalls() string { return fmt.Sprint(o.nodes[o.masterNode()].host.StalledTasks()) }
+
+// liveBytes is the heap without the rows of the stores, which stand for the disks.
+func (o *orders) liveBytes() (bytes int) {
+	runtime.GC()
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	from, to := rows.WorkSpan(o.master().state.Partitions()[0].Space)
+	o.nodes["A"].disk.Scan(from, to, func(_, value []byte) error { bytes += len(value); return nil })
+	return int(m.HeapAlloc) - bytes
+}
+
+func TestWaitingTasksStayOnDisk(t *testing.T) {
+	const count, size = 60, 256 << 10
+	o := oneNode(t, 1<<20, actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Hour})
+	o.startMany("Charge", count, size)
+	if o.wait(6 * time.Second); o.count(call.TaskRunning) != 2 || o.count(call.TaskWaiting) != count-2 {
+		t.Fatalf("tasks: %s; want two requests to fill the memory", o.listed())
+	}
+	for n := range count {
+		a := o.attempt(n + 1)
+		if a.fail(errBusy); a.Actor.Key != fmt.Sprint(n) {
+			t.Fatalf("attempt %d is of %s, want the oldest task", n, a.Actor)
+		}
+	}
+	o.await("all tasks wait for their retry", func() bool { return o.count(call.TaskRetrying) == count })
+	o.attempts = nil // their contexts have the requests
+	for _, when := range []string{"after their failures", "after a restart"} {
+		o.wait(7 * time.Second)
+		with := o.liveBytes()
+		o.master().master().End()
+		if held := with - o.liveBytes(); held > count*size/8 {
+			t.Errorf("%s, the master holds %d KiB for %d waiting tasks", when, held>>10, count)
+		}
+		o.restartAll()
+		o.await("the tasks are loaded", func() bool { return o.count(call.TaskRetrying) == count })
+	}
+}
+
+// A new master serves other kinds while it reads the tasks, and loses no cancellation.
+func TestCancellationWhileTasksAreLoaded(t *testing.T) {
+	const count = 200
+	o := oneNode(t, 0, actors.TaskPolicy{Concurrency: 1})
+	o.startMany("Stream", count, 0)
+	o.wait(6 * time.Second)
+	o.do(orderCall("150", "Cancel")) // not in the rows at the restart
+	o.restartAll()
+	o.add("other")
+	if open := o.master().report(true).GetWorksOpen(); open == 0 || open >= count/2 {
+		t.Errorf("the master knew %d of %d tasks when it answered its first call", open, count)
+	}
+	o.do(orderCall("199", "Cancel"))
+	o.do(orderCall("198", "Stream"))
+	var keys []string
+	for n := 2; n < count; n++ {
+		a := o.attempt(n)
+		a.finish("done")
+		keys = append(keys, a.Actor.Key)
+	}
+	o.expect("198", "done@1", count-1)
+	if slices.Contains(keys, "150") || slices.Contains(keys, "199") {
+		t.Errorf("a canceled task ran: %v", keys)
+	}
+}
+
+func TestSelectionOfWaitingTasks(t *testing.T) {
+	o := oneNode(t, 0, actors.TaskPolicy{Concurrency: 1})
+	for i := range 9 {
+		o.do(orderCall(fmt.Sprint(i), "Stream"))
+		o.wait(time.Second)
+	}
+	for q, want := range map[call.TaskQuery]string{
+		{Limit: 3}:                          "9: 0 1 2",
+		{Limit: 2, State: call.TaskWaiting}: "8: 1 2",
+		{Limit: 5, Key: "4"}:                "1: 4",
+		{Key: "4"}:                          "1:",
+		{Limit: 5, Name: "Mail"}:            "0:",
+	} {
+		counts, list := o.nodes["A"].host.SelectTasks(q)
+		total, keys := 0, ""
+		for _, n := range counts {
+			total += n
+		}
+		for _, task := range list {
+			if keys += " " + task.Actor.Key; task.Label != "x" || task.ID == "" {
+				t.Errorf("incomplete task: %+v", task)
+			}
+		}
+		if got := fmt.Sprintf("%d:%s", total, keys); got != want {
+			t.Errorf("%+v selects %q, want %q", q, got, want)
+		}
+	}
+}
+
+func TestResultsThatNoCommandTakesCannotPileUp(t *testing.T) {
+	o := oneNode(t, 64<<10, actors.TaskPolicy{})
+	o.startMany("Charge", 30, 0)
+	for done := 0; done < len(o.attempts) || done == 0; o.wait(time.Second) {
+		o.attempt(done + 1).finish("broken")
+		done++
+	}
+	const want = "[{order Charge the task's share of the memory for attempts (--memory) is in use (attempts: 12 with an uncommitted result)}]"
+	if o.wait(31 * time.Second); o.stalls() != want {
+		t.Errorf("stalled: %s, want %s", o.stalls(), want)
+	}
+	o.do(orderCall("m", "Mail"))
+	if a := o.attempt(len(o.attempts) + 1); a.Name != "Mail" {
+		t.Errorf("task %s started, want Mail", a.Name)
+	}
+}
+
+func TestTasksWithoutAFunctionAreAllCounted(t *testing.T) {
+	const count = 40
+	o := oneNode(t, 64<<10, actors.TaskPolicy{Concurrency: 1})
+	o.startMany("Charge", count, 0)
+	o.wait(6 * time.Second)
+	o.kill("A")
+	o.resumeAll()
+	o.start("A")
+	o.await("failing work", func() bool {
+		return o.master() != nil && o.master().report(true).GetBacklog().GetFailingTasks() == count
+	})
+	if got := (&jobs{testGroup: o.testGroup}).failing(&messages.AskFailing{}).GetTotal(); got != 16 {
+		t.Errorf("%d tasks are in memory as failing work, want the 16 that fit", got)
+	}
+}
+
+func TestStuckAttemptsAreReported(t *testing.T) {
+	o := oneNode(t, 0, actors.TaskPolicy{Timeout: time.Second, Concurrency: 2})
+	o.startMany("Charge", 3, 0)
+	const want = "[{order Charge the task's Concurrency of 2 is in use (attempts: 2 stuck)}]"
+	if o.wait(10 * time.Second); o.count(call.TaskStuck) != 2 || o.stalls() != "[]" {
+		t.Errorf("%d stuck attempts, want 2; stalled too early: %s", o.count(call.TaskStuck), o.stalls())
+	}
+	if o.wait(21 * time.Second); o.stalls() != want {
+		t.Errorf("stalled: %s, want %s", o.stalls(), want)
+	}
+	o.attempt(1).fail(context.Canceled)
+	o.attempt(3).finish("done")
+	if o.wait(time.Second); o.count(call.TaskStuck) != 1 || o.stalls() != "[]" || o.notes("2") != "done@1" {
+		t.Errorf("after one function returned: %d stuck, stalled %s, notes %q", o.count(call.TaskStuck), o.stalls(), o.notes("2"))
+	}
+}
+
+func TestAttemptThatWaitsForTheClusterKeepsItsConcurrency(t *testing.T) {
+	o := oneNode(t, 0, actors.TaskPolicy{Concurrency: 1})
+	o.startMany("Charge", 2, 0)
+	defer attempt.Await(o.attempt(1).ctx)()
+	const want = "[{order Charge the task's Concurrency of 1 is in use (attempts: 1 waiting for actors or workflows)}]"
+	if o.wait(31 * time.Second); o.stalls() != want {
+		t.Errorf("stalled: %s, want %s", o.stalls(), want)
+	}
+}
