@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/bigstack"
+	"github.com/ringmaster/ringmaster/internal/fairshare"
 	"github.com/ringmaster/ringmaster/internal/netyield"
 )
 
@@ -25,9 +26,9 @@ type Pool struct {
 	off bool
 	// slots limits the handlers that compute at a time.
 	slots int
-	// runningMax limits the handlers that run or wait for something, perKindMax those of one
-	// kind, queueMax the batches of one kind that wait for a worker.
-	runningMax, perKindMax, queueMax int
+	// runningMax limits the handlers that run or wait for something, and
+	// queueMax the batches of one kind that wait for a worker.
+	runningMax, queueMax int
 	// idle reports whether a processor has nothing to run.
 	idle    func() bool
 	yielder netyield.Yielder
@@ -74,11 +75,11 @@ const (
 )
 
 // New returns a pool with one slot per processor, in which up to most handlers run or wait for something.
-// A quarter of them is left to other kinds if all handlers of one block. With off, it wants no handlers,
+// Some of them are left to other kinds if the handlers of a few kinds all block. With off, it wants no handlers,
 // so that all run on the loop.
 func New(most int, off bool) *Pool {
 	return &Pool{
-		off: off, slots: runtime.GOMAXPROCS(0), runningMax: most, perKindMax: most - most/4, queueMax: workersQueued,
+		off: off, slots: runtime.GOMAXPROCS(0), runningMax: most, queueMax: workersQueued,
 		idle: processorIdle, kinds: map[string]*workerKind{}, holders: map[*turns.Job]time.Time{},
 	}
 }
@@ -131,7 +132,7 @@ func (p *Pool) takeLocked(withoutSlot bool) (*workerKind, *turns.Job) {
 	for skipped := 0; skipped < len(p.order) && p.running < p.runningMax && (len(p.holders) < p.slots || withoutSlot); {
 		k := p.order[0]
 		p.order = p.order[1:]
-		if k.running >= p.perKindMax {
+		if !fairshare.Allows(k.running, p.running, p.runningMax) {
 			p.order = append(p.order, k)
 			skipped++
 			continue

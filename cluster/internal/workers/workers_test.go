@@ -142,3 +142,20 @@ func TestComputingHandlersLeaveNoProcessorIdle(t *testing.T) {
 		t.Errorf("a processor counted as idle in %d of 100 samples", idle)
 	}
 }
+
+func TestSeveralBlockedKindsLeaveWorkers(t *testing.T) {
+	w := New(64, false)
+	w.slots = 64
+	gate := make(chan struct{})
+	var done []<-chan struct{}
+	for _, kind := range []string{"a", "b", "c"} {
+		for range 64 {
+			done = append(done, w.start(t, kind, func() { <-gate }))
+		}
+	}
+	await(t, "a handler of another kind", w.start(t, "d", func() {}))
+	close(gate)
+	for _, d := range done {
+		await(t, "a handler", d)
+	}
+}
