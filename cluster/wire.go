@@ -14,6 +14,7 @@ import (
 func wireTypes() []proto.Message {
 	return []proto.Message{
 		&messages.RaftBatch{}, &messages.SnapshotChunk{}, &messages.SnapshotAck{},
+		&messages.RepairRequest{}, &messages.RepairResponse{},
 		&messages.Call{}, &messages.Reply{},
 		&messages.NodeReport{}, &messages.TableUpdate{}, &messages.TableRequest{},
 		&messages.TransferMastership{}, &messages.MasterAnnounce{},

@@ -145,6 +145,8 @@ type Status struct {
 	Former string
 	// BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 	BlockingDisks []string
+	// Damage is the known damage in this node's store; nil: there is none.
+	Damage *messages.DamageReport
 	// Coordinators is the number of coordinators on this node.
 	Coordinators int
 	// Health is the newest cluster health from the ring owner; nil: none.

@@ -53,7 +53,7 @@ func (p *peerRecords) load() error {
 	}
 	row := &messages.Acquaintances{}
 	if err := proto.Unmarshal(value, row); err != nil {
-		return fmt.Errorf("cannot decode the peer records: %w; the store is corrupt: delete this node's data directory and start it as a new node", err)
+		return fmt.Errorf("cannot decode the peer records: %w; %s", err, rows.DamageAdvice)
 	}
 	for _, a := range row.GetMembers() {
 		p.byNode[a.GetNodeId()] = &peerRecord{boot: a.GetBoot(), processID: a.GetLife(), synced: a.GetSynced(), before: a.GetBefore()}

@@ -84,6 +84,7 @@ func (r *root) startReport(ctx actor.Context) {
 	system, self := r.cfg.System.Root, ctx.Self()
 	r.reports.gather(ctx, true, func(reports []*messages.ReplicaReport) {
 		report := &messages.NodeReport{Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable()}
+		report.Damage = r.host.DamageReport()
 		owner := r.owner()
 		reached := slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })
 		if owner != r.nodeID && !r.up[owner] && len(reached) > 0 {

@@ -28,7 +28,7 @@ func StoredTable(store rows.Store) (*messages.Table, error) {
 	}
 	table := &messages.Table{}
 	if err := proto.Unmarshal(value, table); err != nil {
-		return nil, fmt.Errorf("cannot decode the stored ring table: %w; the store is corrupt: delete this node's data directory and start it as a new node", err)
+		return nil, fmt.Errorf("cannot decode the stored ring table: %w; %s", err, rows.DamageAdvice)
 	}
 	return table, nil
 }

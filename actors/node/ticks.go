@@ -113,4 +113,5 @@ func (r *root) onSecond(ctx actor.Context) {
 	r.questions.expire()
 	r.saveRecords()
 	r.continuePurges(ctx)
+	r.deleteUnusedDamage()
 }

@@ -239,7 +239,7 @@ func (g *testGroup) start(id string) {
 		Clock: func() int64 { return g.now + g.ahead[id] }, Steady: func() int64 { return g.now },
 		ClusterTime: func() (int64, bool) { return g.now + g.ahead[id], !g.unchecked[id] },
 		Rand:        rand.New(rand.NewPCG(uint64(id[0]), uint64(n.life))),
-		Behaviors:   map[string]*actors.Behavior{"counter": counter, "lock": lock.Behavior(), "limiter": limiter.Behavior(), "clock": clockBehavior()},
+		Behaviors:   map[string]*actors.Behavior{"counter": counter, "lock": lock.Behavior(), "limiter": limiter.Behavior(), "clock": clockBehavior(), "doc": docBehavior()},
 		Faults:      n, Logger: slog.New(slog.DiscardHandler), Observe: func(e Event) { g.observe(n, e) },
 		PartitionOf: func(string, string) uint64 { return groupPartition }, Parent: n.parent,
 		Fatal: func(err error) { g.t.Errorf("node %s: %v", id, err) }, Limits: g.limits,

@@ -81,6 +81,12 @@ func (h *Host) receive(ctx actor.Context) {
 		}
 	case *messages.SnapshotAck:
 		h.toReplica(group.ID(m.GetPartition()), m)
+	case *messages.RepairRequest:
+		h.supply(ctx.Sender().GetAddress(), m)
+	case *messages.RepairResponse:
+		if r := h.present[group.ID(m.GetGroup())]; r != nil {
+			r.env.Post(m)
+		}
 	case *messages.ReplicaCheck:
 		h.toReplica(group.ID(m.GetPartition()), m)
 	case *messages.ReplicaGone:

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,6 +27,8 @@ type Replica struct {
 	reader *query.Reader
 	// loadAfter is the number of the write after which the replica may load.
 	loadAfter uint64
+	// entry is set while a damaged log entry keeps the replica from loading.
+	entry *entryRepair
 }
 
 // Name returns the name of a group's replica actor.
@@ -63,6 +66,8 @@ func (r *Replica) Receive(ctx actor.Context) {
 		r.tryLoad()
 	default:
 		switch m := r.master(); {
+		case r.entry != nil:
+			r.whileAwaitingEntry(message)
 		case !r.member.Loaded():
 			r.answerUnready(message, "loading")
 		case r.member.Muted():
@@ -194,9 +199,14 @@ func (r *Replica) tryLoad() {
 		r.host.waiting = append(r.host.waiting, r)
 		return
 	}
+	r.entry, r.env.Repairs = nil, nil
 	err := r.member.Load(r.reader, func(blocked *mode.Mode) consensus.Master {
 		return master.New(r.env, r.state, r.member, blocked, r.reader, r.host.masters)
 	})
+	if d, damaged := rows.AsDamage(err); damaged && d.Overlaps(rows.LogSpan(r.env.Group.First())) {
+		r.awaitEntry(d, err)
+		return
+	}
 	if err != nil {
 		panic(err)
 	}

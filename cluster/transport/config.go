@@ -41,10 +41,11 @@ func (l Lane) String() string {
 	return fmt.Sprintf("lane %d", uint8(l))
 }
 
-// DefaultLane assigns snapshot chunks to the bulk lane, and other messages to the fast
-// one.
+// DefaultLane assigns snapshot chunks and repaired rows to the bulk lane, and other messages
+// to the fast one.
 func DefaultLane(m proto.Message) Lane {
-	if _, ok := m.(*messages.SnapshotChunk); ok {
+	switch m.(type) {
+	case *messages.SnapshotChunk, *messages.RepairResponse:
 		return Bulk
 	}
 	return Fast

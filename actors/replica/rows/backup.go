@@ -24,6 +24,10 @@ type View struct {
 	number         uint64
 	size           int
 	done           bool
+	// skips is set by SkipDamaged until the first chunk, and skipped names what the chunks lack.
+	skips      bool
+	skipped    []string
+	unrepaired func(Damage) bool
 }
 
 // NewView returns a view of the snapshot's rows in chunks of about size bytes. applied is
@@ -55,6 +59,12 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	if v.done {
 		return nil, nil
 	}
+	if v.skips {
+		if err := v.findSkipped(); err != nil {
+			return nil, fmt.Errorf("partition %d: %w", v.partition, err)
+		}
+		v.skips = false
+	}
 	c := &messages.BackupChunk{Partition: v.partition, Number: v.number}
 	piece, _, next, err := ReadPiece(v.snapshot, v.spans[0][0], v.spans[0][1], v.size)
 	for _, row := range piece {
@@ -63,7 +73,7 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("partition %d: read the view for a backup: %w", v.partition, err)
+		return nil, fmt.Errorf("partition %d: read the view for a backup: %w", v.partition, v.explain(err))
 	}
 	c.Rows = piece
 	c.Checksum = Checksum(c.GetRows())
@@ -74,6 +84,7 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	if len(v.spans) == 0 {
 		v.done = true
 		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, v.applied, v.rows, v.checksum
+		c.Skipped = v.skipped
 	}
 	v.number++
 	return c, nil

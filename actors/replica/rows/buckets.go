@@ -18,6 +18,8 @@ type Buckets struct {
 	space uint64
 	id    actors.ActorID
 	over  *Overlay
+	// masked is set by Masked.
+	masked bool
 }
 
 // NewBuckets returns the buckets of an actor whose rows are in a space.
@@ -27,6 +29,17 @@ func NewBuckets(s Store, space uint64, id actors.ActorID, over *Overlay) *Bucket
 
 func (b *Buckets) key(bucket string, key []byte) []byte {
 	return append(appendNames(BucketPrefix(b.space, b.id), bucket), key...)
+}
+
+// damagedValue stands in for the value of a damaged entry.
+const damagedValue = "\x00the value of this entry is damaged\x00"
+
+// Masked returns the same buckets, whose scans show damaged entries with a placeholder instead of failing. They are
+// for a restore of the actor, which then overwrites or deletes those entries. No handler may get them.
+func (b *Buckets) Masked() actors.Buckets {
+	masked := *b
+	masked.masked = true
+	return &masked
 }
 
 // Get implements actors.Buckets.
@@ -147,13 +160,22 @@ func (b *Buckets) page(low, high []byte, reverse bool) (page []*messages.Row, mo
 	if reverse {
 		scan = b.store.ScanBack
 	}
-	err = scan(low, high, func(key, value []byte) error {
+	add := func(key, value []byte) error {
 		size += len(key) + len(value)
 		page = append(page, &messages.Row{Key: bytes.Clone(key), Value: bytes.Clone(value)})
 		if len(page) == scanPage || size >= scanPageBytes {
 			return ErrStop
 		}
 		return nil
+	}
+	err = ScanAround(scan, low, high, reverse, add, func(d Damage) error {
+		switch {
+		case b.masked && d.IsRow():
+			return add(d.From, []byte(damagedValue))
+		case len(page) > 0:
+			return ErrStop // the handler may not need more
+		}
+		return &DamageError{d}
 	})
 	if errors.Is(err, ErrStop) {
 		return page, true, nil
@@ -176,12 +198,16 @@ func (b *Buckets) Names(limit int) ([]string, error) {
 	from, to := prefix, PrefixEnd(prefix)
 	for !hidden && len(set) < limit {
 		// One entry is enough to name a bucket, so the next scan starts after that bucket.
-		err := b.store.Scan(from, to, func(key, _ []byte) error {
+		note := func(key, _ []byte) error {
 			bucket, _, _ := bytes.Cut(key[len(prefix):], []byte{0})
 			set[string(bucket)] = true
 			from = append(append(bytes.Clone(prefix), bucket...), 1)
 			return ErrStop
-		})
+		}
+		err := b.store.Scan(from, to, note)
+		if d, damaged := AsDamage(err); damaged && d.IsRow() {
+			err = note(d.From, nil)
+		}
 		if err == nil {
 			break
 		}

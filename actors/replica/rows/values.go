@@ -20,9 +20,13 @@ func PutMessage(key []byte, m proto.Message) Op {
 	return Op{Kind: Put, Key: key, Value: value}
 }
 
+// DamageAdvice ends the errors about damage that a node cannot repair. It is safe to follow on all nodes at once.
+const DamageAdvice = "the store is damaged (RM-0108): keep the data directory, which may have the only copy of some data; " +
+	"run 'ringmaster explain RM-0108' for the next steps"
+
 // Corrupt describes a row of the store that cannot be read.
 func Corrupt(what string, key []byte, err error) error {
-	return fmt.Errorf("the %s at %x cannot be read: %w; the store is damaged: delete this node's data directory and start it as a new node", what, key, err)
+	return fmt.Errorf("the %s at %x cannot be read: %w; %s", what, key, err, DamageAdvice)
 }
 
 // ReadError is the error of a request that needed rows which this node's store cannot read: its
@@ -32,6 +36,11 @@ func Corrupt(what string, key []byte, err error) error {
 func ReadError(err error) error {
 	if actors.CodeOf(err) != messages.Code_CODE_UNSPECIFIED {
 		return err
+	}
+	if d, damaged := AsDamage(err); damaged {
+		return &actors.Error{
+			Code: messages.Code_CODE_UNAVAILABLE, Err: err, Message: d.Subject() + " is damaged on this node; retry when it is repaired",
+		}
 	}
 	return &actors.Error{
 		Code: messages.Code_CODE_UNAVAILABLE, Err: err,
@@ -47,7 +56,7 @@ func ReadMeta(s Store, group uint64, row Meta, into proto.Message) error {
 		return fmt.Errorf("group %d: read the %s: %w", group, row, err)
 	}
 	if !found {
-		return fmt.Errorf("group %d: the %s is missing; the store is damaged: delete this node's data directory and start it as a new node", group, row)
+		return fmt.Errorf("group %d: the %s is missing; %s", group, row, DamageAdvice)
 	}
 	if err := proto.Unmarshal(value, into); err != nil {
 		return Corrupt(row.String(), key, err)

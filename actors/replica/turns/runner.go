@@ -27,6 +27,8 @@ type Runner struct {
 	Costs       *Costs
 
 	live *actors.Activation
+	// buckets are those of live.
+	buckets putBuckets
 }
 
 // Run executes the turns of a batch in order and leaves the results in it. It stops at a
@@ -103,7 +105,7 @@ func (r *Runner) runWithoutState(b *Batch, why error) {
 }
 
 func (r *Runner) activate(s *Start) error {
-	live, err := r.Behavior.ActivateWith(marshal.Encode, r.ID, s.Stored, s.Buckets)
+	live, err := r.Behavior.ActivateWith(marshal.Encode, r.ID, s.Stored, r.buckets.wrap(s.Buckets))
 	if err != nil {
 		return err
 	}
@@ -140,6 +142,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	in := actors.Input{Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number, From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired}
 	in.Caller, in.Claims = t.Caller, t.Claims
 	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
+	r.buckets.masks = t.Fired == nil && !t.NeedsState()
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")
 		defer in.Span.End()

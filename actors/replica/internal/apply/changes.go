@@ -31,6 +31,8 @@ type changes struct {
 	ops      opList
 	sends    map[uint64]uint64
 	emitted  []emitted
+	// lostSessions are the changed sessions whose rows are damaged.
+	lostSessions map[string]bool
 	// lastSession is the session of the newest turn: the next one often has the same client.
 	lastSession *Session
 	// erased has the actors that the entries erase. discarded is set if they delete all stored rows.
@@ -42,7 +44,8 @@ type changes struct {
 type stateRow struct {
 	state                    []byte
 	behaviorVersion, version uint64
-	gone                     bool
+	// lost is set if a delta has changed a state that is damaged.
+	gone, lost bool
 	// splice is set for a large state.
 	splice *rows.Splice
 }
@@ -102,7 +105,12 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	}
 	state := change.GetWhole()
 	if d := change.GetDelta(); d != nil {
-		state = Patch(id, c.before(id), d, t.GetVersion())
+		before, known := c.before(id)
+		if !known {
+			c.states[id] = stateRow{lost: true}
+			return
+		}
+		state = Patch(id, before, d, t.GetVersion())
 		c.group.patched += max(len(state)-len(c.states[id].state), 0)
 	}
 	known := len(c.states)
@@ -110,16 +118,16 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	c.group.actors += len(c.states) - known
 }
 
-// before is an actor's state before a turn that ships a delta.
-func (c *changes) before(id actors.ActorID) *messages.ActorRow {
+// before is an actor's state before a turn that ships a delta; false if it is damaged.
+func (c *changes) before(id actors.ActorID) (*messages.ActorRow, bool) {
 	if s, changed := c.states[id]; changed {
-		return &messages.ActorRow{State: s.state, Version: s.version}
+		return &messages.ActorRow{State: s.state, Version: s.version}, !s.lost
 	}
 	row, err := c.pt.StoredActor(id)
-	if err != nil {
+	if err != nil && !isDamage(err) {
 		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.pt.Number, id, err))
 	}
-	return row
+	return row, err == nil
 }
 
 func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
@@ -130,8 +138,11 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	client := string(t.GetRequest().GetClient())
 	s := c.sessions[client]
 	if s == nil {
-		if s = c.pt.StoredSession(client); s != nil {
+		var err error
+		if s, err = c.pt.StoredSession(client); s != nil {
 			s.Erase(&c.erased)
+		} else if err != nil {
+			c.loseSession(client)
 		}
 	}
 	// Another replica may have written its rows after this session expired and before it
@@ -141,6 +152,14 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	}
 	c.sessions[client], c.lastSession = s, s
 	return s.addReusing(t, time, index, limit)
+}
+
+// loseSession records that a session changes while its row is damaged.
+func (c *changes) loseSession(client string) {
+	if c.lostSessions == nil {
+		c.lostSessions = map[string]bool{}
+	}
+	c.lostSessions[client] = true
 }
 
 func (c *changes) otherEffects(id actors.ActorID, t *messages.Turn) {
@@ -205,6 +224,8 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	for id, s := range c.states {
 		if key := arena.ActorKey(c.space, id); s.gone {
 			ops = append(ops, rows.Op{Kind: rows.Delete, Key: key})
+		} else if s.lost {
+			ops = append(ops, rows.Op{Kind: rows.Lose, Key: key})
 		} else {
 			ops = append(ops, s.put(key, arena))
 		}
@@ -212,7 +233,11 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 	slices.SortFunc(ops[first:], func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
 	c.pt.changedActors, c.pt.changedRows = len(c.states), len(c.ops.points)
 	for _, client := range slices.Sorted(maps.Keys(c.sessions)) {
-		ops = append(ops, rows.PutMessage(rows.SessionKey(c.space, client), c.sessions[client].row()))
+		if key := rows.SessionKey(c.space, client); c.lostSessions[client] {
+			ops = append(ops, rows.Op{Kind: rows.Lose, Key: key})
+		} else {
+			ops = append(ops, rows.PutMessage(key, c.sessions[client].row()))
+		}
 	}
 	c.finishTasks()
 	ops = c.ops.appendPoints(ops)

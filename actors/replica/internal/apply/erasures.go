@@ -43,7 +43,7 @@ func (g *groupChanges) finishErasures() {
 func (c *changes) eraseStoredAnswers() error {
 	from, to := rows.SessionSpan(c.space)
 	row := &messages.SessionRow{}
-	return c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return c.scanReadable(from, to, func(key, value []byte) error {
 		if c.sessions[string(key[len(from):])] != nil {
 			return nil
 		}
@@ -77,7 +77,7 @@ func (c *changes) eraseEvents() error {
 	if c.discarded {
 		return nil
 	}
-	return c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+	return c.scanReadable(from, to, func(key, value []byte) error {
 		left, err := c.erasedEvent(key, value)
 		if left != nil {
 			c.ops.add(rows.PutMessage(bytes.Clone(key), left))

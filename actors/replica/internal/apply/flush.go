@@ -24,6 +24,9 @@ type flushProgress struct {
 	seen, wroteAt uint64
 	// urgent is an entry whose effects the store needs soon; see WriteSoon.
 	urgent uint64
+	// replacement is the planned repair of damaged rows; replacing is set while its write is pending.
+	replacement *Replacement
+	replacing   bool
 }
 
 const (
@@ -36,7 +39,7 @@ const (
 )
 
 // Writing reports whether a write of rows is pending.
-func (s *State) Writing() bool { return s.progress.writing > 0 }
+func (s *State) Writing() bool { return s.progress.writing > 0 || s.progress.replacing }
 
 // WriteSoon makes the rows up to the applied entry due at the next tick. A new member gets no
 // snapshot until the rows have its configuration, and a partition whose partial restore was deleted
@@ -44,10 +47,13 @@ func (s *State) Writing() bool { return s.progress.writing > 0 }
 func (s *State) WriteSoon() { s.progress.urgent = s.Applied }
 
 // NextIndex is the entry up to which the next write of rows reaches. New groups start from the
-// state at their split.
+// state at their split, and a replacement fits only its own entry.
 func (s *State) NextIndex() uint64 {
 	if len(s.splits) > 0 {
 		return s.splits[0].Index
+	}
+	if s.ReplacementDue() {
+		return s.progress.replacement.Applied.GetIndex()
 	}
 	return s.Applied
 }
@@ -68,7 +74,7 @@ func (s *State) KeepUp() (flush bool) {
 		s.env.Reached("rows were written early to free memory")
 		return true
 	}
-	return len(s.splits) > 0 || p.coming != nil && p.coming.actors >= flushedActors
+	return len(s.splits) > 0 || s.ReplacementDue() || p.coming != nil && p.coming.actors >= flushedActors
 }
 
 // Close stops counting the unwritten entries toward the node's limit.
@@ -78,7 +84,7 @@ func (s *State) Close() { s.usage.Set(&s.env.Unwritten, 0) }
 // store may not show that write yet, and the new rows would start from old ones.
 func (s *State) Fold() {
 	p := &s.progress
-	if p.writing > 0 || p.folded == len(s.entries) {
+	if s.Writing() || p.folded == len(s.entries) {
 		return
 	}
 	c := s.coming()
@@ -148,15 +154,26 @@ func (s *State) FlushDue(logBytes int) bool {
 // the entry. Their applied row becomes Base, which the caller completes and adds to the write. No
 // other write of rows may be pending.
 func (s *State) Build(term uint64) []rows.Op {
+	p, replaces := &s.progress, s.ReplacementDue()
+	if replaces {
+		p.coming, p.folded = nil, 0 // they may include later entries
+	}
 	s.Fold()
-	p, c := &s.progress, s.coming()
+	c, index := s.coming(), s.NextIndex()
 	p.coming, p.writing, p.folded, p.wroteAt = nil, p.folded, 0, s.env.Tick
 	p.patched = c.patched
 	c.finishErasures()
 	c.expire()
+	var replacing []rows.Op
+	if replaces {
+		replacing, p.replacement, p.replacing = c.replace(p.replacement), nil, true
+	}
 	ops := c.finish(&s.buffers.Arena)
+	if replaces {
+		ops = append(withoutLost(ops, replacing), replacing...)
+	}
 	s.Base = c.next
-	s.Base.Index, s.Base.Term = s.NextIndex(), term
+	s.Base.Index, s.Base.Term = index, term
 	return ops
 }
 
@@ -172,7 +189,7 @@ func (s *State) Written(index uint64) bool {
 		p.bytes -= EntrySize(e.data)
 	}
 	s.entries = slices.Delete(s.entries, 0, p.writing)
-	p.writing, p.patched, s.recent, s.Stored = 0, 0, recency{}, index
+	p.writing, p.patched, p.replacing, s.recent, s.Stored = 0, 0, false, recency{}, index
 	s.erased, s.erasedTo = Erased{}, 0
 	return true
 }

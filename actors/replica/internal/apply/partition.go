@@ -140,6 +140,9 @@ func (pt *Partition) Buckets(id actors.ActorID) *rows.Buckets {
 	return rows.NewBuckets(pt.env.Cfg.Store, pt.Space, id, over)
 }
 
+// Unrepaired reports whether the error of a read is damage that no replica is about to repair.
+func (pt *Partition) Unrepaired(err error) bool { return pt.env.Unrepaired(err) }
+
 // StoredActor reads an actor's row.
 func (pt *Partition) StoredActor(id actors.ActorID) (*messages.ActorRow, error) {
 	return ReadActorRow(pt.env.Cfg.Store, rows.ActorKey(pt.Space, id), id)
@@ -158,36 +161,41 @@ func ReadActorRow(store rows.Store, key []byte, id actors.ActorID) (*messages.Ac
 	return row, nil
 }
 
+// ActorVisitor gets the row of an actor. If the row is damaged, it gets that error instead of the value.
+type ActorVisitor func(key string, value []byte, damage error) error
+
+// scanActors scans the rows of actors whose keys have a prefix of skip bytes. A damaged range is an error.
+func scanActors(scan rows.ScanFunc, from, to []byte, back bool, skip int, visit ActorVisitor) error {
+	return rows.ScanAround(scan, from, to, back, func(key, value []byte) error {
+		return visit(string(key[skip:]), value, nil)
+	}, func(d rows.Damage) error {
+		if !d.IsRow() {
+			return &rows.DamageError{Damage: d}
+		}
+		return visit(string(d.From[skip:]), nil, &rows.DamageError{Damage: d})
+	})
+}
+
 // ScanActors visits the rows of the actors in a list.
-func (pt *Partition) ScanActors(ask *messages.ListActors, visit func(key string, value []byte) error) error {
+func (pt *Partition) ScanActors(ask *messages.ListActors, visit ActorVisitor) error {
 	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
 	from := append(slices.Clone(base), ask.GetPrefix()...)
 	to := rows.PrefixEnd(from)
 	if ask.GetAfter() >= ask.GetPrefix() && ask.GetAfter() != "" {
 		from = append(append(slices.Clone(base), ask.GetAfter()...), 0)
 	}
-	if string(from) >= string(to) {
-		return nil
-	}
-	return pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		return visit(string(key[len(base):]), value)
-	})
+	return scanActors(pt.env.Cfg.Store.Scan, from, to, false, len(base), visit)
 }
 
 // ScanActorsBack is ScanActors in descending order.
-func (pt *Partition) ScanActorsBack(ask *messages.ListActors, visit func(key string, value []byte) error) error {
+func (pt *Partition) ScanActorsBack(ask *messages.ListActors, visit ActorVisitor) error {
 	base := rows.ActorKey(pt.Space, actors.ActorID{Kind: ask.GetKind(), Key: ""})
 	from := append(slices.Clone(base), ask.GetPrefix()...)
 	to := rows.PrefixEnd(from)
 	if after := append(slices.Clone(base), ask.GetAfter()...); ask.GetAfter() != "" && string(after) < string(to) {
 		to = after
 	}
-	if string(from) >= string(to) {
-		return nil
-	}
-	return pt.env.Cfg.Store.ScanBack(from, to, func(key, value []byte) error {
-		return visit(string(key[len(base):]), value)
-	})
+	return scanActors(pt.env.Cfg.Store.ScanBack, from, to, true, len(base), visit)
 }
 
 // DescribeContent names one thing that the partition holds, for an error message. It returns an

@@ -214,7 +214,10 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 func (c *changes) mergeSession(s *Session) *Session {
 	other := c.sessions[s.Client]
 	if other == nil {
-		other = c.pt.StoredSession(s.Client)
+		var err error
+		if other, err = c.pt.StoredSession(s.Client); err != nil {
+			c.loseSession(s.Client)
+		}
 	}
 	switch {
 	case other == nil:

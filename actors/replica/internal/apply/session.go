@@ -161,21 +161,22 @@ func (s *Session) row() *messages.SessionRow {
 	return row
 }
 
-// StoredSession reads a session's row; nil if there is none.
-func (pt *Partition) StoredSession(client string) *Session {
+// StoredSession reads a session's row; nil if there is none. It returns damage as an error, and panics
+// after any other.
+func (pt *Partition) StoredSession(client string) (*Session, error) {
 	key := rows.SessionKey(pt.Space, client)
 	value, found, err := pt.env.Cfg.Store.Get(key)
-	if err != nil {
+	if err != nil && !isDamage(err) {
 		panic(fmt.Errorf("partition %d: read a session: %w", pt.Number, err))
 	}
 	if !found {
-		return nil
+		return nil, err
 	}
 	row := &messages.SessionRow{}
 	if err := proto.Unmarshal(value, row); err != nil {
 		panic(rows.Corrupt("session", key, err))
 	}
-	return sessionOf(client, row)
+	return sessionOf(client, row), nil
 }
 
 // sessionSweep is the interval, by the log's clock, at which the rows of old sessions are removed.
@@ -198,7 +199,7 @@ func (s *Session) expired(l *shared.Limits, time int64) bool {
 func (c *changes) expireSessions() {
 	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
 	from, to := rows.SessionSpan(c.space)
-	err := c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+	err := c.scanReadable(from, to, func(key, value []byte) error {
 		row := &messages.SessionRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("session", key, err)

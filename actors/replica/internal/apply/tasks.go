@@ -52,6 +52,10 @@ func (c *changes) task(id uint64) *messages.Work {
 	}
 	row := &messages.Work{}
 	value, found, err := c.env.Cfg.Store.Get(rows.WorkKey(c.space, id))
+	if isDamage(err) {
+		c.ops.add(rows.Op{Kind: rows.Lose, Key: rows.WorkKey(c.space, id)})
+		return nil
+	}
 	if err == nil {
 		err = proto.Unmarshal(value, row)
 	}

@@ -23,7 +23,7 @@ func (mb *Member) applyConfChange(e *pb.Entry) {
 		shared.Invariant(false, "decode the context of the configuration change at %d: %v", e.GetIndex(), err)
 	}
 	mb.roster.peers.learnAll(context.GetAdded())
-	mb.roster.conf.state = mb.raft.ApplyConfChange(cc)
+	mb.roster.conf.state, mb.roster.conf.changedAt = mb.raft.ApplyConfChange(cc), e.GetIndex()
 	mb.roster.conf.epoch = max(mb.roster.conf.epoch, context.GetEpoch())
 	mb.state.WriteSoon()
 	mb.forgetFormerMembers()

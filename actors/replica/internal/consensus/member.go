@@ -60,6 +60,8 @@ type Host struct {
 	Network *pass.Network
 	Buffers apply.Buffers
 	streams streams
+	// repairRounds numbers the requests for damaged rows.
+	repairRounds uint64
 }
 
 // NewHost returns the host of a node's members.
@@ -84,6 +86,7 @@ type Member struct {
 	removal   removal
 	sender    snapshotSender
 	receiver  snapshotReceiver
+	repairs   repairer
 
 	inbox inbox
 	// loadedAt is the number of the write that brings the rows of the newest snapshot.
@@ -109,6 +112,7 @@ func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.Repl
 		trailing: map[uint64]*trailing{},
 	}
 	mb.receiver = snapshotReceiver{env: env, state: state, host: host, roster: ro, inbox: &mb.inbox}
+	mb.repairs = repairer{env: env, state: state, host: host, roster: ro, raft: ra}
 	mb.inbox.env = env
 	return mb
 }
@@ -125,9 +129,12 @@ func (mb *Member) Load(reader Reader, newMaster func(*mode.Mode) Master) error {
 		return err
 	}
 	mb.roster.configureFrom(meta.Applied, raftlog.ConfStateOf(meta.Applied))
-	log, entries, err := raftlog.Load(mb.env, meta)
+	log, entries, repair, err := raftlog.LoadAround(mb.env, meta)
 	if err != nil {
 		return err
+	}
+	if len(repair) > 0 {
+		mb.host.Disk.Add(repair, true, nil)
 	}
 	commit, applied := meta.Commit(), meta.Applied.GetIndex()
 	if mb.env.Planted("commit-not-raised") {
@@ -200,6 +207,8 @@ func (mb *Member) Receive(message any) {
 		mb.env.Wake()
 	case *messages.SnapshotAck:
 		mb.sender.acknowledged(m)
+	case *messages.RepairResponse:
+		mb.repairs.answered(m)
 	case *piecesRead:
 		mb.sender.sendAll()
 	}
@@ -255,10 +264,11 @@ func (mb *Member) TickMove() { mb.moves.ticked() }
 // TickRemoval asks whether a replica that the table no longer names may be removed.
 func (mb *Member) TickRemoval() { mb.removal.ticked() }
 
-// TickStorage continues the snapshots, writes the rows if they are due, and trims the log.
+// TickStorage continues the snapshots and repairs, writes the rows if they are due, and trims the log.
 func (mb *Member) TickStorage() {
 	mb.sender.ticked()
 	mb.receiver.ticked()
+	mb.repairs.ticked()
 	mb.state.Fold() // only then is the size of the states behind small deltas known
 	if mb.state.FlushDue(mb.raft.log.Bytes) {
 		mb.Flush()
@@ -282,7 +292,7 @@ func (mb *Member) Idle() bool {
 		return false
 	case mb.raft.lead == 0, mb.election.standAt != 0, mb.transfers.current != nil:
 		return false
-	case mb.state.Waiting() > 0, mb.sender.busy(), mb.receiver.incoming != nil:
+	case mb.state.Waiting() > 0, mb.sender.busy(), mb.receiver.incoming != nil, mb.repairs.round != nil:
 		return false
 	case mb.raft.role == raft.StateLeader:
 		return mb.moves.allowed() && mb.raft.leading.progress.step.kind == stepNone

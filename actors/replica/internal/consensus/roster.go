@@ -65,6 +65,8 @@ type configuration struct {
 	state *pb.ConfState
 	// epoch is that of the table which the configuration follows.
 	epoch uint64
+	// changedAt is the newest change that was applied since the replica was loaded.
+	changedAt uint64
 	// changes are the entries in the log that change the configuration and that the stored commit
 	// index does not cover yet.
 	changes []uint64

@@ -11,8 +11,8 @@ import (
 
 // Flush submits the rows of everything applied, unless such a write is pending.
 func (mb *Member) Flush() {
-	if mb.state.Writing() || mb.state.Applied == mb.state.Base.GetIndex() || mb.env.Stopped ||
-		mb.env.Fails("replica.postponeRows") {
+	if mb.state.Writing() || !mb.repairs.allowsFlush() || mb.env.Stopped ||
+		mb.state.Applied == mb.state.Base.GetIndex() && !mb.state.ReplacementDue() || mb.env.Fails("replica.postponeRows") {
 		return
 	}
 	// Raft returns entries to apply only once they are stable, and reads them from this

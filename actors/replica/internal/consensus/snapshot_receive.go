@@ -259,7 +259,7 @@ func (sn *snapshotReceiver) removeLeftovers(left bool) error {
 		left = true
 		return rows.ErrStop
 	})
-	if left {
+	if _, damaged := rows.AsDamage(err); left || damaged {
 		sn.host.Disk.Add(sn.clearStaging(), false, nil)
 		return nil
 	}

@@ -28,6 +28,8 @@ type snapshotSender struct {
 	trailing map[uint64]*trailing
 	// attempts counts the snapshots started here.
 	attempts uint64
+	// searching is set while findDamage reads in the background.
+	searching bool
 }
 
 // outgoing is a snapshot on its way to a slave.
@@ -89,7 +91,7 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return false // already in progress
 	}
-	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) ||
+	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) || sn.damaged() ||
 		sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
 		sn.env.Reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
@@ -201,6 +203,9 @@ func (sn *snapshotSender) sendPieces(o *outgoing) {
 		piece, err := sn.piece(o, read)
 		if err != nil {
 			sn.env.Logger.Error("cannot read the rows for a snapshot; raft will retry", "to_replica", o.to, "error", err)
+			if d, damaged := rows.AsDamage(err); damaged {
+				sn.findDamage(d.To)
+			}
 			sn.failOutgoing(o.to)
 			return
 		}

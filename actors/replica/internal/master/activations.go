@@ -50,6 +50,8 @@ type activation struct {
 	warm bool
 	// behindTasks is set while it is in runner.behindTasks.
 	behindTasks bool
+	// damaged is set if it was activated without its state, to replace or delete it.
+	damaged bool
 	// stored is the read of its state in the background, until it is activated.
 	stored  *stateRead
 	version uint64
@@ -162,6 +164,9 @@ func (as *activations) release(a *activation) {
 func (as *activations) actorRow(pt *apply.Partition, id actors.ActorID) (*messages.ActorRow, error) {
 	if live := as.live.get(id); live != nil {
 		as.env.Reached("an actor came back with effects that were not in the rows")
+		if live.damage != nil {
+			return nil, live.damage
+		}
 		if live.version == 0 {
 			return &messages.ActorRow{}, nil // deleted, so no behavior version applies
 		}
@@ -190,6 +195,7 @@ func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Rep
 	row, err := as.actorRow(t.pt, id)
 	had := slices.ContainsFunc(as.state.Base.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == id.Kind })
 	switch {
+	case isDamage(err): // it exists; its activation handles the damage
 	case err != nil:
 		return nil, actors.ToReply(rows.ReadError(err))
 	case row.GetVersion() == 0 && (!t.Erase || !had):
@@ -235,10 +241,14 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 		}
 		if d := change.GetDelta(); d != nil {
 			before, err := as.actorRow(pt, id)
-			if err != nil {
+			switch {
+			case isDamage(err):
+				live.damage = err
+			case err != nil:
 				return err
+			default:
+				live.state = apply.Patch(id, before, d, t.GetVersion())
 			}
-			live.state = apply.Patch(id, before, d, t.GetVersion())
 		}
 		as.live.put(id, live)
 		if change.GetDeleted() {

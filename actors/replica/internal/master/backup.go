@@ -206,7 +206,9 @@ func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 		bs.env.CloseView(snapshot)
 		return nil
 	}
-	return rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), bs.env.Cfg.Limits.SnapshotChunkBytes)
+	view := rows.NewView(pt.Number, snapshot, rows.Standalone(applied, pt.Base), bs.env.Cfg.Limits.SnapshotChunkBytes)
+	view.SetUnrepaired(unrepaired(bs.env, pt.Number))
+	return view
 }
 
 // confirm asks a majority whether this is the master, and calls then once.

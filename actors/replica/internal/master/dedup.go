@@ -33,6 +33,10 @@ func (d *dedup) check(t *turn) bool {
 		return true
 	}
 	s := d.sessions.get(t.pt, id.GetClient())
+	if s.unreadable != nil {
+		d.ledger.answer(t.req, s.unreadableReply())
+		return false
+	}
 	delivery := t.Delivery
 	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")

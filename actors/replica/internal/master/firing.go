@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
@@ -38,7 +39,7 @@ func (f *firing) ticked(now int64) {
 		f.pausedAt = f.env.Tick
 		return
 	}
-	if err := f.queue.Tick(now); err != nil {
+	if err := f.queue.Tick(now); err != nil && !isDamage(err) { // after damage, a later tick reads them
 		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
 	}
 }
@@ -92,8 +93,10 @@ func (f *firing) fire(d *timers.Due) {
 
 // fireWithoutKind handles a timer of a kind that this node lacks. It can only wait, or be removed.
 func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
-	list := f.timersOf(d)
+	list, err := f.timersOf(d)
 	switch {
+	case err != nil:
+		f.ledger.abandon(t, f.env.ErrorReply(t.req.Call, rows.ReadError(err)))
 	case timers.Find(list, t.Fired) == nil:
 		f.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 	case t.Fired.GetGiveUp():
@@ -106,22 +109,23 @@ func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 	}
 }
 
-// timersOf returns all timers of a due timer's actor.
-func (f *firing) timersOf(d *timers.Due) []*messages.TimerChange {
+// timersOf returns all timers of a due timer's actor. Its only error is damage.
+func (f *firing) timersOf(d *timers.Due) ([]*messages.TimerChange, error) {
 	if a := f.active.pool.Get(d.Actor); a != nil && a.warm {
-		return a.timers
+		return a.timers, nil
 	}
 	list, err := f.sets.Of(f.ledger.parts[d.Offset].Partition, d.Actor, true)
-	if err != nil {
+	if err != nil && !isDamage(err) {
 		panic(fmt.Errorf("group %d: read the timers of %s: %w", f.env.Group, d.Actor, err))
 	}
-	return list
+	return list, err
 }
 
 // retry fires a timer again after a pause: its turn changed nothing.
 func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
 	if d.Failure == nil && failing.Fails(reply) {
-		timer := timers.Find(f.timersOf(d), &messages.Fired{Name: d.Name, Due: d.At}).GetTimer()
+		list, _ := f.timersOf(d) // the record of a damaged timer has no method
+		timer := timers.Find(list, &messages.Fired{Name: d.Name, Due: d.At}).GetTimer()
 		d.Failure = failing.NewRecord(f.env.Group.Partition(d.Offset), d.Offset, &messages.FailingWork{
 			Type: messages.WorkType_WORK_TYPE_TIMER, Kind: d.Actor.Kind, Key: d.Actor.Key,
 			Name: d.Name, Method: timer.GetMethod(), Payload: timer.GetPayload(),

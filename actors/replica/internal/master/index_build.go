@@ -74,22 +74,26 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 	}
 	for id, live := range ix.live.all() {
 		if live.offset == ix.pt.Offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
+			if live.damage != nil {
+				return nil, false
+			}
 			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
 		}
 	}
 	return states, complete
 }
 
-// scan visits the stored actors after a key, and reports whether the budget covered all.
+// scan visits the stored actors after a key, and reports whether the budget covered all. It ends at a
+// damaged actor, so a build waits until that is repaired or deleted.
 func (ix *indexes) scan(kind, after string, left *shared.Budget, visit func(key string, value []byte) error) (complete bool) {
-	err := ix.pt.ScanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte) error {
-		if left.Spent() {
+	err := ix.pt.ScanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte, damage error) error {
+		if left.Spent() || damage != nil {
 			return rows.ErrStop
 		}
 		left.Spend(len(value))
 		return visit(key, value)
 	})
-	if err != nil && !errors.Is(err, rows.ErrStop) {
+	if err != nil && !errors.Is(err, rows.ErrStop) && !isDamage(err) {
 		panic(fmt.Errorf("partition %d: build an index of %s: %w", ix.pt.Number, kind, err))
 	}
 	return err == nil

@@ -81,7 +81,10 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 		ix.create(a.ID.Kind)
 		ix.checked = a.Behavior
 	}
-	existed, exists := a.version > 0, !done.Deleted
+	if a.damaged {
+		ix.removeEntriesOf(a.ID)
+	}
+	existed, exists := a.version > 0 && !a.damaged, !done.Deleted
 	for _, x := range ix.all {
 		if x.row.GetKind() != a.ID.Kind || !rows.IndexCovers(x.row, a.ID.Key) ||
 			existed && exists && index.Unchanged(x.row.GetFields(), a.state, done.State) {

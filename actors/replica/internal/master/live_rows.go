@@ -15,6 +15,8 @@ type liveRow struct {
 	batch           *batch // nil: committed at index
 	index           uint64
 	offset          uint32
+	// damage is set instead of the state if a delta has changed a damaged row.
+	damage error
 }
 
 // writtenBy reports whether the rows up to an entry include this one.

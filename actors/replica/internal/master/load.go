@@ -14,6 +14,7 @@ import (
 // committed entries that are not in the rows yet.
 func (m *Master) load() {
 	m.mode.Set(mode.Loading, true)
+	m.reloadAt = 0
 	if m.mode.Set(mode.Flushing, m.state.Writing()); m.state.Writing() {
 		m.env.Reached("a new master waited for a write of rows")
 		return // RowsWritten tries again
@@ -31,7 +32,10 @@ func (m *Master) load() {
 		m.log.Announce()
 		return
 	}
-	if err := m.recall(); err != nil {
+	if err := m.recall(); isDamage(err) {
+		m.awaitRepair()
+		return
+	} else if err != nil {
 		panic(fmt.Errorf("group %d: load pending work: %w", m.env.Group, err))
 	}
 	m.clock.Start()
@@ -48,6 +52,9 @@ func (m *Master) recall() (err error) {
 	for _, pt := range m.state.Partitions() {
 		m.tasks.Load(pt)
 		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
+			return err
+		}
+		if _, err := subscriptionKeys(pt); err != nil {
 			return err
 		}
 	}
@@ -68,7 +75,11 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 		return err
 	}
 	if t.GetRequest() != nil {
-		m.sessions.get(pt, t.GetRequest().GetClient()).Add(t, m.clock.SessionTime(), index, m.env.Cfg.Limits.StoredReplyBytes)
+		s := m.sessions.get(pt, t.GetRequest().GetClient())
+		if s.unreadable != nil {
+			return s.unreadable
+		}
+		s.Add(t, m.clock.SessionTime(), index, m.env.Cfg.Limits.StoredReplyBytes)
 	}
 	if t.Erasure != nil {
 		m.sessions.erase(t, index)

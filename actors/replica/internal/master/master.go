@@ -65,6 +65,8 @@ type Master struct {
 	// stepsAt is the tick from which tasks may take steps again after a refused proposal. A loaded task
 	// is ready at once, so the master would otherwise spin for as long as the log refuses.
 	stepsAt uint64
+	// reloadAt is the tick at which to load again, after damaged rows have prevented that; 0: they have not.
+	reloadAt uint64
 	// servedAt is the steady clock's time of the newest tick at which it served.
 	servedAt int64
 }
@@ -119,6 +121,7 @@ func (m *Master) Tick() {
 	m.tasks.Tick()
 	m.tickPolls()
 	m.resume()
+	m.reload()
 	m.kinds.transferForKind()
 	m.openIfRestored()
 	m.backups.ticked()

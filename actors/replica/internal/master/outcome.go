@@ -1,10 +1,12 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +67,12 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	pt := d.ledger.partOf(req).Partition
 	id := d.sessions.knownID(pt, ask.GetRequest(), ask.GetKeyAlias())
 	s := d.sessions.get(pt, id.GetClient())
-	if a := knownAnswer(pt, s, id); a != nil {
+	a, err := knownAnswer(pt, s, id)
+	if err != nil {
+		d.ledger.answer(req, actors.ToReply(rows.ReadError(err)))
+		return true
+	}
+	if a != nil {
 		if a.Batch == 0 {
 			d.sendOutcome(req, d.sessions.left(pt, a))
 		}
@@ -103,14 +110,15 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 
 // knownAnswer finds the answer to a request. The row of an expired session is kept for a
 // while and is still valid.
-func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) *apply.Answer {
-	if a := s.Answers.Get(id.GetSequence()); a != nil {
-		return a
+func knownAnswer(pt *apply.Partition, s *session, id *messages.RequestID) (*apply.Answer, error) {
+	if a := s.Answers.Get(id.GetSequence()); a != nil || s.unreadable != nil {
+		return a, s.unreadable
 	}
-	if old := pt.StoredSession(s.Client); old != nil {
-		return old.Answers.Get(id.GetSequence())
+	old, err := pt.StoredSession(s.Client)
+	if old == nil {
+		return nil, err
 	}
-	return nil
+	return old.Answers.Get(id.GetSequence()), nil
 }
 
 // sendOutcome returns a committed outcome.

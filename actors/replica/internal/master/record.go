@@ -100,7 +100,7 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 	case writesState(a, done):
 		a.version++
 		e.Version = a.version
-		e.State = rows.StateChange(a.state, done.State)
+		e.State = rows.StateChange(rc.deltaBase(a), done.State)
 		a.state = done.State
 		rc.warnLargeState(a)
 	default:

@@ -25,6 +25,8 @@ func (m *Master) obstacle() string {
 	switch {
 	case m.mode.Is(mode.Isolated):
 		return "its master does not reach a majority"
+	case m.reloadAt != 0:
+		return "its master waits for the repair of damaged rows"
 	case m.mode.Is(mode.Loading) || m.mode.Is(mode.Resetting):
 		return "its master has not applied the log"
 	case !m.mode.Allows(mode.StartWork):

@@ -122,6 +122,10 @@ func (rn *runner) start(a *activation) {
 // turns that can't run.
 func (rn *runner) activate(a *activation, run *turnRun) {
 	row, err := rn.takeState(a)
+	if a.damaged = false; isDamage(err) {
+		rn.activateDamaged(a, run, err)
+		return
+	}
 	if needState := a.Behavior.Hints().TimersNeedState; len(row.GetState()) == 0 && needState != nil && needState(a.ID.Key) {
 		a.timers = nil // which saves each new actor a scan of the store
 	} else if err == nil {
@@ -129,7 +133,7 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 	}
 	if err != nil {
 		for _, t := range a.queue {
-			rn.reads.answerError(t, actors.ToReply(rows.ReadError(err)))
+			rn.reads.answerError(t, rn.env.ErrorReply(t.req.Call, rows.ReadError(err)))
 		}
 		a.queue = nil
 		return
@@ -295,7 +299,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, done.Effects.Rejection
 	}
 	if done.Err != nil {
-		reply = actors.ToReply(done.Err)
+		reply = rn.env.ErrorReply(t.req.Call, done.Err)
 	}
 	if t.read != nil {
 		reply.DependsOnCaller, reply.DependsOnTime = done.Effects.DependsOnCaller, done.Effects.DependsOnTime

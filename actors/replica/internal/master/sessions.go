@@ -27,6 +27,8 @@ type session struct {
 	// seen is set once this master has admitted a request of the session.
 	seen    bool
 	running apply.Numbered[turn]
+	// unreadable is set if its row is damaged. Such a session is empty, and is not kept.
+	unreadable error
 }
 
 // full reports whether a session has as many answers and pending requests as it may.
@@ -53,7 +55,10 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	}
 	s := ss.byID[sessionID{offset, string(client)}]
 	if s == nil {
-		stored := pt.StoredSession(string(client))
+		stored, err := pt.StoredSession(string(client))
+		if err != nil {
+			return &session{unreadable: err}
+		}
 		if stored == nil ||
 			!rows.IsSendSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
 			stored = apply.NewSession(string(client))
@@ -105,11 +110,13 @@ func (ss *sessions) keyUsed(pt *apply.Partition, key []byte) bool {
 	if rows.IsSendSession(string(key)) {
 		return false
 	}
-	if ss.byID[sessionID{pt.Offset, string(key)}] == nil && pt.StoredSession(string(key)) == nil {
-		return false
+	if ss.byID[sessionID{pt.Offset, string(key)}] == nil {
+		if stored, err := pt.StoredSession(string(key)); stored == nil && err == nil {
+			return false
+		}
 	}
 	s := ss.get(pt, key)
-	return s.Answers.Get(0) != nil || s.running.Get(0) != nil
+	return s.unreadable != nil || s.Answers.Get(0) != nil || s.running.Get(0) != nil
 }
 
 // erase records a committed erasure.

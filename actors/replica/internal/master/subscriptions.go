@@ -39,17 +39,26 @@ func announceSubscriptions(env *shared.Env, state *apply.State, live *liveRows) 
 // catalogKey is the key of the only actor of subscriptions that is not a cursor.
 const catalogKey = "catalog"
 
+// subscriptionKeys returns the keys of a partition's stored actors of subscriptions.
+func subscriptionKeys(pt *apply.Partition) (keys []string, err error) {
+	err = pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte, _ error) error {
+		keys = append(keys, key)
+		return nil
+	})
+	return keys, err
+}
+
 // subscriptionActors returns the sorted keys of those actors in some partitions, and of the group's
 // unwritten ones.
 func subscriptionActors(partitions []*apply.Partition, live *liveRows) []string {
 	exists := map[string]bool{}
 	for _, pt := range partitions {
-		err := pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte) error {
-			exists[key] = true
-			return nil
-		})
+		keys, err := subscriptionKeys(pt)
 		if err != nil {
 			panic(fmt.Errorf("load subscriptions: %w", err))
+		}
+		for _, key := range keys {
+			exists[key] = true
 		}
 	}
 	for id, row := range live.all() {

@@ -25,6 +25,7 @@ const (
 // listing builds a list of actors, in the order of their keys, from the rows in the store
 // and the effects of waiting entries.
 type listing struct {
+	pt         *apply.Partition
 	ask        *messages.ListActors
 	descending bool
 	limit      int
@@ -43,7 +44,7 @@ func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Bu
 
 func listActors(pt *apply.Partition, ask *messages.ListActors, descending bool, budget *shared.Budget) (*messages.ActorList, error) {
 	l := &listing{
-		ask: ask, descending: descending, limit: pageSize(ask.GetLimit()), budget: budget,
+		pt: pt, ask: ask, descending: descending, limit: pageSize(ask.GetLimit()), budget: budget,
 		list: &messages.ActorList{}, over: map[string]*messages.ListedActor{},
 	}
 	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
@@ -89,7 +90,7 @@ func (l *listing) wants(t *messages.Turn) bool {
 func (l *listing) precedes(a, b string) bool { return a != b && (a < b) != l.descending }
 
 // stored handles the next row of the store.
-func (l *listing) stored(key string, value []byte) error {
+func (l *listing) stored(key string, value []byte, damage error) error {
 	for len(l.keys) > 0 && l.precedes(l.keys[0], key) {
 		if err := l.addWaiting(); err != nil {
 			return err
@@ -97,6 +98,9 @@ func (l *listing) stored(key string, value []byte) error {
 	}
 	if len(l.keys) > 0 && l.keys[0] == key {
 		return l.addWaiting() // newer than the row
+	}
+	if damage != nil && !l.ask.GetCount() && !l.pt.Unrepaired(damage) {
+		return damage // it is being repaired; otherwise the list has its key without a version
 	}
 	a, err := rows.ActorSummary(key, value)
 	if err != nil {

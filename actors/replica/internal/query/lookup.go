@@ -85,12 +85,14 @@ func (l lookup) findIn(
 			break
 		}
 		row, err := pt.Actor(actors.ActorID{Kind: ask.GetKind(), Key: h.key})
-		if err != nil {
+		if err != nil && (page.GetStates() || !pt.Unrepaired(err)) {
 			return nil, err
 		}
 		a := &messages.ListedActor{
-			Key: h.key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())),
-			BehaviorVersion: row.GetBehaviorVersion(), Values: matching.Index.Values(row.GetState()),
+			Key: h.key, Version: row.GetVersion(), StateBytes: uint64(len(row.GetState())), BehaviorVersion: row.GetBehaviorVersion(),
+		}
+		if err == nil {
+			a.Values = matching.Index.Values(row.GetState())
 		}
 		if states.fits(a) {
 			states.add(a, row)

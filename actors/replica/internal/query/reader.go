@@ -145,8 +145,11 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 		}
 		answer = list
 	}
-	if err != nil {
-		return actors.ToReply(rows.ReadError(err))
+	switch {
+	case err != nil && anywhere:
+		return actors.ToReply(rows.ReadError(err)) // another replica may have a good copy
+	case err != nil:
+		return r.env.ErrorReply(req.Call, rows.ReadError(err))
 	}
 	return Encode(answer, r.state.Applied)
 }

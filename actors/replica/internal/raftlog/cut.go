@@ -56,7 +56,13 @@ func (l *Log) Trim(keep int) (ops []rows.Op, deleted uint64) {
 // truncate returns the operations that start the log after index, and delete the entries from one to
 // another.
 func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64) {
-	g := l.env.Group.First()
+	g, goneTerm := l.env.Group.First(), uint64(0)
+	if gone >= from {
+		var err error
+		if goneTerm, err = l.Term(gone); err != nil { // the entry is damaged, so the log can't start after it
+			l.Kept, gone, goneTerm = nil, index, l.TermOf(index)
+		}
+	}
 	truncated := &messages.TruncatedRow{Index: index, Term: l.TermOf(index), Kept: l.Kept}
 	ops = []rows.Op{rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), truncated)}
 	if gone < from {
@@ -64,7 +70,7 @@ func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64)
 	}
 	// The store has nothing below the floor, and ranges that overlap are expensive in Pebble.
 	from = max(from, l.floor.index)
-	l.floor = entryID{gone, l.TermOf(gone)}
+	l.floor = entryID{gone, goneTerm}
 	return append(ops, rows.Op{Kind: rows.DeleteRange, Key: rows.LogKey(g, from), Value: rows.LogKey(g, gone+1)}), gone
 }
 

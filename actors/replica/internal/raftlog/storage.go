@@ -38,7 +38,11 @@ func (l *Log) Term(index uint64) (uint64, error) {
 	if cut, _ := l.tail.Term(first - 1); cut == l.floor.term {
 		return cut, nil
 	}
-	return l.read(index, index+1, 0)[0].GetTerm(), nil
+	entries, err := l.read(index, index+1, 0)
+	if err != nil {
+		return 0, err
+	}
+	return entries[0].GetTerm(), nil
 }
 
 // Entries implements raft.Storage. It returns entries of the store or of the tail, not both;
@@ -49,7 +53,7 @@ func (l *Log) Entries(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 		return l.tail.Entries(from, to, maxBytes)
 	}
 	l.env.Reached("a slave got entries from its master's disk")
-	return l.read(from, min(to, first), maxBytes), nil
+	return l.read(from, min(to, first), maxBytes)
 }
 
 // Snapshot implements raft.Storage. The data travels separately; raft only gets its metadata.
@@ -64,8 +68,9 @@ func (l *Log) TermOf(index uint64) uint64 {
 	return term
 }
 
-// read returns at least one entry from the store. It panics if the store lacks it.
-func (l *Log) read(from, to, maxBytes uint64) []*pb.Entry {
+// read returns at least one entry from the store. It panics if the store lacks it. A damaged entry
+// counts as cut off, so raft sends a snapshot instead.
+func (l *Log) read(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 	var entries []*pb.Entry
 	size := uint64(0)
 	err := EachEntry(l.env.Cfg.Store, l.env.Group, from, func(e *pb.Entry) error {
@@ -76,11 +81,13 @@ func (l *Log) read(from, to, maxBytes uint64) []*pb.Entry {
 		entries = append(entries, e)
 		return nil
 	})
-	if err != nil && !errors.Is(err, rows.ErrStop) {
+	if _, damaged := rows.AsDamage(err); damaged && len(entries) == 0 {
+		return nil, raft.ErrCompacted
+	} else if !damaged && err != nil && !errors.Is(err, rows.ErrStop) {
 		panic(err)
 	}
 	if len(entries) == 0 {
 		panic(rows.Corrupt("log", rows.LogKey(l.env.Group.First(), from), fmt.Errorf("entry %d is missing", from)))
 	}
-	return entries
+	return entries, nil
 }

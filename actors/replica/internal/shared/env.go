@@ -102,6 +102,8 @@ type Env struct {
 	Stopped bool
 	// Woken is set while a Wakeup is on its way.
 	Woken bool
+	// Repairs are those of the replica's damaged rows, by their first keys.
+	Repairs map[string]*Repair
 }
 
 // NewEnv returns the environment of a replica.

@@ -33,16 +33,24 @@ type undo struct {
 }
 
 // NewRows returns an empty map.
-func NewRows() *Rows { return &Rows{view: view{btree.NewG(32, rowLess)}} }
+func NewRows() *Rows { return &Rows{view: view{tree: btree.NewG(32, rowLess)}} }
 
 // Snapshot returns the rows as they are now.
-func (r *Rows) Snapshot() rows.Snapshot { return view{r.tree.Clone()} }
+func (r *Rows) Snapshot() rows.Snapshot { return view{r.tree.Clone(), r.flaws} }
 
 // view is the rows of a tree.
-type view struct{ tree *btree.BTreeG[row] }
+type view struct {
+	tree  *btree.BTreeG[row]
+	flaws []flaw
+}
 
 // Get returns the value of a row.
 func (v view) Get(key []byte) ([]byte, bool, error) {
+	if len(v.flaws) > 0 {
+		if err := v.flawIn(key, slices.Concat(key, []byte{0}), false).read(); err != nil {
+			return nil, false, err
+		}
+	}
 	r, found := v.tree.Get(row{key: key})
 	if !found {
 		return nil, false, nil
@@ -52,16 +60,27 @@ func (v view) Get(key []byte) ([]byte, bool, error) {
 
 // Scan visits rows in order.
 func (v view) Scan(from, to []byte, visit func(key, value []byte) error) error {
+	damage := v.flawIn(from, to, false)
+	if damage != nil {
+		to = damage.From
+	}
 	var err error
 	v.tree.AscendRange(row{key: from}, row{key: to}, func(r row) bool {
 		err = visit(r.key, r.value)
 		return err == nil
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return damage.read()
 }
 
 // ScanBack visits rows in descending order.
 func (v view) ScanBack(from, to []byte, visit func(key, value []byte) error) error {
+	damage := v.flawIn(from, to, true)
+	if damage != nil {
+		from = damage.To
+	}
 	var err error
 	v.tree.DescendLessOrEqual(row{key: to}, func(o row) bool {
 		if bytes.Equal(o.key, to) {
@@ -73,7 +92,10 @@ func (v view) ScanBack(from, to []byte, visit func(key, value []byte) error) err
 		err = visit(o.key, o.value)
 		return err == nil
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return damage.read()
 }
 
 // Close does nothing.
@@ -94,6 +116,7 @@ func (r *Rows) Commit(writes []*rows.Write, sync bool) error {
 
 func (r *Rows) apply(ops []rows.Op) {
 	for _, op := range ops {
+		r.overwrite(op)
 		switch op.Kind {
 		case rows.Put:
 			if op.Splice != nil {
@@ -139,7 +162,7 @@ func (r *Rows) Unsynced() int {
 // missing. Only writes since the last sync can be lost. A write that changed nothing does not
 // count.
 func (r *Rows) Crash(lose int) *Rows {
-	after := &Rows{view: view{r.tree.Clone()}}
+	after := &Rows{view: view{r.tree.Clone(), r.flaws}}
 	for i := len(r.undo) - 1; i >= 0 && lose > 0; i-- {
 		if u := r.undo[i]; u.write {
 			continue
