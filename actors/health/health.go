@@ -33,7 +33,7 @@ func Judge(in *Input) *messages.ClusterHealth {
 		id := m.GetNodeId()
 		h := &messages.MemberHealth{
 			NodeId: id, Silent: in.Reports[id] == nil, Fresh: in.Fresh[id], Unreachable: as.links.of(id),
-			Replaced: Replaced(in.Table, id),
+			Replaced: Replaced(in.Table, id), Damage: in.Reports[id].GetDamage(),
 		}
 		as.member[id] = h
 		v.Members = append(v.Members, h)
@@ -169,6 +169,7 @@ func (as *assessment) partition(a *messages.Assignment, m Master, wanted int) *m
 		}
 	}
 	as.countMissing(a, m.Report.GetVoters(), current)
+	as.countDamage(p, a, m.Report)
 	return p
 }
 

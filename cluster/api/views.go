@@ -21,6 +21,9 @@ type BackupStatus = views.BackupStatus
 // requested from this node, oldest first.
 type AuditView = views.AuditView
 
+// Damage is the known damage on the disk of a node.
+type Damage = views.Damage
+
 // Backlog counts the work and the actors that need an operator.
 type Backlog = views.Backlog
 
@@ -216,6 +219,9 @@ type MemberHealth = views.MemberHealth
 func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 	return views.HealthOf(v, table)
 }
+
+// DamageOf converts the report of a node's damage; nil without damage.
+func DamageOf(r *messages.DamageReport) *Damage { return views.DamageOf(r) }
 
 // TurnPage has some turns of an actor, the newest first.
 type TurnPage = views.TurnPage

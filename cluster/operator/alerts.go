@@ -21,6 +21,7 @@ func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		alerts = append(alerts, views[id].Alerts...)
 	}
+	alerts = append(alerts, c.damageAlerts(views)...)
 	rank := map[bool]int{true: 0, false: 1}
 	slices.SortStableFunc(alerts, func(a, b api.Alert) int {
 		return cmp.Or(cmp.Compare(rank[a.FailsCalls], rank[b.FailsCalls]), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Message, b.Message))
@@ -28,14 +29,14 @@ func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
 	return slices.CompactFunc(alerts, func(a, b api.Alert) bool { return a.Message == b.Message })
 }
 
-// applyAlerts lowers the verdict for the alerts that fail calls.
+// applyAlerts lowers the verdict for the alerts that fail calls or degrade the cluster.
 func (c *ClusterStatus) applyAlerts() {
 	serves := func(p Partition) bool { return p.ID != 0 && p.Master != "" && p.Blocked == "" }
 	if c.Word != api.Forming && c.WithMaster > 0 && !slices.ContainsFunc(c.Partitions, serves) {
 		c.Word = api.Unavailable
 	}
 	for _, a := range c.Alerts {
-		if !a.FailsCalls {
+		if !a.FailsCalls && !a.Degrades {
 			continue
 		}
 		if c.Word == api.Healthy {

@@ -142,6 +142,7 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 	}
 	c.Alerts = c.alerts(views)
 	c.setVerdict(first)
+	c.countDamage(views)
 	c.applyAlerts()
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		c.addMasters(byName[name])

@@ -147,7 +147,7 @@ func (r *Reader) combine(s *node.Status) *api.Status {
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
 	status.Alerts = append(status.Alerts, r.diskAlerts(s.BlockingDisks)...)
-	status.Memory = r.Memory()
+	status.Memory, status.Damage = r.Memory(), api.DamageOf(s.Damage)
 	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
 	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())

@@ -167,11 +167,12 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDCorruptData, "corrupt data on disk",
-		"The data read differs from the data written: the disk is failing, or the files were changed. The other replicas are not affected; acknowledged writes are safe while a majority of them survives.",
+		"The data read differs from the data written: the disk is failing, or the files were changed. A node repairs damaged values from other replicas by itself. It stops only if it cannot read its own records or open its store.",
 		[]string{
-			"move the directory away and start with an empty one: the node joins as a new node and receives its data",
-			"if the old node stays listed, remove it: ringmaster node decommission NAME",
-			"without other replicas, restore a backup; see docs/operating/replace.md",
+			"keep every data directory: a damaged one may have the only good copy of other data",
+			"if the node runs, follow 'ringmaster status'; it names the actors that no replica can repair, which you can restore or delete",
+			"replace one node at a time, and only while 'ringmaster status' shows a master for every partition and no damage on other nodes: move its directory away and start it with an empty one",
+			"without other replicas, restore a backup into a new directory; see docs/operating/replace.md",
 			"test the disk",
 		},
 	},

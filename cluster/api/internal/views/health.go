@@ -78,6 +78,8 @@ type MemberHealth struct {
 	Unreachable []string `json:"unreachable,omitempty"`
 	// Replaced means that its disk is lost, and a new node has its name.
 	Replaced bool `json:"replaced,omitempty"`
+	// Damage is nil if it knows of no damage on its disk.
+	Damage *Damage `json:"damage,omitempty"`
 }
 
 // HealthOf converts the health report of the ring owner and resolves node names; nil
@@ -104,7 +106,7 @@ func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 	for _, m := range v.GetMembers() {
 		h.Members = append(h.Members, MemberHealth{
 			Name: ring.NameOf(table, m.GetNodeId()), NodeID: m.GetNodeId(), Silent: m.GetSilent(), Missing: int(m.GetMissing()),
-			Coming: int(m.GetComing()), Unreachable: names(m.GetUnreachable()), Replaced: m.GetReplaced(),
+			Coming: int(m.GetComing()), Unreachable: names(m.GetUnreachable()), Replaced: m.GetReplaced(), Damage: DamageOf(m.GetDamage()),
 		})
 	}
 	return h

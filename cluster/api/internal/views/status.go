@@ -45,6 +45,8 @@ type Status struct {
 	Cluster *Verdict `json:"cluster,omitempty"`
 	// Alerts are the conditions that need an operator, as far as this node knows.
 	Alerts []Alert `json:"alerts,omitempty"`
+	// Damage is nil if this node knows of no damage on its disk.
+	Damage *Damage `json:"damage,omitempty"`
 	// Backup is set on the ring owner of a cluster with a backup schedule.
 	Backup *BackupStatus `json:"backup,omitempty"`
 
@@ -170,6 +172,8 @@ type Alert struct {
 	// FailsCalls means that calls fail while the condition lasts, so the cluster is not
 	// HEALTHY.
 	FailsCalls bool `json:"fails_calls,omitempty"`
+	// Degrades means that the cluster is not HEALTHY, although calls succeed.
+	Degrades bool `json:"degrades,omitempty"`
 }
 
 // HandlerStatus is the measured time of a method's handler.
