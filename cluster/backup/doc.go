@@ -36,14 +36,14 @@ import (
 //   - Format 3 marks a cluster of feature level 3, whose tasks have attempts, names and
 //     checkpoints. It also marks a backup that lacks lost partitions, which older programs
 //     would call complete.
-//   - Format 4 marks a cluster of feature level 4.
+//   - Format 4 marks a cluster of feature level 4, and a backup that lacks damaged actors.
 const Format = 4
 
 // formatOf returns the oldest format that can describe a backup.
 func formatOf(m *messages.BackupManifest) uint32 {
 	switch {
 	// A finalized level may come into use between the reads of the table and of the rows.
-	case ring.Finalized(m.GetTable()) >= ring.Level4:
+	case ring.Finalized(m.GetTable()) >= ring.Level4, len(m.GetSkipped()) > 0:
 		return Format
 	case ring.Finalized(m.GetTable()) >= ring.Level3, len(m.GetLost()) > 0:
 		return 3

@@ -31,6 +31,8 @@ type Report struct {
 	Arrived uint64 `json:"sends_arrived"`
 	// Lost are the partitions that a partial backup lacks.
 	Lost []uint64 `json:"lost_partitions,omitempty"`
+	// Skipped are the damaged actors and ranges of rows that a partial backup lacks.
+	Skipped []string `json:"skipped,omitempty"`
 	// Problems lists at most problemsMax problems; a consistent backup has none.
 	Problems []string `json:"problems"`
 }
@@ -66,7 +68,8 @@ type verification struct {
 // error if the backup cannot be read; the report has the problems of its content.
 func Verify(s Source) (*Report, error) {
 	v := &verification{
-		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost()}, count: s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{},
+		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost(), Skipped: s.Manifest().GetSkipped()},
+		count:  s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{},
 		newest: map[route]uint64{}, waiting: map[route][]uint64{}, streams: map[route]*messages.SessionRow{},
 	}
 	for p := range uint64(v.count) + 1 {

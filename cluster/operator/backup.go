@@ -50,6 +50,9 @@ type BackupConfig struct {
 	// Verify reads the stored files back and checks them as backup.Verify does, at the same Rate.
 	// The backup becomes complete only if it passes. This needs no secret key.
 	Verify bool
+	// SkipDamaged leaves out the actors with damage that no replica repairs, instead of failing.
+	// BackupManifest.Skipped lists them, and the backup counts as partial. The nodes read their rows twice.
+	SkipDamaged bool
 	// Progress, if set, receives the size of each chunk that was written or verified. Several
 	// goroutines call it.
 	Progress func(bytes int, verifying bool)

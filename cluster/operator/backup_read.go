@@ -43,12 +43,13 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 		wait.Go(func() {
 			for _, p := range partitions {
 				r := &partitionReader{o: o, snapshot: s, w: w, limit: limit, progress: cfg.Progress, partition: p, address: address}
+				r.skipsDamaged = cfg.SkipDamaged
 				if err := r.read(ctx); err != nil {
 					stop(err)
 					return
 				}
 				mu.Lock()
-				m.Files[p] = r.file
+				m.Files[p], m.Skipped = r.file, append(m.Skipped, r.skipped...)
 				for _, k := range r.applied.GetKinds() {
 					kinds[k.GetKind()] = max(kinds[k.GetKind()], k.GetVersion())
 				}
@@ -66,6 +67,7 @@ func (o *Operator) read(ctx context.Context, cfg BackupConfig, s *snapshot, w *b
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
+	slices.Sort(m.Skipped)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		m.Kinds = append(m.Kinds, &messages.KindVersion{Kind: kind, Version: kinds[kind]})
 	}
@@ -105,23 +107,28 @@ func writeLost(w *backup.Writer, m *messages.BackupManifest, receivers map[uint6
 
 // partitionReader copies the snapshot of one partition.
 type partitionReader struct {
-	o         *Operator
-	snapshot  *snapshot
-	w         *backup.Writer
-	limit     *rateLimiter
-	progress  func(bytes int, verifying bool)
-	partition uint64
-	address   string
+	o            *Operator
+	snapshot     *snapshot
+	w            *backup.Writer
+	limit        *rateLimiter
+	progress     func(bytes int, verifying bool)
+	partition    uint64
+	address      string
+	skipsDamaged bool
 
 	// The results.
 	file    *messages.BackupFile
 	applied *messages.AppliedRow
 	table   *messages.Table
 	senders []uint64
+	skipped []string
 }
 
 func (r *partitionReader) read(ctx context.Context) error {
 	query := url.Values{"id": {r.snapshot.id}, "partition": {strconv.FormatUint(r.partition, 10)}}
+	if r.skipsDamaged {
+		query.Set("skip_damaged", "true")
+	}
 	body, err := r.o.open(ctx, http.MethodGet, r.address, api.BackupRowsPath+"?"+query.Encode(), nil)
 	if err != nil {
 		return fmt.Errorf("read partition %d: %w", r.partition, err)
@@ -147,6 +154,7 @@ func (r *partitionReader) copy(ctx context.Context, in *bufio.Reader, out *backu
 		if err != nil {
 			return err
 		}
+		r.skipped, c.Skipped = append(r.skipped, c.GetSkipped()...), nil
 		if err := out.Add(c); err != nil {
 			return err
 		}

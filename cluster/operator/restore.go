@@ -111,6 +111,10 @@ func (r *restore) check(ctx context.Context) error {
 	if len(m.GetLost()) > 0 && !r.cfg.Partial {
 		return fmt.Errorf("the backup is partial: it lacks %s; restore an older backup, or pass --partial to start without that data", ring.Ranges(m.GetLost()))
 	}
+	if skipped := m.GetSkipped(); len(skipped) > 0 && !r.cfg.Partial {
+		return fmt.Errorf("the backup is partial: it lacks damaged data, such as %s; restore an older backup, or pass --partial to start without that data",
+			skipped[0])
+	}
 	t, err := r.o.topology(ctx, 0)
 	if err != nil {
 		return err

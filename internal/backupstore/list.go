@@ -154,7 +154,7 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		return e, nil
 	}
 	e.State, e.ID, e.Cluster, e.Time = Complete, sum.ID, sum.Cluster, sum.Time
-	if len(sum.Lost) > 0 {
+	if len(sum.Lost)+sum.Skipped > 0 {
 		e.State = Partial
 	}
 	return e, nil

@@ -29,12 +29,17 @@ type summary struct {
 	Cluster string    `json:"cluster_id"`
 	Time    time.Time `json:"time"`
 	Lost    []uint64  `json:"lost_partitions,omitempty"`
+	// Skipped counts the damaged actors that the backup lacks. The summary is not encrypted, so it has no keys.
+	Skipped int `json:"skipped,omitempty"`
 	// Files has the stored sizes of the files that were written before the summary.
 	Files map[string]int64 `json:"files"`
 }
 
 func summaryOf(m *messages.BackupManifest) *summary {
-	return &summary{ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Lost: m.GetLost(), Files: map[string]int64{}}
+	return &summary{
+		ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Lost: m.GetLost(), Skipped: len(m.GetSkipped()),
+		Files: map[string]int64{},
+	}
 }
 
 // encrypted reports whether the backup is stored encrypted.

@@ -174,7 +174,7 @@ var table = []Route{
 	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup."},
 	{"POST /v1/backup/release", Operate, "", "Ends the pause of a backup."},
 	{"GET /v1/backup/program", Operate | ReadState, "", "Describes this node's kinds, methods, tasks and messages for the manifest of a backup."},
-	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs."},
+	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs; with `skip_damaged=true`, leaves out damaged actors."},
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},

@@ -74,7 +74,7 @@ the command again.`,
 	f.BoolVar(&r.dryRun, "dry-run", false, "only show what would change")
 	f.BoolVar(&r.yes, "yes", false, "confirm")
 	f.BoolVar(&r.deleteNew, "delete-new", false, "delete the actors that the backup lacks")
-	f.BoolVar(&r.partial, "partial", false, "accept a backup that lacks lost partitions")
+	f.BoolVar(&r.partial, "partial", false, "accept a backup that lacks lost partitions or damaged actors")
 	for _, name := range []string{"from", "yes", "delete-new", "partial"} {
 		settings.OnlyGiven(f, name)
 	}
@@ -89,7 +89,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	}
 	defer from.Close()
 	m := from.Manifest()
-	if err := errors.Join(checkBackupHas(m, r.id.Kind), checkLost(r.env, m.GetLost(), r.partial)); err != nil {
+	if err := errors.Join(checkBackupHas(m, r.id.Kind), checkLost(r.env, m.GetLost(), r.partial), checkSkipped(r.env, m, r.id, r.partial)); err != nil {
 		return err
 	}
 	types, err := r.checkCluster(ctx, m)

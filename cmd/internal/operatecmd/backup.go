@@ -60,7 +60,8 @@ if it is s3://BUCKET/PREFIX/NAME. LOCATION must not exist.
 
 Calls wait while the masters pause, for at most --hold; an attempt that takes
 longer is aborted and repeated. If a recovery has left partitions without any
-replica, the backup has the others and is marked as partial.`,
+replica, the backup has the others and is marked as partial. So is a backup
+that leaves out damaged actors with --skip-damaged.`,
 		Example: "  ringmaster backup create monday\n  ringmaster backup create /mnt/backups/monday.tar --rate 128\n" +
 			"  ringmaster backup create s3://backups/shop/monday --recipient age1...",
 		Args: cli.Between(1, 1, "one location"),
@@ -81,7 +82,9 @@ replica, the backup has the others and is marked as partial.`,
 	f.DurationVar(&cfg.HoldMax, "hold", operator.DefaultBackupHold, "maximum pause of the masters")
 	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
 	f.BoolVar(&cfg.Verify, "verify", false, "read the backup back and verify it before it becomes complete")
+	f.BoolVar(&cfg.SkipDamaged, "skip-damaged", false, "leave out and list the damaged actors that no replica can repair")
 	settings.OnlyGiven(f, "verify")
+	settings.OnlyGiven(f, "skip-damaged")
 	to.AddFlags(c)
 	out.AddFlags(c)
 	return c
@@ -127,7 +130,7 @@ func backupCreate(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg oper
 	}
 	v := backupViewOf(cfg.Path, m)
 	v.Encrypted = len(cfg.Recipients) > 0
-	if len(v.Lost) > 0 {
+	if len(v.Lost)+len(v.Skipped) > 0 {
 		env.Say("warning: the backup is partial")
 	}
 	v.Took = time.Since(begin).Round(time.Millisecond).String()
@@ -153,6 +156,8 @@ type backupView struct {
 	Files      []backupFile `json:"files"`
 	// Lost are the partitions that a partial backup lacks.
 	Lost []uint64 `json:"lost_partitions,omitempty"`
+	// Skipped are the damaged actors and ranges of rows that a partial backup lacks.
+	Skipped []string `json:"skipped,omitempty"`
 }
 
 type backupKind struct {
@@ -174,7 +179,7 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 	v := &backupView{
 		Path: path, ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
 		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000, Attempts: m.GetAttempts(), Kinds: []backupKind{},
-		Lost: m.GetLost(),
+		Lost: m.GetLost(), Skipped: m.GetSkipped(),
 	}
 	for _, k := range m.GetKinds() {
 		v.Kinds = append(v.Kinds, backupKind{k.GetKind(), k.GetVersion()})
@@ -186,12 +191,23 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 	return v
 }
 
+// skippedText lists what a backup lacks because it was damaged.
+func skippedText(p *term.Page, skipped []string) {
+	if len(skipped) > 0 {
+		p.Linef("%s it lacks this damaged data; keep your last complete backup", p.Paint(term.Red, "partial:"))
+	}
+	for _, name := range skipped {
+		p.Linef("  %s", term.Printable(name))
+	}
+}
+
 func (v *backupView) text(p *term.Page) {
 	p.Linef("backup %s of %s, cluster %s", v.ID, v.Time.Format(time.RFC3339), v.Cluster)
 	p.Linef("%s, %s, %s, in %s", term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), term.Printable(v.Path))
 	if len(v.Lost) > 0 {
 		p.Linef("%s it lacks the lost %s; keep your last complete backup", p.Paint(term.Red, "partial:"), ring.Ranges(v.Lost))
 	}
+	skippedText(p, v.Skipped)
 	if v.Encrypted {
 		p.Linef("encrypted with age")
 	}
@@ -300,6 +316,9 @@ func backupVerify(env *cli.Env, r *backup.Reader, out *cli.Output) error {
 	if len(report.Lost) > 0 {
 		return exit.Errorf(exit.Check, "the backup is consistent but partial: it lacks the lost %s", ring.Ranges(report.Lost))
 	}
+	if len(report.Skipped) > 0 {
+		return exit.Errorf(exit.Check, "the backup is consistent but partial: it lacks damaged data")
+	}
 	return nil
 }
 
@@ -310,7 +329,8 @@ func (v *verifyView) text(p *term.Page) {
 	for _, problem := range v.Problems {
 		p.Linef("%s %s", p.Paint(term.Red, "problem:"), problem)
 	}
-	if len(v.Problems)+len(v.Lost) == 0 {
+	skippedText(p, v.Skipped)
+	if len(v.Problems)+len(v.Lost)+len(v.Skipped) == 0 {
 		p.Linef("complete and consistent")
 	}
 }

@@ -75,7 +75,7 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 	f.StringVar(&e.backup, "backup", "", "export from this `backup` instead of the running cluster")
 	f.StringVar(&e.format, "format", "", "jsonl or csv; default: by the name of FILE, else jsonl")
 	f.BoolVar(&e.force, "force", false, "replace FILE if it exists")
-	f.BoolVar(&e.partial, "partial", false, "export even if partitions are lost")
+	f.BoolVar(&e.partial, "partial", false, "export even if partitions are lost, or the backup lacks damaged actors")
 	f.Var(flagvalue.Rate(&e.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	for _, name := range []string{"backup", "format", "force", "partial"} {
 		settings.OnlyGiven(f, name)
@@ -196,7 +196,8 @@ func (e *export) readBackup(ctx context.Context, data *kindcopy.Copy) (types *ac
 	}
 	defer from.Close()
 	m := from.Manifest()
-	if err := errors.Join(checkBackupHas(m, e.kind), checkLost(e.env, m.GetLost(), e.partial)); err != nil {
+	skipped := checkSkipped(e.env, m, actors.ActorID{Kind: e.kind}, e.partial)
+	if err := errors.Join(checkBackupHas(m, e.kind), checkLost(e.env, m.GetLost(), e.partial), skipped); err != nil {
 		return nil, "", err
 	}
 	if own := e.env.Behavior(e.kind); own != nil {

@@ -56,6 +56,25 @@ func checkLost(env *cli.Env, lost []uint64, partial bool) error {
 	return nil
 }
 
+// checkSkipped rejects a backup that may have left out an actor as damaged, unless partial is set. An ID without a
+// key stands for all actors of its kind.
+func checkSkipped(env *cli.Env, m *messages.BackupManifest, id actors.ActorID, partial bool) error {
+	at := slices.IndexFunc(m.GetSkipped(), func(name string) bool {
+		kind, key, _ := strings.Cut(name, "/")
+		isRange := strings.Contains(kind, " ")
+		return isRange || kind == id.Kind && (id.Key == "" || key == id.Key)
+	})
+	switch {
+	case at < 0:
+	case !partial:
+		return exit.Errorf(exit.Check, "the backup lacks damaged data, such as %s; use an older backup, or add --partial to continue without it",
+			term.Printable(m.GetSkipped()[at]))
+	default:
+		env.Say("warning: the backup lacks damaged data, such as %s", term.Printable(m.GetSkipped()[at]))
+	}
+	return nil
+}
+
 // copyBackup reads the partitions of a backup that can have the actors of a copy.
 func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *kindcopy.Copy, id actors.ActorID) error {
 	count := from.Manifest().GetTable().GetPartitionCount()

@@ -59,7 +59,7 @@ restored data and reopen the cluster.`,
 	f := c.Flags()
 	f.BoolVar(&cfg.Check, "dry-run", false, "only verify the backup and check that it fits the cluster")
 	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")
-	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks lost partitions; they start empty")
+	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks damaged actors, or lost partitions, which start empty")
 	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
 	f.BoolVar(&cfg.Paused, "paused", false, "pause timers, tasks and subscriptions until 'ringmaster resume'")
 	settings.OnlyGiven(f, "paused")
@@ -81,7 +81,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	m := done.Manifest
 	p := env.Page()
 	switch {
-	case cfg.Check && len(m.GetLost()) > 0:
+	case cfg.Check && len(m.GetLost())+len(m.GetSkipped()) > 0:
 		p.Linef("backup %s is partial and fits the cluster: %d rows, %s", m.GetId(), done.Rows, term.Size(done.Bytes))
 	case cfg.Check:
 		p.Linef("backup %s is complete and fits the cluster: %d rows, %s", m.GetId(), done.Rows, term.Size(done.Bytes))
@@ -93,6 +93,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	if len(m.GetLost()) > 0 {
 		p.Linef("the backup has no actors of the lost %s", ring.Ranges(m.GetLost()))
 	}
+	skippedText(p, m.GetSkipped())
 	repartitionedText(p, done.Repartitioned)
 	restoredWorkText(p, done, cfg.Check)
 	return env.Write(p)

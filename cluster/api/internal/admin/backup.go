@@ -261,6 +261,9 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 	if kind := q.Get("kind"); kind != "" {
 		view.limitToKind(kind)
 	}
+	if q.Get("skip_damaged") == "true" {
+		view.skipDamaged()
+	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	for {

@@ -97,6 +97,15 @@ func (v *openView) limitToKind(kind string) {
 	}
 }
 
+// skipDamaged omits the actors that no replica can read, if the view can.
+func (v *openView) skipDamaged() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if view, ok := v.view.(interface{ SkipDamaged() }); ok {
+		view.SkipDamaged()
+	}
+}
+
 // renew restarts the idle time of all views of an attempt, since the backup progresses.
 func (b *BackupViews) renew(id string) {
 	b.mu.Lock()
