@@ -23,6 +23,7 @@ package scenario
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -94,6 +95,27 @@ type Invariant struct {
 	// Always also runs Check repeatedly during the faults. It suits rules about one actor or one fake.
 	// Sums over several actors don't hold while messages are on their way.
 	Always bool
+	// Restored also runs Check on the data of a backup, before [Run].Setup, if a simulation starts
+	// from one. It suits rules that need neither the fakes nor the run's own keys; see [EachActor].
+	Restored bool
+}
+
+// EachActor returns an invariant that every actor of a kind must satisfy by itself, such as "the
+// balance is the sum of the ledger". It also checks the actors of a backup, so it finds a release that
+// misreads stored data. check gets an actor's key, and should use the program's queries.
+func EachActor(name, kind string, check func(c Client, key string) error) Invariant {
+	return Invariant{Name: name, Restored: true, Check: func(c Client) error {
+		for actor, err := range actors.List(c.Context(), c, kind, "") {
+			if err != nil {
+				return err
+			}
+			id := actors.ActorID{Kind: kind, Key: actor.GetKey()}
+			if err := check(c, id.Key); err != nil {
+				return Involving(fmt.Errorf("%s: %w", id, err), id)
+			}
+		}
+		return nil
+	}}
 }
 
 // Client calls actors. Pass it to the methods of a contract and to functions such as [actors.List].

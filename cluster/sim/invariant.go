@@ -39,11 +39,7 @@ func (w *World) Finally(name string, check func(c *Client) error) {
 		if w.scenario != nil {
 			c.Typical()
 		}
-		seen, err := c.check(name, check)
-		for tries := 0; scenario.Transient(err) && tries < finalRetries; tries++ {
-			w.Sleep(5 * time.Second)
-			seen, err = c.check(name, check)
-		}
+		seen, err := c.checkPatiently(name, check)
 		if err == nil || w.mixed() && w.excused(err) {
 			return
 		}
@@ -56,6 +52,16 @@ func (w *World) Finally(name string, check func(c *Client) error) {
 		w.journal.Blame(seen)
 		w.journal.Violate(name, "%v%s", err, note)
 	})
+}
+
+// checkPatiently repeats a check after transient errors.
+func (c *Client) checkPatiently(name string, f func(c *Client) error) (journal.Culprit, error) {
+	seen, err := c.check(name, f)
+	for tries := 0; scenario.Transient(err) && tries < finalRetries; tries++ {
+		c.env.director.Sleep(5 * time.Second)
+		seen, err = c.check(name, f)
+	}
+	return seen, err
 }
 
 // check runs a user's check, counts it if it holds, and returns what it looked at.

@@ -110,8 +110,28 @@ func (s *scenarioRun) protect(f func(c scenario.Client) error) func(c *Client) e
 	}
 }
 
+// checkBackup checks the restored data before a workload changes it, and reports whether it is sound.
+func (s *scenarioRun) checkBackup() bool {
+	for _, inv := range s.Invariants {
+		if !inv.Restored {
+			continue
+		}
+		c, name := s.w.Client(), inv.Name+scenarios.OnBackup
+		c.Typical()
+		if seen, err := c.checkPatiently(name, s.protect(inv.Check)); err != nil {
+			s.w.journal.Blame(seen)
+			s.w.journal.Violate(name, "%v", err)
+			return false
+		}
+	}
+	return true
+}
+
 // setUp runs Setup and adds the invariants. It reports whether the run can continue.
 func (s *scenarioRun) setUp() bool {
+	if s.w.cfg.Backup != nil && !s.checkBackup() {
+		return false
+	}
 	if s.Setup != nil {
 		c, began := s.w.Client(), s.w.scheduler.Now()
 		c.Typical()

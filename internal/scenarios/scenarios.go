@@ -20,6 +20,9 @@ import (
 // Generated selects generated requests on the command line. No scenario has this name.
 const Generated = "generated"
 
+// OnBackup ends the name under which a simulation counts the checks of an invariant on a backup's data.
+const OnBackup = ", in the backup"
+
 var validName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{0,63}$`)
 
 // Validate returns the first mistake in the scenarios of a program. It calls New of each.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/sample"
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // simulation is the last phase of a rehearsal, with its flags.
@@ -88,6 +90,9 @@ func simulationText(p *term.Page, r *rehearsal.Report) {
 		return
 	}
 	findings := s.Result.Coverage.Findings()
+	if !slices.ContainsFunc(s.Result.Invariants, func(name string) bool { return strings.HasSuffix(name, scenarios.OnBackup) }) {
+		summaryLine(p, "stored data", "no invariant checks its meaning; add one with scenario.EachActor")
+	}
 	if missing := len(s.Result.Missing); missing > 0 && !p.Wide { // a few short runs are rarely complete
 		findings = append(findings[:len(findings)-missing], fmt.Sprintf("missing  %s in the coverage; -o wide lists all", counted(missing, "gap")))
 	}
