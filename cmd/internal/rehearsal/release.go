@@ -70,6 +70,7 @@ func (r *Rehearsal) releaseChecks() []Check {
 			}
 			fields.actor(a, run)
 			back.actor(a, run)
+			r.checkWatchers(a, run)
 			runs.replay(a, run) // last, because it may not return
 		},
 		Send: fields.send, Event: fields.event,

@@ -202,6 +202,9 @@ func (r *Rehearsal) checkSend(s *messages.Send) {
 			check: "send", kind: from.Kind, method: c.GetMethod(), user: "the IfRejected of undelivered sends calls", payload: c.GetPayload(),
 		}, atSender)
 	}
+	if command := notifiedBy(s, m); command != "" {
+		r.checkCall(notification(from.Kind, command), atSender)
+	}
 	if s.GetReplyTo() != "" {
 		reply := storedCall{check: "send", kind: from.Kind, method: s.GetReplyTo(), user: "the ReplyTo of undelivered sends calls", forResult: true}
 		if m != nil {
