@@ -8,7 +8,7 @@ import (
 )
 
 // restoreBackup checks that this source verifies, exports and restores a backup that the release has
-// written of the open accounts. The new cluster has another number of partitions.
+// written of the open accounts, values and runs. The new cluster has another number of partitions.
 func (u *upgrading) restoreBackup(older, newer string) {
 	t, dir := u.t, u.t.TempDir()
 	execute(t, dir, older, "backup", "create", "old.tar", "--addr", u.p.Addresses()[0])
@@ -20,10 +20,16 @@ func (u *upgrading) restoreBackup(older, newer string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	restored, addr := &upgrading{t: t, ctx: u.ctx, p: p}, p.Addresses()[0]
+	restored, addr := &upgrading{t: t, ctx: u.ctx, p: p, valueVersion: u.valueVersion}, p.Addresses()[0]
 	restored.wait("the new cluster", func() bool { return p.Ready(u.ctx, "n1") })
 	execute(t, dir, newer, "restore", "old.tar", "--addr", addr)
-	restored.open() // repeats the idempotency keys; accounts reject a second opening
+	restored.open()                    // repeats the idempotency keys; accounts reject a second opening
+	restored.calls.Add(u.calls.Load()) // further calls need unused keys
+	restored.checkValues()
+	if hasWorkflows(u.ctx, older) {
+		restored.decide("upgraded")
+		restored.wantResult("steps/backed-up", fmt.Sprint(runSteps))
+	}
 	execute(t, dir, newer, "export", "account", "backup.jsonl", "--backup", "old.tar", "--addr", addr)
 	execute(t, dir, newer, "export", "account", "cluster.jsonl", "--addr", addr)
 	for _, name := range []string{"backup.jsonl", "cluster.jsonl"} {

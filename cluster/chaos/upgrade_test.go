@@ -58,7 +58,18 @@ func upgradeCluster(t *testing.T, older, newer string) {
 	defer func() { t.Logf("the cluster took %.0f s", time.Since(begun).Seconds()) }()
 	u.whole("the release")
 	u.open()
+	u.writeValues()
+	hasRuns := hasWorkflows(ctx, older)
+	if hasRuns {
+		u.wantValueFiles()
+		u.openApproval("rolled-back")
+		u.openApproval("upgraded")
+		u.holdTask("backed-up")
+	}
 	u.restoreBackup(older, newer)
+	if hasRuns {
+		u.releaseTask("backed-up")
+	}
 	u.load()
 	u.restart(newer, "n1")
 	var level, newest uint32
@@ -68,6 +79,9 @@ func upgradeCluster(t *testing.T, older, newer string) {
 		return view.State != ""
 	})
 	u.level = level
+	if hasRuns != (level >= workflowsLevel) {
+		t.Fatalf("the release has level %d, and workflows: %t", level, hasRuns)
+	}
 	mixed, upgraded := "none", "none"
 	if level < newest {
 		mixed, upgraded = "mixed", "not-finalized"
@@ -80,9 +94,18 @@ func upgradeCluster(t *testing.T, older, newer string) {
 	}
 	u.restart(newer, "n3", "n1")
 	u.state("n1", upgraded)
+	u.writeValues()
+	if hasRuns {
+		u.openApproval("of-the-new-program")
+	}
 	u.restart(older, p.Nodes()...)
 	u.stopLoad()
 	u.check()
+	if hasRuns {
+		u.decide("rolled-back")
+		u.decide("of-the-new-program")
+		u.holdTask("upgraded")
+	}
 
 	u.load()
 	u.restart(newer, p.Nodes()...)
@@ -90,6 +113,10 @@ func upgradeCluster(t *testing.T, older, newer string) {
 		u.finalize()
 	}
 	u.stopLoad()
+	if hasRuns {
+		u.releaseTask("upgraded")
+		u.decide("upgraded")
+	}
 	u.check()
 	if level < newest {
 		u.refuses(older, "n2")
@@ -146,6 +173,10 @@ type upgrading struct {
 	granted [upgradeActors]atomic.Int64
 	// orders counts the orders that were placed, each of which is paid in a task.
 	orders atomic.Int64
+	// tasksPaused keeps the next load from placing orders, which would miss their deadlines.
+	tasksPaused bool
+	// valueVersion counts the calls of writeValues.
+	valueVersion int
 }
 
 // call retries a request, with the same request ID, until it is answered.
@@ -200,6 +231,7 @@ func (u *upgrading) load() {
 	var callers sync.WaitGroup
 	u.ends = func() { stop(); callers.Wait() }
 	u.t.Cleanup(u.ends)
+	ordering := !u.tasksPaused
 	for i := range upgradeActors {
 		callers.Go(func() {
 			for turn := 0; ctx.Err() == nil; turn++ {
@@ -212,7 +244,7 @@ func (u *upgrading) load() {
 				if err == nil {
 					err = u.call(fmt.Sprintf("lock/l%d/Acquire", i), fmt.Sprintf(`{"owner":"o%d","ttl_ms":200}`, turn), &lock)
 				}
-				if err == nil && i == 0 {
+				if err == nil && i == 0 && ordering {
 					err = u.call(fmt.Sprintf("order/o%d/Place", u.orders.Add(1)), `{"item":"tea","quantity":1,"cents":100}`, &struct{}{})
 				}
 				if err != nil {
@@ -340,6 +372,7 @@ func (u *upgrading) split(program string) {
 // check compares the cluster's data with the acknowledged operations.
 func (u *upgrading) check() {
 	u.t.Helper()
+	u.checkValues()
 	for i := range upgradeActors {
 		var count struct {
 			Value int64 `json:",string"`
