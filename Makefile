@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients chat nats s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients chat nats s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -34,6 +34,15 @@ RELEASES      := f3d49df d8fed1c b8f22ad1
 RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
+# seeds: the number of seeds. The commit decides which.
+SLICE         ?= 2
+
+# The long targets record the tests that pass, and skip them after an interruption or a failure. A
+# change of the source or a complete run discards the record.
+SOURCE   = $(shell { git rev-parse 'HEAD^{tree}'; git diff HEAD; git ls-files -zo --exclude-standard | xargs -0 cat; } 2>/dev/null | cksum | cut -d ' ' -f 1)
+PROGRESS = $(TMP)/progress/$@
+# $(call resumable,tests or subtests,arguments of go test)
+resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1)" -count=1 -timeout 6h $(2) && rm -rf '$(PROGRESS)'
 
 # The linker of Go 1.26 panics if the profile inlines the Init of a swiss.Map into Pebble's cache.
 # .goreleaser.yaml has the same flags.
@@ -111,7 +120,7 @@ slow: ## run the tests that 'go test ./...' leaves out for time
 	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' $(SLOW_PACKAGES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
-	LONG=1 $(GO) test -count=1 -timeout 6h ./...
+	LONG=1 $(call resumable,tests,./...)
 
 builds: ## build the program for macOS and Windows
 	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/ringmaster
@@ -195,10 +204,14 @@ fuzz: ## run each fuzz target for FUZZTIME
 	done
 
 sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
-	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '$(SIM)' -args $(if $(SEED),-sim.seed=$(SEED),-sim.first=$(FIRST) -sim.seeds=$(SEEDS))
+	$(call resumable,subtests,./cluster/sim -v -run '$(SIM)' -args $(if $(SEED),-sim.seed=$(SEED),-sim.first=$(FIRST) -sim.seeds=$(SEEDS)))
+
+seeds: ## simulate SLICE=2 seeds that change with each commit
+	@first=$$((0x$$(git rev-parse HEAD | cut -c 1-6) + 1000)) && echo "the seeds of this commit: make sim FIRST=$$first SEEDS=$(SLICE)" && \
+	  $(GO) test ./cluster/sim -count=1 -timeout 20m -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
 
 plants: ## check that simulations find planted defects; PLANTS=a,b selects some
-	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS)
+	$(call resumable,subtests,./cluster/sim -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS))
 
 mistakes: ## check that simulations find mistakes planted in behaviors; MISTAKES=pattern selects some
 	cd internal/mistakes && $(GO) test -timeout 6h -run '^TestEverywhere$$' -mistakes='$(or $(MISTAKES),.)'

@@ -49,9 +49,10 @@ func TestCalmCluster(t *testing.T) {
 }
 
 func TestSwarm(t *testing.T) {
-	probes, faults, list := map[string]int{}, map[string]int{}, seeds(t, 20)
-	for _, seed := range list {
+	probes, faults, ran := map[string]int{}, map[string]int{}, 0
+	for _, seed := range seeds(t, 20) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			ran++ // a resumed run skips seeds
 			r := Test(t, swarm(seed), nil)
 			t.Log(r)
 			addUp(probes, r.Probes)
@@ -63,7 +64,7 @@ func TestSwarm(t *testing.T) {
 	}
 	t.Logf("faults: %v", faults)
 	t.Logf("states: %v", probes)
-	if len(list) < 20 {
+	if ran < 20 {
 		return
 	}
 	for _, class := range Classes() {

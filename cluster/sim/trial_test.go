@@ -134,12 +134,13 @@ func TestTrials(t *testing.T) {
 	slow.Test(t)
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
-			probes, crashed, list, replayed := map[string]int{}, "", seeds(t, 8), 0
+			probes, crashed, list, ran, replayed := map[string]int{}, "", seeds(t, 8), 0, 0
 			if os.Getenv("LONG") == "" {
 				list = seeds(t, 1)
 			}
 			for _, seed := range list {
 				t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+					ran++ // a resumed run skips seeds
 					r := Test(t, tr.config(seed), tr.body)
 					t.Log(r)
 					addUp(probes, r.Probes)
@@ -150,10 +151,10 @@ func TestTrials(t *testing.T) {
 				})
 			}
 			t.Logf("states: %v; %d turns run again", probes, replayed)
-			if replayed == 0 {
+			if ran > 0 && replayed == 0 {
 				t.Error("no turn was run again")
 			}
-			if len(list) < 100 {
+			if ran < 100 {
 				return
 			}
 			for _, state := range tr.states {
