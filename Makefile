@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients chat nats s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -70,6 +70,9 @@ deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes f
 
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
+
+nginx: ## call a node's API through nginx; NGINX=path selects the program
+	$(GO) test ./cluster/api -count=1 -v -run '^TestBehindNginx$$' -args -nginx=$(or $(NGINX),/usr/sbin/nginx)
 
 s3: ## test backups in SeaweedFS on loopback; needs weed, or micromamba to install it
 	weed=$$(.ci/weed) && $(GO) test ./internal/backupstore -count=1 -v -run '^TestSeaweedFS$$' -args -weed="$$weed"
