@@ -1,13 +1,12 @@
 package storage
 
 import (
-	"errors"
-
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ballastFile occupies space that the store takes back when its disk is full, and at each
-// start. So a node can start and delete data even if another program has filled the disk.
+// ballastFile occupies space that the store takes back: the part for compactions when its disk is
+// nearly full, the rest only at the next start. So a node can start and delete data even if another
+// program has taken all other space.
 const ballastFile = "RESERVE"
 
 const (
@@ -26,26 +25,39 @@ func (u usage) ballast() uint64 {
 	return min(ballastMin+(u.unflushed+u.tables/4+ballastStep-1)/ballastStep*ballastStep, u.ballastMax())
 }
 
+// startRoom is the part of ballast that a start needs.
+func (u usage) startRoom() uint64 {
+	u.tables = 0
+	return u.ballast()
+}
+
 // ballastMax is the room for one flush, or for one table of the bottom level.
 func (u usage) ballastMax() uint64 { return min(max(u.memTable, largestTable), u.total/8) }
 
-// resizeBallast changes the file from one size to another, where 0 means no file. It is best effort:
-// the store works without the file, and not every file system can allocate space without writing it.
-func (e *Engine) resizeBallast(from, to uint64) {
+// resizeBallast changes the file from one size to another, where 0 means no file, and returns the space that the file
+// occupies. It is best effort: the store works without the file, and not every file system can allocate space without
+// writing it.
+func (e *Engine) resizeBallast(from, to uint64) (held uint64) {
 	if to < from {
 		e.dropBallast()
 	}
-	if to == 0 || to == from {
-		return
+	if to == 0 {
+		return 0
 	}
 	fs := e.failure.fs
 	f, err := fs.OpenReadWrite(fs.PathJoin(e.cfg.Dir, ballastFile), vfs.WriteCategoryUnspecified)
-	if err == nil {
-		err = errors.Join(f.Preallocate(0, int64(to)), f.Close())
-	}
 	if err != nil {
-		e.dropBallast()
+		return 0
 	}
+	defer f.Close()
+	if f.Preallocate(0, int64(to)) != nil {
+		to = min(from, to) // a file that cannot grow keeps its space
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return 0
+	}
+	return allocated(info, to)
 }
 
 func (e *Engine) dropBallast() {

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 )
 
 // bulk implements rows.Bulk with a table file that Pebble ingests. Its rows reach the disk
@@ -91,7 +92,7 @@ func (e *Engine) addToBulk(b *bulk, puts []rows.Op) (err error) {
 		return err
 	}
 	if b.table == nil {
-		f, err := e.opts.FS.Create(b.path, vfs.WriteCategoryUnspecified)
+		f, err := e.opts.FS.Create(b.path, parity.Ingested)
 		if err != nil {
 			return e.failure.fail("create a table file", err)
 		}
@@ -118,9 +119,13 @@ func (e *Engine) ingest(b *bulk) (err error) {
 	if err := errors.Join(b.table.Close(), e.db.LogData(nil, pebble.Sync), e.failure.err()); err != nil {
 		return e.failure.fail("write a table file", err)
 	}
-	e.values.writer.Lock()
-	defer e.values.writer.Unlock()
-	stats, err := e.db.IngestWithStats(context.Background(), []string{b.path})
+	var stats pebble.IngestOperationStats
+	err = e.aroundDamage(func() (err error) {
+		e.values.writer.Lock()
+		defer e.values.writer.Unlock()
+		stats, err = e.db.IngestWithStats(context.Background(), []string{b.path})
+		return err
+	})
 	if err != nil {
 		return e.failure.fail("add a table file to the store", err)
 	}

@@ -53,7 +53,19 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 			batch.Reset()
 		}
 	}
+	next, err := e.addDamage(batch, writes)
+	if err != nil {
+		return 0, e.failure.fail("add a write", err)
+	}
 	e.counts.committed(writes)
+	if number, err = e.applyLast(batch, sync); err != nil {
+		return 0, err
+	}
+	return number, e.endDamage(writes, next)
+}
+
+// applyLast applies the last batch of a group; see apply.
+func (e *Engine) applyLast(batch *pebble.Batch, sync bool) (number uint64, err error) {
 	if !sync {
 		return 0, e.applyNoSync(batch)
 	}

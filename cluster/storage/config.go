@@ -24,6 +24,8 @@ const (
 	DefaultBatchBytesMax = 4 << 20
 	// DefaultPipeline lets one batch be built while another one is synced.
 	DefaultPipeline = 2
+	// DefaultCheckInterval finds damage long before a second copy is likely to fail.
+	DefaultCheckInterval = 24 * time.Hour
 )
 
 // Config describes a store. Only Dir is required.
@@ -49,8 +51,14 @@ type Config struct {
 	// two makes the groups smaller, but not the disk faster. Default: 2.
 	Pipeline int
 	// DisableCompactions prevents Pebble from reorganizing table files in the background,
-	// so that a simulation is reproducible.
+	// so that a simulation is reproducible. It also turns off the store's own background work.
 	DisableCompactions bool
+	// CheckInterval is the longest time in which a Store reads all its data to find damage.
+	// It reads at least 4 MiB per second. Default: 24 h.
+	CheckInterval time.Duration
+	// ValueFileBytes is the least size of a full value file, and ValueGroupBytes that of the large
+	// values in a commit from which they go to such a file. Simulations lower them. Defaults: 16 MiB and 32 KiB.
+	ValueFileBytes, ValueGroupBytes int
 
 	// OnFatal is called once, with the first failure of the disk. Then the node must
 	// stop. It is called from the goroutine that detected the failure, which may hold
@@ -72,6 +80,7 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.QueueBytesMax, DefaultQueueBytesMax)
 	setDefault(&c.BatchBytesMax, DefaultBatchBytesMax)
 	setDefault(&c.Pipeline, DefaultPipeline)
+	setDefault(&c.CheckInterval, DefaultCheckInterval)
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
@@ -84,7 +93,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-func setDefault(v *int, value int) {
+func setDefault[T int | time.Duration](v *T, value T) {
 	if *v <= 0 {
 		*v = value
 	}

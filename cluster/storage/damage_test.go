@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -26,6 +27,9 @@ func readFiles(t *testing.T, fsys FS) storeFiles {
 	all := storeFiles{}
 	for _, name := range names {
 		f, err := fsys.Open("store/" + name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // Pebble deletes obsolete files in the background
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

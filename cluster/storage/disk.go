@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"io"
 	"math/rand/v2"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -31,13 +29,4 @@ func (d *Disk) FS() FS { return d.mem }
 // change the new disk.
 func (d *Disk) Crash(keepPercent int, rng *rand.Rand) *Disk {
 	return &Disk{mem: d.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: keepPercent, RNG: rng})}
-}
-
-// slowAfter is the duration of a disk operation from which it is logged.
-const slowAfter = 5 * time.Second
-
-// watchedFS returns the machine's own file system. It calls slow for operations that take
-// long. Close the closer to end this.
-func watchedFS(slow func(vfs.DiskSlowInfo)) (FS, io.Closer) {
-	return vfs.WithDiskHealthChecks(vfs.Default, slowAfter, nil, slow)
 }

@@ -16,7 +16,10 @@
 //     read it until an upgrade is finalized.
 //  5. A store whose manifest or write-ahead log has lost synced data does not open, and
 //     its files stay unchanged. After a power loss, damage in the log's last three syncs
-//     may pass for an unfinished write.
+//     may pass for an unfinished write. A single flipped bit in a record is corrected.
+//  6. Damage in a value file or a table fails only the reads that need it; see rows.Damage.
+//     It is recorded until writes replace the rows. The exception is a table that cannot be
+//     repaired, if the damage reaches rows that no other node has, or the format is below 4.
 //
 // A Store implements the replicas' store (rows.Store) with one queue of writes and one
 // goroutine that commits them in groups. All writes that were queued while the disk was
@@ -28,6 +31,9 @@
 //
 // From format 3 on, large values are in files of their own, and their rows have pointers; see
 // internal/valuelog.
+//
+// A check reads all files in the background. It replaces a damaged log or manifest from memory. From
+// format 4 on, tables have parity files that repair most damage; see internal/parity.
 //
 // Deleted rows stay in the files until their space is needed. Purge removes them at once.
 //

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -11,7 +12,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,6 +35,11 @@ type Engine struct {
 	watch  io.Closer
 	counts counters
 	values values
+	parity *parity.FS
+	damage findings
+	check  check
+	// readOnly is set for the engine of a Reader.
+	readOnly bool
 
 	// batch is used by Commit.
 	batch *pebble.Batch
@@ -61,12 +69,8 @@ func OpenEngine(cfg Config) (*Engine, error) {
 	if cfg.Dir == "" {
 		return nil, &Error{Kind: Unreadable, Dir: `""`, What: "no directory was given", Next: "name one in Config.Dir"}
 	}
-	e := &Engine{cfg: cfg, counts: newCounters(), views: newViews()}
-	fs := cfg.FS
-	if fs == nil {
-		fs, e.watch = watchedFS(e.failure.slow)
-	}
-	e.failure.fs, e.failure.dir, e.failure.log, e.failure.report = fs, cfg.Dir, cfg.Logger, cfg.OnFatal
+	e := newEngine(cfg)
+	fs := e.failure.fs
 	lock, err := claim(fs, cfg.Dir)
 	if err != nil {
 		return nil, errors.Join(err, e.unwatch())
@@ -78,6 +82,18 @@ func OpenEngine(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
+func newEngine(cfg Config) *Engine {
+	e := &Engine{cfg: cfg, counts: newCounters(), views: newViews()}
+	e.damage.wake, e.damage.logged = make(chan struct{}, 1), map[string]bool{}
+	fs := cfg.FS
+	if fs == nil {
+		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)
+	}
+	e.failure.fs, e.failure.dir, e.failure.log, e.failure.report = fs, cfg.Dir, cfg.Logger, cfg.OnFatal
+	e.parity = parity.New(fs, parityHost{e})
+	return e
+}
+
 func (e *Engine) start() (err error) {
 	defer e.failure.guard(&err)
 	names, err := e.failure.fs.List(e.cfg.Dir)
@@ -85,11 +101,15 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
-	if e.marks.manifest, err = verify(e.failure.fs, e.cfg.Dir); err != nil {
+	if e.marks.manifest, err = e.verify(); err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "verify the store", err)
 	}
 	e.dropBallast() // the recovery may need its space
+	if err := e.parity.Load(e.cfg.Dir); err != nil {
+		return explain(e.failure.fs, e.cfg.Dir, "read the parity files", err)
+	}
 	e.opts = e.options()
+	e.removeDamagedOptions()
 	if e.db, err = pebble.Open(e.cfg.Dir, e.opts); err != nil {
 		return e.failure.fail("open the store", err)
 	}
@@ -103,7 +123,7 @@ func (e *Engine) start() (err error) {
 	if err := e.boot(); err != nil {
 		return err
 	}
-	if err := e.failure.err(); err != nil {
+	if err := cmp.Or(e.failure.err(), e.loadDamagedValues()); err != nil {
 		return err
 	}
 	e.values.log.RemoveOrphans()
@@ -118,13 +138,13 @@ func (e *Engine) options() *pebble.Options {
 	// Pebble deducts its memtables from the cache: the current one, and one kept for reuse.
 	reserved := 2 * e.cfg.MemTableBytes
 	e.compactions = newCompactions()
-	e.logs = newLogRecycler(tunedFS{sparingFS{e.failure.fs, e.cfg.Dir, e.compactions}})
+	e.logs = newLogRecycler(tunedFS{sparingFS{e.parity, e.cfg.Dir, e.compactions}})
 	fs := markedFS{e.logs, &e.marks}
 	opts := &pebble.Options{
 		FS:                          newBreaker(fs, &e.failure),
 		Lock:                        e.lock,
 		Logger:                      pebbleLog{&e.failure},
-		EventListener:               e.failure.listener(),
+		EventListener:               e.failure.listener(e.metDamage),
 		FormatMajorVersion:          engineFormats[0], // newer ones follow when the identity is known
 		MemTableSize:                uint64(e.cfg.MemTableBytes),
 		MemTableStopWritesThreshold: 4,
@@ -138,6 +158,8 @@ func (e *Engine) options() *pebble.Options {
 		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
 	}
 	opts.Experimental.CompactionScheduler = e.compactions
+	// Such a compaction would keep a table's file, with its deleted rows, where a purge does not expect them.
+	opts.Experimental.EnableDeleteOnlyCompactionExcises = func() bool { return false }
 	opts.Cleaner, opts.MaxManifestFileSize = noRecycling{}, manifestBytes
 	// The other levels inherit these options.
 	opts.Levels[0] = pebble.LevelOptions{

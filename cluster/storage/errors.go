@@ -36,7 +36,7 @@ const (
 	DiskFull
 )
 
-// Error is the error of Open, OnFatal and Done. It has the problem, the directory and the
+// Error is the error of Open, OnFatal, Done and reads. It has the problem, the directory and the
 // next step.
 type Error struct {
 	Kind Kind
@@ -65,8 +65,10 @@ func (e *Error) Unwrap() error { return e.Err }
 const (
 	nextRestart = "the node must stop: check the kernel log for disk errors, then restart it; " +
 		"acknowledged writes are safe while a majority of replicas is alive"
-	nextReplace = "do not use this data: move the directory away and start with an empty one; " +
-		"the node then joins as a new one and receives its data from the others; without other nodes, restore a backup"
+	nextReplace = "keep this directory: it may have the only copy of some data; only if 'ringmaster status' on another node shows " +
+		"that every partition has a master without this node, move the directory away and start with an empty one; " +
+		"without other nodes, restore a backup"
+	nextRepair = "the cluster repairs this from other replicas, and 'ringmaster status' shows the progress"
 	nextAccess = "make the directory readable and writable for the node's user, or choose another one"
 	nextEmpty  = "choose an empty directory, or the data directory of a Ringmaster node"
 )

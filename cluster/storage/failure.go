@@ -82,17 +82,15 @@ func (f *failure) guard(err *error) {
 	}
 }
 
-// listener returns the handlers for Pebble's background events.
-func (f *failure) listener() *pebble.EventListener {
+// listener returns the handlers for Pebble's background events. It reports the paths of damaged tables to damaged.
+func (f *failure) listener(damaged func(path string)) *pebble.EventListener {
 	return &pebble.EventListener{
 		BackgroundError: func(err error) {
-			if !errors.Is(err, pebble.ErrCancelledCompaction) {
+			if !errors.Is(err, pebble.ErrCancelledCompaction) && pebble.ExtractDataCorruptionInfo(err) == nil {
 				_ = f.fail("background task failed", err)
 			}
 		},
-		DataCorruption: func(info pebble.DataCorruptionInfo) {
-			_ = f.fail("read "+info.Path, fmt.Errorf("%w: %w", info.Details, pebble.ErrCorruption))
-		},
+		DataCorruption: func(info pebble.DataCorruptionInfo) { damaged(info.Path) },
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
 			f.log.Warn("write stall", "dir", f.dir, "reason", info.Reason)
 		},

@@ -33,6 +33,8 @@ const (
 	prefixNode  = 0x01
 	rowVersion  = 'v'
 	rowIdentity = 'i'
+	// prefixLogs is the first byte of the rows that replicas have in common.
+	prefixLogs = 0x03
 	// prefixUnused is the first byte that starts no row; see package actors/replica/rows.
 	prefixUnused = 0x05
 	// prefixEnd is higher than every row of a store.

@@ -28,6 +28,12 @@ type Metrics struct {
 	DiskBytes, MemTableBytes uint64
 	// Compactions and Flushes count Pebble's background operations.
 	Compactions, Flushes int64
+	// CheckedBytes counts what the search for damage has read, CheckPasses how often it has read all files.
+	CheckedBytes, CheckPasses uint64
+	// RepairedFiles counts the repairs that needed no other node.
+	RepairedFiles uint64
+	// Damage is the number of damaged rows and ranges.
+	Damage int
 }
 
 // Histogram counts values by size, like Prometheus.
@@ -107,6 +113,10 @@ func (e *Engine) Metrics() Metrics {
 		LogBytes:      e.counts.bytes.Load(),
 		GroupWrites:   e.counts.groupWrites.snapshot(),
 		CommitSeconds: e.counts.commitSeconds.snapshot(),
+		CheckedBytes:  e.check.bytes.Load(),
+		CheckPasses:   e.check.passes.Load(),
+		RepairedFiles: e.damage.repaired.Load(),
+		Damage:        len(e.Damage()),
 	}
 	e.open.RLock()
 	defer e.open.RUnlock()
@@ -115,7 +125,7 @@ func (e *Engine) Metrics() Metrics {
 	}
 	p := e.db.Metrics()
 	spare, reused := e.logs.sizes()
-	m.DiskBytes = p.DiskSpaceUsage() - p.WAL.PhysicalSize + max(p.WAL.Size, reused) + spare + e.values.log.Bytes()
+	m.DiskBytes = p.DiskSpaceUsage() - p.WAL.PhysicalSize + max(p.WAL.Size, reused) + spare + e.values.log.Bytes() + e.parity.Bytes()
 	m.MemTableBytes = p.MemTable.Size
 	m.Compactions = p.Compact.Count
 	m.Flushes = p.Flush.Count

@@ -73,6 +73,8 @@ const (
 type purge struct {
 	engine *Engine
 	scope  rows.Scope
+	// everywhere is set if tables share a file, which then has rows outside the bounds of each.
+	everywhere bool
 	// rested is the end of the last pause.
 	rested time.Time
 }
@@ -82,7 +84,15 @@ func (p *purge) run(ctx context.Context) (err error) {
 	defer e.failure.guard(&err)
 	p.rested = time.Now()
 	// Values come first: the rows that list a file's keys are deleted with it.
-	doomed, err := e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, func() error { return p.rest(ctx) })
+	rest := func() error { return p.rest(ctx) }
+	var doomed []string
+	err = e.aroundDamage(func() (err error) {
+		doomed, err = e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, rest)
+		return err
+	})
+	if err == nil {
+		err = e.saveDamagedValues() // ended records have keys, too
+	}
 	if err != nil {
 		if ctx.Err() == nil {
 			return e.failure.fail("purge value files", err)
@@ -97,11 +107,11 @@ func (p *purge) run(ctx context.Context) (err error) {
 	if err := p.replaceLogs(ctx, doomed); err != nil {
 		return err
 	}
-	if err := p.replaceManifest(ctx); err != nil {
+	if err := e.replaceManifest(ctx, rest); err != nil {
 		return err
 	}
 	// After a failure, Pebble's files are in memory, and its success means nothing.
-	return cmp.Or(p.syncDirectory(), e.Err())
+	return cmp.Or(e.syncDirectory(), e.Err())
 }
 
 // rest pauses for as long as the work since the last pause took.
@@ -125,14 +135,14 @@ func (p *purge) await(ctx context.Context, holds func() (bool, error)) error {
 }
 
 // flush writes the memtables to tables, and starts a new write-ahead log.
-func (p *purge) flush(ctx context.Context) error {
-	flushed, err := p.engine.db.AsyncFlush()
+func (e *Engine) flush(ctx context.Context) error {
+	flushed, err := e.db.AsyncFlush()
 	if err != nil {
 		return err
 	}
 	select {
 	case <-flushed:
-		return p.engine.Err()
+		return e.Err()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -143,7 +153,7 @@ func (p *purge) flush(ctx context.Context) error {
 func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
 	e := p.engine
 	e.logs.forget()
-	if err := p.flush(ctx); err != nil {
+	if err := e.flush(ctx); err != nil {
 		return err
 	}
 	names, err := e.failure.fs.List(e.cfg.Dir)
@@ -185,10 +195,10 @@ func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
 func tableName(t pebble.SSTableInfo) string { return t.BackingSSTNum.String() + ".sst" }
 
 // syncDirectory makes the deletions of files durable.
-func (p *purge) syncDirectory() error {
-	dir, err := p.engine.opts.FS.OpenDir(p.engine.cfg.Dir)
+func (e *Engine) syncDirectory() error {
+	dir, err := e.opts.FS.OpenDir(e.cfg.Dir)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(errors.Join(dir.Sync(), dir.Close()), p.engine.Err())
+	return cmp.Or(errors.Join(dir.Sync(), dir.Close()), e.Err())
 }

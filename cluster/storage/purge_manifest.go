@@ -15,22 +15,22 @@ import (
 // fillerTables are added to the manifest at a time.
 const fillerTables = 16
 
-// replaceManifest removes the manifests that name earlier tables, whose first and last keys they have.
+// replaceManifest writes a new manifest from memory. It removes the earlier ones, which have the first and last keys of
+// deleted tables. It calls pause between its steps.
 //
 // Pebble has no call for that. It starts a new manifest once the old one has manifestBytes, and more
-// changes than the store has tables. So a purge adds and removes tables without rows until that happens.
-func (p *purge) replaceManifest(ctx context.Context) error {
-	e := p.engine
-	old, size, err := p.manifest()
+// changes than the store has tables. So this adds and removes tables without rows until that happens.
+func (e *Engine) replaceManifest(ctx context.Context, pause func() error) error {
+	old, size, err := e.manifest()
 	current := old
 	for err == nil && current == old {
 		// The manifest has two keys of each table.
-		if err = cmp.Or(p.fillManifest(ctx, max(manifestBytes-size, 0)/(2*fillerTables)), p.rest(ctx)); err == nil {
-			current, size, err = p.manifest()
+		if err = cmp.Or(e.fillManifest(ctx, max(manifestBytes-size, 0)/(2*fillerTables)), pause()); err == nil {
+			current, size, err = e.manifest()
 		}
 	}
 	// The file that names the new manifest must be durable before the old one is deleted.
-	if err = cmp.Or(err, p.syncDirectory()); err != nil {
+	if err = cmp.Or(err, e.syncDirectory()); err != nil {
 		return err
 	}
 	names, err := e.failure.fs.List(e.cfg.Dir)
@@ -45,9 +45,9 @@ func (p *purge) replaceManifest(ctx context.Context) error {
 }
 
 // manifest returns the number and the size of the current manifest.
-func (p *purge) manifest() (number uint64, size int, err error) {
-	fsys := p.engine.failure.fs
-	found, err := pebble.Peek(p.engine.cfg.Dir, fsys)
+func (e *Engine) manifest() (number uint64, size int, err error) {
+	fsys := e.failure.fs
+	found, err := pebble.Peek(e.cfg.Dir, fsys)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -55,17 +55,13 @@ func (p *purge) manifest() (number uint64, size int, err error) {
 	if !ok {
 		return 0, 0, errors.New("the store names no manifest")
 	}
-	info, err := fsys.Stat(found.ManifestFilename)
-	if err != nil {
-		return 0, 0, err
-	}
-	return number, int(info.Size()), nil
+	synced, _ := e.marks.current() // the file may be damaged
+	return number, int(synced.length), nil
 }
 
 // fillManifest adds tables with one tombstone each, beyond all rows, and removes them again. A crash may
 // leave them, which changes no row.
-func (p *purge) fillManifest(ctx context.Context, keyBytes int) error {
-	e := p.engine
+func (e *Engine) fillManifest(ctx context.Context, keyBytes int) error {
 	var paths []string
 	defer func() {
 		for _, path := range paths {

@@ -14,7 +14,7 @@ import (
 // tombstones. again reports that it had to write a tombstone, which the next call removes.
 func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 	e := p.engine
-	if err := p.flush(ctx); err != nil {
+	if err := e.flush(ctx); err != nil {
 		return false, err
 	}
 	levels, err := e.db.SSTables()
@@ -23,7 +23,7 @@ func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 	}
 	var newest pebble.SeqNum
 	for _, table := range slices.Concat(levels...) {
-		newest = max(newest, table.LargestSeqNum)
+		newest, p.everywhere = max(newest, table.LargestSeqNum), p.everywhere || table.Virtual
 	}
 	// Compactions keep what a snapshot can read. Later snapshots see the deletions.
 	older := e.views.list()
@@ -34,7 +34,7 @@ func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 		return false, err
 	}
 	for _, s := range sections(levels, sectionBytes) {
-		if !p.scope.Overlaps(s.from, s.to) {
+		if !p.overlaps(s.from, s.to) {
 			continue
 		}
 		deleted, err := p.purgeSection(ctx, s, newest)
@@ -46,17 +46,19 @@ func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 	return again, nil
 }
 
+func (p *purge) overlaps(from, to []byte) bool { return p.everywhere || p.scope.Overlaps(from, to) }
+
 // purgeSection purges the writes up to newest.
 //
 // A table of the bottom level is clean if Pebble has zeroed its sequence numbers, which leaves one
-// version of each key and no tombstone. Any other may have been moved there unchanged, or written while
-// a snapshot was open. Pebble rewrites such a table only to merge a newer write into it.
+// version of each key and no tombstone. Any other may have been moved there unchanged, written while
+// a snapshot was open, or be what remains of a damaged file. Pebble rewrites such a table only to merge a newer write into it.
 func (p *purge) purgeSection(ctx context.Context, s section, newest pebble.SeqNum) (deleted bool, err error) {
 	bottom, err := p.compactDown(ctx, s, newest)
 	if err != nil {
 		return false, err
 	}
-	bottom = slices.DeleteFunc(bottom, func(t pebble.SSTableInfo) bool { return t.LargestSeqNum == 0 })
+	bottom = slices.DeleteFunc(bottom, func(t pebble.SSTableInfo) bool { return t.LargestSeqNum == 0 && !t.Virtual })
 	for len(bottom) > 0 {
 		for _, table := range bottom {
 			tombstone, err := p.touch(table)
@@ -74,7 +76,7 @@ func (p *purge) purgeSection(ctx context.Context, s section, newest pebble.SeqNu
 			return false, err
 		}
 		bottom = slices.DeleteFunc(bottom, func(old pebble.SSTableInfo) bool {
-			return !slices.ContainsFunc(levels[len(levels)-1], func(t pebble.SSTableInfo) bool { return t.BackingSSTNum == old.BackingSSTNum })
+			return !slices.ContainsFunc(levels[len(levels)-1], func(t pebble.SSTableInfo) bool { return t.FileNum == old.FileNum })
 		})
 	}
 	return deleted, nil
@@ -88,7 +90,7 @@ func maxKey(a, b []byte) []byte { return slices.MaxFunc([][]byte{a, b}, bytes.Co
 func (p *purge) compactDown(ctx context.Context, s section, newest pebble.SeqNum) ([]pebble.SSTableInfo, error) {
 	unaffected := func(t pebble.SSTableInfo) bool {
 		from, to := maxKey(s.from, t.Smallest.UserKey), minKey(s.to, t.Largest.UserKey)
-		return t.SmallestSeqNum > newest || bytes.Compare(from, to) > 0 || !p.scope.Overlaps(from, to)
+		return t.SmallestSeqNum > newest || bytes.Compare(from, to) > 0 || !p.overlaps(from, to)
 	}
 	for {
 		// This also waits for running compactions, which may have begun while an older snapshot was open.

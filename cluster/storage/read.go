@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"io"
 	"maps"
 	"slices"
 	"sync"
@@ -14,19 +15,19 @@ import (
 
 // Get returns a copy of the value at key, as of the newest commit.
 func (e *Engine) Get(key []byte) (value []byte, found bool, err error) {
-	return e.get(e.db, key)
+	return e.get(e.db, e.damage.tables.version(), key)
 }
 
 // Scan calls visit for the rows with from <= key < to in order, as of one moment. It
 // stops at the first error of visit and returns it. Key and value are valid during visit.
-// A disk error in Scan or Get ends the store like any other.
+// Damaged rows fail Scan and Get as rows.Damage describes. Any other disk error ends the store.
 func (e *Engine) Scan(from, to []byte, visit func(key, value []byte) error) error {
-	return e.scan(e.db, from, to, false, visit)
+	return e.scan(&rowScan{reader: e.db, version: e.damage.tables.version(), from: from, to: to, visit: visit})
 }
 
 // ScanBack is Scan in descending order.
 func (e *Engine) ScanBack(from, to []byte, visit func(key, value []byte) error) error {
-	return e.scan(e.db, from, to, true, visit)
+	return e.scan(&rowScan{reader: e.db, version: e.damage.tables.version(), from: from, to: to, back: true, visit: visit})
 }
 
 // Snapshot returns an unchanging view of the rows. It retains disk space, so close it
@@ -34,7 +35,7 @@ func (e *Engine) ScanBack(from, to []byte, visit func(key, value []byte) error) 
 func (e *Engine) Snapshot() rows.Snapshot {
 	e.open.RLock()
 	defer e.open.RUnlock()
-	v := &view{engine: e}
+	v := &view{engine: e, version: e.damage.tables.version()}
 	if !e.closed {
 		v.pin = e.values.log.Pin()
 		v.snapshot = e.db.NewSnapshot()
@@ -44,87 +45,48 @@ func (e *Engine) Snapshot() rows.Snapshot {
 	return v
 }
 
-func (e *Engine) get(from pebble.Reader, key []byte) (value []byte, found bool, err error) {
+func (e *Engine) get(from pebble.Reader, version uint64, key []byte) (value []byte, found bool, err error) {
 	e.open.RLock()
 	defer e.open.RUnlock()
 	if e.closed {
 		return nil, false, ErrClosed
 	}
+	return e.getRow(from, version, key)
+}
+
+// getRow is get for a caller that keeps the store open.
+func (e *Engine) getRow(from pebble.Reader, version uint64, key []byte) (value []byte, found bool, err error) {
 	defer e.failure.guard(&err)
 	defer e.values.log.Unpin(e.values.log.Pin())
-	v, closer, err := from.Get(key)
-	if halted := e.failure.halted(); halted != nil {
-		if err == nil {
-			_ = closer.Close() // the failure is what matters
+	var v []byte
+	var closer io.Closer
+	err = e.aroundDamage(func() (err error) {
+		v, closer, err = from.Get(key)
+		if errors.Is(err, pebble.ErrNotFound) {
+			return nil
 		}
-		return nil, false, halted
+		return err
+	})
+	if closer != nil {
+		defer closer.Close() // it has no error of its own
 	}
-	if errors.Is(err, pebble.ErrNotFound) {
-		return nil, false, nil
+	if halted := e.failure.halted(); halted != nil {
+		return nil, false, halted
 	}
 	if err != nil {
 		return nil, false, e.failure.fail("read a row", err)
 	}
-	if !e.values.log.IsPointer(v) {
-		return append(make([]byte, 0, len(v)), v...), true, closer.Close()
+	if lost := e.damage.tables.at(version, key); lost != nil {
+		return nil, false, e.damageError(lost.damage())
 	}
-	value, err = e.readValue(v, nil)
-	err = errors.Join(err, closer.Close())
+	switch {
+	case closer == nil:
+		return nil, false, nil
+	case !e.values.log.IsPointer(v):
+		return append(make([]byte, 0, len(v)), v...), true, nil
+	}
+	value, err = e.readValue(key, v, nil)
 	return value, err == nil, err
-}
-
-func (e *Engine) scan(reader pebble.Reader, from, to []byte, back bool, visit func(key, value []byte) error) (err error) {
-	e.open.RLock()
-	defer e.open.RUnlock()
-	if e.closed {
-		return ErrClosed
-	}
-	visiting := false
-	defer func() {
-		if visiting {
-			return // a panic in visit belongs to the caller
-		}
-		if r := recover(); r != nil {
-			err = e.failure.caught(r)
-		}
-	}()
-	defer e.values.log.Unpin(e.values.log.Pin())
-	it, err := reader.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
-	if err != nil {
-		return e.failure.fail("read rows", err)
-	}
-	defer func() {
-		if closeErr := it.Close(); err == nil && closeErr != nil {
-			err = e.failure.fail("read rows", closeErr)
-		}
-	}()
-	first, next := it.First, it.Next
-	if back {
-		first, next = it.Last, it.Prev
-	}
-	var buffer []byte
-	for valid := first(); valid; valid = next() {
-		value, err := it.ValueAndErr()
-		if err != nil {
-			return e.failure.fail("read rows", err)
-		}
-		if err := e.failure.halted(); err != nil {
-			return err
-		}
-		if e.values.log.IsPointer(value) {
-			if buffer, err = e.readValue(value, buffer); err != nil {
-				return err
-			}
-			value = buffer
-		}
-		visiting = true
-		err = visit(it.Key(), value)
-		visiting = false
-		if err != nil {
-			return err
-		}
-	}
-	return e.failure.halted() // the iterator's error is returned by its Close
 }
 
 // view implements rows.Snapshot. It is used by one goroutine at a time.
@@ -134,6 +96,8 @@ type view struct {
 	// the view was created.
 	snapshot *pebble.Snapshot
 	pin      valuelog.Pin
+	// version is that of the tables' damage when the view was created.
+	version uint64
 }
 
 // Get implements rows.Snapshot.
@@ -141,7 +105,7 @@ func (v *view) Get(key []byte) (value []byte, found bool, err error) {
 	if v.snapshot == nil {
 		return nil, false, ErrClosed
 	}
-	return v.engine.get(v.snapshot, key)
+	return v.engine.get(v.snapshot, v.version, key)
 }
 
 // Scan implements rows.Snapshot.
@@ -149,7 +113,7 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 	if v.snapshot == nil {
 		return ErrClosed
 	}
-	return v.engine.scan(v.snapshot, from, to, false, visit)
+	return v.engine.scan(&rowScan{reader: v.snapshot, version: v.version, from: from, to: to, visit: visit})
 }
 
 // Close implements rows.Snapshot.
@@ -214,7 +178,10 @@ func (s *Store) EstimateBytes(from, to []byte) (bytes uint64, err error) {
 		return 0, ErrClosed
 	}
 	defer e.failure.guard(&err)
-	bytes, err = e.db.EstimateDiskUsage(from, to)
+	err = e.aroundDamage(func() (err error) {
+		bytes, err = e.db.EstimateDiskUsage(from, to)
+		return err
+	})
 	if err != nil {
 		return 0, e.failure.fail("estimate the size of rows", err)
 	}

@@ -20,15 +20,10 @@ type Reader struct {
 // OpenReader opens the store in cfg.Dir for reading, and prevents a node from starting
 // there in the meantime. Every error is an *Error.
 func OpenReader(cfg Config) (*Reader, error) {
-	cfg = cfg.withDefaults()
-	e := &Engine{cfg: cfg, counts: newCounters(), views: newViews()}
-	fsys := cfg.FS
-	if fsys == nil {
-		fsys, e.watch = watchedFS(e.failure.slow)
-	}
-	e.failure.fs, e.failure.dir, e.failure.log, e.failure.report = fsys, cfg.Dir, cfg.Logger, cfg.OnFatal
+	e := newEngine(cfg.withDefaults())
+	e.readOnly = true
 	r := &Reader{engine: e}
-	if err := r.open(fsys); err != nil {
+	if err := r.open(e.failure.fs); err != nil {
 		if e.lock == nil {
 			return nil, errors.Join(err, e.unwatch())
 		}
@@ -51,12 +46,12 @@ func (r *Reader) open(fsys FS) (err error) {
 	if e.lock, err = pebble.LockDirectory(dir, fsys); err != nil {
 		return explainLock(fsys, dir, err)
 	}
-	if _, err := verify(fsys, dir); err != nil {
+	if _, err := e.verify(); err != nil {
 		return explain(fsys, dir, "verify the store", err)
 	}
-	opts := e.options()
-	opts.ReadOnly = true
-	if e.db, err = pebble.Open(dir, opts); err != nil {
+	e.opts = e.options()
+	e.opts.ReadOnly = true
+	if e.db, err = pebble.Open(dir, e.opts); err != nil {
 		return explain(fsys, dir, "open the store", err)
 	}
 	if err := e.openValues(); err != nil {
@@ -69,8 +64,10 @@ func (r *Reader) open(fsys FS) (err error) {
 	case !known:
 		return &Error{Kind: NotOurs, Dir: dir, What: "the directory has the store of another program", Next: "use the data directory of a node"}
 	}
-	r.id, err = e.known(row)
-	return err
+	if r.id, err = e.known(row); err != nil {
+		return err
+	}
+	return e.loadDamagedValues()
 }
 
 // Identity returns the node's identity.

@@ -90,16 +90,7 @@ func (r *reclaimer) round(ctx context.Context) (err error) {
 
 func (r *reclaimer) flush(ctx context.Context) error {
 	r.flushedAt, r.unflushed = time.Now(), 0
-	flushed, err := r.engine.db.AsyncFlush()
-	if err != nil {
-		return err
-	}
-	select {
-	case <-flushed:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return r.engine.flush(ctx)
 }
 
 // compact compacts the section with the most garbage, if the store has more than it tolerates. It

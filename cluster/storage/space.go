@@ -45,6 +45,9 @@ func (u usage) space(wasFull, hasBallast bool) Space {
 	if !hasBallast {
 		s.Reserve += u.ballast()
 	}
+	if wasFull && hasBallast {
+		s.Reserve += u.ballast() - u.startRoom() // the file takes this back
+	}
 	if wasFull {
 		s.Reserve += u.slack() / 4 // so that the state does not change with every write
 	}

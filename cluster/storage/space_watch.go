@@ -31,9 +31,9 @@ type spaceWatch struct {
 	engine    *Engine
 	latest    atomic.Pointer[Space]
 	reclaimer reclaimer
-	// ballast is the size of ballastFile, and logged the bytes written to the log, at the last
-	// measurement. They are used by the measuring goroutine.
-	ballast, logged uint64
+	// ballast is the size that ballastFile should have, held the space that it occupies, and logged the bytes
+	// written to the log, at the last measurement. They are used by the measuring goroutine.
+	ballast, held, logged uint64
 	// grown wakes that goroutine when the bytes written to the log reach measureAt.
 	grown     chan struct{}
 	measureAt atomic.Uint64
@@ -110,17 +110,19 @@ func (w *spaceWatch) measure() (err error) {
 	}
 	e.compactions.floor.Store(u.compactionFloor())
 	before := w.latest.Load()
-	now := u.space(before.Full, w.ballast > 0)
+	now := u.space(before.Full, w.held > 0)
 	size := u.ballast()
 	switch {
 	case now.Full:
-		size = 0
+		size = min(w.held, u.startRoom())
 	case size < w.ballast && logged-w.logged > ballastStep/16:
 		size = w.ballast // a busy store needs it again soon
 	}
 	w.logged = logged
-	e.resizeBallast(w.ballast, size)
-	if w.ballast = size; size > 0 && size < u.ballastMax() {
+	if size != w.ballast {
+		w.held = e.resizeBallast(w.ballast, size)
+	}
+	if w.ballast = size; !now.Full && size > 0 && size < u.ballastMax() {
 		w.measureAt.Store(logged + ballastStep)
 	}
 	w.latest.Store(&now)

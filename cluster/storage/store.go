@@ -17,7 +17,9 @@ type Store struct {
 	space  spaceWatch
 	// stopCollecting ends the collection of value files, and waits for that.
 	stopCollecting func()
-	purges         purges
+	// stopChecking does the same for the search for damage.
+	stopChecking func()
+	purges       purges
 
 	// slots limits how many groups wait for the disk. free has groups for reuse. applied
 	// passes groups from the writer to the waiter, in order.
@@ -69,6 +71,7 @@ func Open(cfg Config) (*Store, error) {
 	s.space.start(engine)
 	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background()) //nolint:fatcontext // it lasts as long as the store
 	s.stopCollecting = engine.collectValues()
+	s.stopChecking = engine.checkAlways()
 	s.workers.Add(2)
 	go s.write()
 	go s.wait()
@@ -212,6 +215,7 @@ func (s *Store) shutDown() error {
 	s.workers.Wait()
 	s.purges.stop()
 	s.stopCollecting()
+	s.stopChecking()
 	s.space.stop()
 	return s.engine.Close()
 }

@@ -112,6 +112,13 @@ func (m mark) appendTo(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, m.number), m.length)
 }
 
+// current returns the marks of the files that a start would read.
+func (m *syncMarks) current() (manifest mark, logs []mark) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.manifest, slices.Clone(m.logs)
+}
+
 func (m *syncMarks) logCreated(number uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
@@ -22,12 +24,14 @@ func (e *Engine) openValues() (err error) {
 	v := &e.values
 	if v.log, err = valuelog.Open(e.db, e.failure.fs, e.cfg.Dir); err == nil {
 		v.writer = valuelog.NewWriter(v.log)
+		v.writer.FileBytes = cmp.Or(uint64(max(e.cfg.ValueFileBytes, 0)), v.writer.FileBytes)
+		v.writer.GroupBytes = cmp.Or(uint64(max(e.cfg.ValueGroupBytes, 0)), v.writer.GroupBytes)
 		v.collector, err = valuelog.NewCollector(v.writer, valuesHost{e})
 	}
 	if err != nil {
 		return e.failure.fail("open the value files", err)
 	}
-	return nil
+	return e.loadTableDamage()
 }
 
 // close ignores errors, because every value that a row refers to was synced.
@@ -49,12 +53,39 @@ func (e *Engine) separate(writes []*rows.Write) ([]*rows.Write, error) {
 	return separated, nil
 }
 
-func (e *Engine) readValue(pointer, buffer []byte) ([]byte, error) {
+// readValue returns the value of a row with a pointer, in buffer if it fits.
+func (e *Engine) readValue(key, pointer, buffer []byte) ([]byte, error) {
 	value, err := e.values.log.Read(pointer, buffer)
-	if err != nil {
+	if err == nil {
+		return value, nil
+	}
+	damage, ok := errors.AsType[*valuelog.DamageError](err)
+	if !ok {
 		return nil, e.failure.fail("read a value", err)
 	}
-	return value, nil
+	// If the row's newest version cannot be read either, the check records that.
+	if added, _ := e.recordValue(key, damage); added {
+		e.damage.suspect(damage.File)
+	}
+	return nil, e.damageError(damage.Damage(key))
+}
+
+// CollectValues returns the space of dead values, which a Store does in the background.
+func (e *Engine) CollectValues() (err error) {
+	e.open.RLock()
+	defer e.open.RUnlock()
+	if e.closed {
+		return ErrClosed
+	}
+	defer e.failure.guard(&err)
+	err = e.aroundDamage(func() error {
+		_, err := e.values.collector.Sweep(context.Background())
+		return err
+	})
+	if err != nil {
+		return e.failure.fail("collect value files", err)
+	}
+	return nil
 }
 
 // collectValues starts to return the space of dead values in the background.
@@ -68,7 +99,7 @@ func (e *Engine) collectValues() (stop func()) {
 		defer close(done)
 		var err error
 		defer e.failure.guard(&err)
-		if err = e.values.collector.Run(ctx); err != nil {
+		if err = e.aroundDamage(func() error { return e.values.collector.Run(ctx) }); err != nil {
 			_ = e.failure.fail("collect value files", err)
 		}
 	}()
@@ -83,6 +114,12 @@ type valuesHost struct{ engine *Engine }
 
 // Err implements valuelog.Host.
 func (h valuesHost) Err() error { return h.engine.failure.err() }
+
+// Damaged implements valuelog.Host.
+func (h valuesHost) Damaged(key []byte, damage *valuelog.DamageError) error {
+	_, err := h.engine.recordValue(key, damage)
+	return err
+}
 
 // HasRoom implements valuelog.Host. It leaves as much as compactions do.
 func (h valuesHost) HasRoom(bytes uint64) bool {

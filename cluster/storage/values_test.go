@@ -23,6 +23,7 @@ func openWithValues(t *testing.T, cfg Config, fileBytes uint64) *Store {
 	t.Helper()
 	s := open(t, cfg)
 	s.stopCollecting()
+	s.stopChecking()
 	s.engine.values.writer.FileBytes = fileBytes
 	must(t, s.UpdateIdentity(func(id *messages.Identity) { id.Level = valuesFormat }))
 	return s
@@ -120,45 +121,6 @@ func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 				t.Errorf("the row added %d bytes to the files", added)
 			}
 			wantValue(t, s, "k", value)
-		})
-	}
-}
-
-func TestDamagedValueFilesAreFound(t *testing.T) {
-	for name, damage := range map[string]func(fs FS, path string) error{
-		"missing": FS.Remove,
-		"cut off": func(fs FS, path string) error {
-			f, err := fs.Create(path, vfs.WriteCategoryUnspecified)
-			return errors.Join(err, f.Close())
-		},
-		"damaged": func(fs FS, path string) error {
-			f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
-			if err == nil {
-				_, err = f.WriteAt([]byte("flipped"), 5000)
-			}
-			return errors.Join(err, f.Close())
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			cfg := quiet(Config{FS: Memory()})
-			s := openWithValues(t, cfg, 1<<20)
-			must(t, write(t, s, true, putLarge("k", noise(1, 100<<10))))
-			must(t, s.Close())
-			must(t, damage(cfg.FS, valueFiles(t, cfg.FS)[0]))
-			s, err := Open(cfg)
-			if (err == nil) != (name == "damaged") {
-				t.Errorf("Open: %v", err)
-			}
-			if err == nil {
-				_, _, err = s.Get([]byte("k"))
-				if s.Err() == nil {
-					t.Error("the store continues after it found damage")
-				}
-				_ = s.Close()
-			}
-			if e, ok := errors.AsType[*Error](err); !ok || e.Kind != Corrupt || !strings.Contains(err.Error(), "000001.val is "+name) {
-				t.Errorf("got %v, want a corrupt store, and the name of the file", err)
-			}
 		})
 	}
 }

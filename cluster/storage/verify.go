@@ -12,7 +12,8 @@ import (
 // verify refuses a store whose manifest or write-ahead logs have lost synced data. It runs
 // before Pebble opens the store, which would drop everything after the damage and delete
 // the files. It returns the mark of the current manifest.
-func verify(fsys FS, dir string) (mark, error) {
+func (e *Engine) verify() (mark, error) {
+	fsys, dir := e.failure.fs, e.cfg.Dir
 	found, err := pebble.Peek(dir, fsys)
 	if err != nil || !found.Exists {
 		return mark{}, err
@@ -26,7 +27,7 @@ func verify(fsys FS, dir string) (mark, error) {
 	if manifest.number, _ = manifestNumber(name); manifest.number == marked.number {
 		manifest = marked
 	}
-	intact, err := verifyFile(fsys, dir, name, 0, manifest.length)
+	intact, err := e.verifyOrCorrect(name, 0, manifest.length)
 	if err != nil {
 		return mark{}, err
 	}
@@ -47,11 +48,22 @@ func verify(fsys FS, dir string) (mark, error) {
 		logs = append(logs, mark{number: newest})
 	}
 	for _, log := range logs {
-		if _, err := verifyFile(fsys, dir, fmt.Sprintf("%06d.log", log.number), uint32(log.number), log.length); err != nil {
+		if _, err := e.verifyOrCorrect(fmt.Sprintf("%06d.log", log.number), uint32(log.number), log.length); err != nil {
 			return mark{}, err
 		}
 	}
 	return manifest, nil
+}
+
+// verifyOrCorrect is verifyFile, after the correction of flipped bits if it has found damage.
+func (e *Engine) verifyOrCorrect(name string, log uint32, synced uint64) (intact uint64, err error) {
+	fsys, dir := e.failure.fs, e.cfg.Dir
+	intact, err = verifyFile(fsys, dir, name, log, synced)
+	if err == nil || e.readOnly || !correctRecords(fsys, fsys.PathJoin(dir, name), log, synced) {
+		return intact, err
+	}
+	e.repaired(name, "its checksums")
+	return verifyFile(fsys, dir, name, log, synced)
 }
 
 // verifyFile returns how much of a file is intact, or an error if more was synced.

@@ -52,13 +52,13 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/google/btree",
-		[]string{"actors/replica/rows/memstore", "cluster/consistency"},
+		[]string{"actors/replica/rows/memstore", "cluster/consistency", "cluster/storage"},
 		nil,
-		"ordered rows in memory: the simulated disk, and the state that a simulation expects",
+		"ordered rows in memory: the simulated disk, the state that a simulation expects, and the records of damage",
 	},
 	{
 		"github.com/cockroachdb/pebble/v2",
-		[]string{"cluster/storage", "cluster/storage/internal/valuelog", "cluster/internal/remains"},
+		[]string{"cluster/storage", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "cluster/internal/remains"},
 		[]string{"cluster/storage", "cluster/sim", "cluster"},
 		"logs and rows on disk, with a test disk that loses unsynced data",
 	},
@@ -136,9 +136,9 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/time",
-		[]string{"cluster/api/internal/auth"},
+		[]string{"cluster/api/internal/auth", "cluster/storage"},
 		nil,
-		"the token bucket that limits the requests of each end user",
+		"the token buckets that limit the requests of each end user, and the reads of the disk check",
 	},
 	{
 		"go.yaml.in/yaml/v3",

@@ -20,6 +20,8 @@ type Host interface {
 	Err() error
 	// HasRoom reports whether the disk can spare so many bytes for a moment.
 	HasRoom(bytes uint64) bool
+	// Damaged records that the value of a row is damaged, unless the row has changed since.
+	Damaged(key []byte, damage *DamageError) error
 }
 
 // Collector returns the space of overwritten and deleted values.
@@ -127,14 +129,14 @@ func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 		if busy && u.newest {
 			continue
 		}
-		emptied, err := c.empty(ctx, u.file)
+		result, err := c.empty(ctx, u.file, false)
 		if err == nil {
 			_, err = c.log.files.release(spares)
 		}
 		if err != nil {
 			return took, err
 		}
-		size, again = size-(u.size-u.live), again || !emptied
+		size, again = size-(u.size-u.live), again || result == lacksRoom
 	}
 	if err := c.host.Err(); err != nil {
 		return took, err
@@ -146,28 +148,40 @@ func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 	return took, err
 }
 
-// empty moves the live values out of a file and retires it. It gives up if the disk has no room for them.
-func (c *Collector) empty(ctx context.Context, f *file) (emptied bool, err error) {
+// outcome is what has become of a file that was to be emptied.
+type outcome uint8
+
+const (
+	lacksRoom outcome = iota
+	hasDamage
+	retired
+)
+
+// empty moves the live values out of a file and retires it. It gives up if the disk has no room for them. Damaged
+// values keep the file, which may be their only trace, unless discard is set: then their rows are marked as lost.
+func (c *Collector) empty(ctx context.Context, f *file, discard bool) (outcome, error) {
 	w, db := c.writer, c.log.db
 	if err := w.stopUsing(f); err != nil {
-		return false, err
+		return lacksRoom, err
 	}
 	references, err := readReferences(db, rowReferences, f.number)
 	if err == nil {
 		references, err = inUse(db, &c.log.mark, references)
 	}
+	keep := false
 	for err == nil && len(references) > 0 {
 		n, bytes := 0, uint64(0)
 		for ; n < len(references) && bytes < moveBytes; n++ {
 			bytes += references[n].length
 		}
 		if !c.host.HasRoom(2 * bytes) {
-			return false, nil
+			return lacksRoom, nil
 		}
-		err, references = errors.Join(c.move(references[:n]), ctx.Err()), references[n:]
+		left, moveErr := c.move(references[:n], discard)
+		keep, err, references = keep || left, errors.Join(moveErr, ctx.Err()), references[n:]
 	}
-	if err != nil {
-		return false, err
+	if err != nil || keep {
+		return hasDamage, err
 	}
 	// This sync also covers the writes that made the other references obsolete.
 	batch := db.NewBatch()
@@ -180,10 +194,10 @@ func (c *Collector) empty(ctx context.Context, f *file) (emptied bool, err error
 		err = batch.Commit(pebble.Sync)
 	}
 	if err = cmp.Or(err, c.host.Err()); err != nil {
-		return false, err // Pebble's log may still use the batch
+		return lacksRoom, err // Pebble's log may still use the batch
 	}
 	c.log.files.retire(f)
-	return true, batch.Close()
+	return retired, batch.Close()
 }
 
 // stopUsing prevents new pointers into a file. The references to it are complete when it returns.
@@ -197,18 +211,31 @@ func (w *Writer) stopUsing(f *file) error {
 	return nil
 }
 
-// move writes the values of some references again, unless their rows change in the meantime.
-func (c *Collector) move(references []reference) error {
+// move writes the values of some references again, unless their rows change in the meantime. It reports whether
+// it has left a damaged one.
+func (c *Collector) move(references []reference, discard bool) (left bool, err error) {
 	values := make(map[string]movedValue, len(references))
 	for _, r := range references {
 		v, err := c.read(r)
-		if err != nil {
-			return err
+		if damage, ok := errors.AsType[*DamageError](err); ok {
+			v.lost = v.lost || discard
+			left, err = left || !v.lost, c.host.Damaged(r.key, damage)
 		}
-		if v.value != nil {
+		if err != nil {
+			return false, err
+		}
+		if v.value != nil || v.lost {
 			values[string(r.key)] = v
 		}
 	}
+	if len(values) == 0 {
+		return left, nil
+	}
+	return left, c.rewrite(references, values)
+}
+
+// rewrite writes the values whose rows have not changed since they were read.
+func (c *Collector) rewrite(references []reference, values map[string]movedValue) error {
 	c.writer.Lock()
 	defer c.writer.Unlock()
 	if err := c.host.Err(); err != nil {
@@ -220,8 +247,12 @@ func (c *Collector) move(references []reference) error {
 		if delete(values, string(r.key)); !found {
 			continue
 		}
-		if err := c.ifStored(r.key, func(stored []byte) error {
-			if string(stored) == v.stored {
+		if err := c.log.ifStored(r.key, func(stored []byte) error {
+			switch {
+			case string(stored) != v.stored:
+			case v.lost:
+				moved.Ops = append(moved.Ops, rows.Op{Kind: rows.Lose, Key: r.key})
+			default:
 				moved.Ops = append(moved.Ops, rows.Op{Key: r.key, Splice: &rows.Splice{Data: v.value}})
 			}
 			return nil
@@ -247,18 +278,20 @@ func (c *Collector) move(references []reference) error {
 type movedValue struct {
 	stored string
 	value  []byte
+	// lost is set instead of value if the row is to be marked as lost.
+	lost bool
 }
 
 // read returns the value of a reference's key, if that still points into the reference's file.
 // It needs no Pin, because only the collector deletes files.
 func (c *Collector) read(r reference) (v movedValue, err error) {
-	err = c.ifStored(r.key, func(stored []byte) error {
+	err = c.log.ifStored(r.key, func(stored []byte) error {
 		if !c.log.IsPointer(stored) {
 			return nil
 		}
 		p, err := decodePointer(stored)
 		if err == nil && p.file == r.file {
-			v.stored = string(stored)
+			v.stored, v.lost = string(stored), p.lost()
 			v.value, err = c.log.Read(stored, nil)
 		}
 		return err
@@ -266,8 +299,8 @@ func (c *Collector) read(r reference) (v movedValue, err error) {
 	return v, err
 }
 
-func (c *Collector) ifStored(key []byte, use func(stored []byte) error) error {
-	stored, closer, err := c.log.db.Get(key)
+func (l *Log) ifStored(key []byte, use func(stored []byte) error) error {
+	stored, closer, err := l.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil
 	}

@@ -7,11 +7,12 @@
 //
 //  1. A value is durable before Pebble gets its pointer. So the store keeps a prefix of its
 //     writes after a power loss, as it does without these files.
-//  2. Each pointer has the checksum of its bytes, and each file's length is in a row. Damage is
-//     found when a value is read, a missing or short file when the store opens.
+//  2. Each pointer has the checksum of its bytes, and each file's length is in a row. A value that
+//     is damaged, or whose file is missing or short, has a [DamageError], and affects no other.
 //  3. Every pointer into a file is listed in the file's references, which are written before it.
 //     The [Collector] deletes a file only after it has moved the listed values that are still in
 //     use, after that is durable, and after all readers that may know the file have ended.
+//     A file with a damaged value stays until that row changes, or a purge needs the file gone.
 //
 // Its own rows are among the node's:
 //

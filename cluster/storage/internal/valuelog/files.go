@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
@@ -34,6 +35,7 @@ func corrupt(file uint64, format string, args ...any) error {
 // file is one value file.
 type file struct {
 	number uint64
+	// reader is nil if the file was missing when the store opened.
 	reader vfs.File
 	// size is the file's size on the disk. A reused file may be longer than its values.
 	size atomic.Uint64
@@ -42,6 +44,18 @@ type file struct {
 	// born and retired are the epochs in which it was created, and in which no row referred to it
 	// anymore; 0: rows may.
 	born, retired uint64
+	// damaged is set once a value in it was damaged, incomplete once it was missing or cut off.
+	damaged, incomplete atomic.Bool
+}
+
+// sound reports whether nothing is known against the reuse of the file's bytes or space.
+func (f *file) sound() bool { return !f.damaged.Load() && !f.incomplete.Load() }
+
+func (f *file) close() error {
+	if f.reader == nil {
+		return nil
+	}
+	return f.reader.Close()
 }
 
 // files is the set of value files and of their readers.
@@ -91,6 +105,15 @@ func (s *files) add(number uint64) (*file, error) {
 	return f, nil
 }
 
+// addMissing adds a file that rows refer to, but that does not exist.
+func (s *files) addMissing(number uint64) *file {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := &file{number: number}
+	s.byNumber[number], s.newest = f, max(s.newest, number)
+	return f
+}
+
 // create adds a file, which survives a power loss, and opens it for writing.
 func (s *files) create() (_ *file, writer vfs.File, err error) {
 	s.mu.Lock()
@@ -100,7 +123,7 @@ func (s *files) create() (_ *file, writer vfs.File, err error) {
 	}
 	s.mu.Unlock()
 	if spare != nil {
-		if err := s.fs.Rename(s.path(spare.number), s.path(number)); err != nil {
+		if err := s.fs.Rename(s.path(spare.number), s.path(number)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, nil, err
 		}
 	}
@@ -169,13 +192,13 @@ func (s *files) release(spares int) (remains bool, err error) {
 			remains = true
 		default:
 			delete(s.byNumber, f.number)
-			err = errors.Join(err, f.reader.Close())
+			err = errors.Join(err, f.close())
 			s.spares = append(s.spares, f)
 		}
 	}
 	var unused []*file
 	s.spares = slices.DeleteFunc(s.spares, func(f *file) bool {
-		if f.number > s.purged && spares > 0 {
+		if f.number > s.purged && spares > 0 && f.sound() {
 			spares--
 			return false
 		}
@@ -193,7 +216,7 @@ func (s *files) close() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.byNumber {
-		err = errors.Join(err, f.reader.Close())
+		err = errors.Join(err, f.close())
 	}
 	clear(s.byNumber)
 	return err

@@ -53,11 +53,11 @@ func (l *Log) load(key, row []byte) error {
 	number, length := binary.BigEndian.Uint64(key[2:]), binary.BigEndian.Uint64(row)
 	l.mark = mark(row[8:])
 	f, err := l.files.add(number)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return corrupt(number, "is missing")
-	case err == nil && f.size.Load() < length:
-		return corrupt(number, "is cut off at byte %d of %d synced bytes", f.size.Load(), length)
+	if errors.Is(err, fs.ErrNotExist) {
+		f, err = l.files.addMissing(number), nil
+	}
+	if err == nil && f.size.Load() < length {
+		f.incomplete.Store(true)
 	}
 	return err
 }
@@ -73,26 +73,34 @@ func (l *Log) RemoveOrphans() {
 func (l *Log) IsPointer(stored []byte) bool { return l.mark.starts(stored) }
 
 // Read returns the value for a pointer, in buffer if it fits. The caller must hold a Pin.
+// The error for a damaged value is a *DamageError.
 func (l *Log) Read(stored, buffer []byte) ([]byte, error) {
 	p, err := decodePointer(stored)
 	if err != nil {
 		return nil, errors.Join(err, pebble.ErrCorruption)
 	}
 	f := l.files.get(p.file)
-	if f == nil {
-		return nil, corrupt(p.file, "is missing")
-	}
-	if p.length > f.size.Load() {
-		return nil, corrupt(p.file, "is shorter than a value of %d bytes in it", p.length)
+	switch {
+	case p.lost():
+		return nil, damaged(stored, p.file, "marks the value as lost")
+	case f == nil || f.reader == nil:
+		return nil, damaged(stored, p.file, "is missing")
+	case p.length > f.size.Load():
+		return nil, damaged(stored, p.file, "is cut off before byte %d", p.offset+p.length)
 	}
 	end := len(p.head) + int(p.length)
 	value := append(slices.Grow(buffer[:0], end+len(p.tail)), p.head...)[:end]
 	n, err := f.reader.ReadAt(value[len(p.head):], int64(p.offset))
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
-		return nil, err
-	case uint64(n) < p.length || checksum(value[len(p.head):]) != p.sum:
-		return nil, corrupt(p.file, "is damaged between bytes %d and %d", p.offset, p.offset+p.length)
+		f.damaged.Store(true)
+		return nil, damaged(stored, p.file, "cannot be read between bytes %d and %d: %v", p.offset, p.offset+p.length, err)
+	case uint64(n) < p.length:
+		f.incomplete.Store(true)
+		return nil, damaged(stored, p.file, "is cut off before byte %d", p.offset+p.length)
+	case checksum(value[len(p.head):]) != p.sum:
+		f.damaged.Store(true)
+		return nil, damaged(stored, p.file, "is damaged between bytes %d and %d", p.offset, p.offset+p.length)
 	}
 	return append(value, p.tail...), nil
 }

@@ -68,17 +68,18 @@ func (c *Collector) purgeFile(ctx context.Context, f *file, concerns func(key []
 	if clean, err := c.clean(f, concerns); clean || err != nil {
 		return false, false, err
 	}
-	if gone, err = c.empty(ctx, f); err == nil {
+	result, err := c.empty(ctx, f, true)
+	if err == nil {
 		_, err = c.log.files.release(0)
 	}
-	return gone, !gone, err
+	return result == retired, result != retired, err
 }
 
 // clean reports whether the references account for all of a file, and those of some keys are in use. The
 // end of a reused file has older values, and a crash may have left some without a reference.
 func (c *Collector) clean(f *file, concerns func(key []byte) bool) (bool, error) {
 	var length uint64
-	err := c.ifStored(rowKey(rowFile, f.number), func(row []byte) error {
+	err := c.log.ifStored(rowKey(rowFile, f.number), func(row []byte) error {
 		length = binary.BigEndian.Uint64(row)
 		return nil
 	})

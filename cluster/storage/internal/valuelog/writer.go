@@ -39,8 +39,8 @@ const (
 type Writer struct {
 	sync.Mutex
 	log *Log
-	// FileBytes is the least size of a full file. Tests lower it.
-	FileBytes uint64
+	// FileBytes is the least size of a full file, GroupBytes that of the large values that are worth a sync. Tests lower them.
+	FileBytes, GroupBytes uint64
 
 	// current is the file that grows; nil: the next value starts one. It has end bytes of values
 	// and is full at limit.
@@ -74,7 +74,7 @@ type list struct {
 // NewWriter returns the writer of a log.
 func NewWriter(l *Log) *Writer {
 	return &Writer{
-		log: l, FileBytes: fileBytesMin, buffer: bufio.NewWriterSize(nil, 64<<10), number: rand.Uint64(),
+		log: l, FileBytes: fileBytesMin, GroupBytes: groupBytes, buffer: bufio.NewWriterSize(nil, 64<<10), number: rand.Uint64(),
 		sources: map[*rows.Source]span{}, changed: make(chan struct{}, 1), grown: make(chan struct{}, 1),
 	}
 }
@@ -83,20 +83,20 @@ func NewWriter(l *Log) *Writer {
 // instead. It does not change its argument.
 func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	signal(w.changed)
-	large, repeats := uint64(0), false
+	large, required := uint64(0), false
 	for _, write := range writes {
 		for i := range write.Ops {
-			if op := &write.Ops[i]; op.Splice != nil && op.Splice.Source != nil {
-				repeats = true
+			if op := &write.Ops[i]; op.Splice != nil && op.Splice.Source != nil || op.Kind == rows.Lose {
+				required = true
 			} else {
 				large += largeSize(op)
 			}
 		}
 	}
-	if !repeats && large < groupBytes {
+	if !required && large < w.GroupBytes {
 		return writes, nil
 	}
-	separated, appended, err := w.separate(writes, groupBytes)
+	separated, appended, err := w.separate(writes, w.GroupBytes)
 	if w.appended.Add(appended) >= w.alarm.Load() {
 		signal(w.grown)
 	}
@@ -129,7 +129,11 @@ func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows
 		ops := slices.Clone(write.Ops)
 		separated = append(separated, &rows.Write{Ops: ops})
 		for i := range ops {
-			if err := w.share(&ops[i]); err != nil {
+			replace := w.share
+			if ops[i].Kind == rows.Lose {
+				replace = w.lose
+			}
+			if err := replace(&ops[i]); err != nil {
 				return nil, 0, err
 			}
 			if size := largeSize(&ops[i]); size > 0 {
@@ -175,7 +179,7 @@ func (w *Writer) share(op *rows.Op) (err error) {
 // find returns where a file has the value of a source; an empty span if none has.
 func (w *Writer) find(source *rows.Source) (span, error) {
 	stored, closer, err := w.log.db.Get(source.Key)
-	if errors.Is(err, pebble.ErrNotFound) {
+	if errors.Is(err, pebble.ErrNotFound) || pebble.IsCorruptionError(err) {
 		return span{}, nil
 	}
 	if err != nil {
@@ -186,7 +190,7 @@ func (w *Writer) find(source *rows.Source) (span, error) {
 		return span{}, nil
 	}
 	p, err := decodePointer(stored)
-	if f := w.log.files.get(p.file); err != nil || f == nil || f.closing ||
+	if f := w.log.files.get(p.file); err != nil || f == nil || f.closing || !f.sound() ||
 		p.length != uint64(len(source.Head)+len(source.Data)) || p.sum != checksum(source.Head, source.Data) {
 		return span{}, err
 	}
@@ -194,29 +198,36 @@ func (w *Writer) find(source *rows.Source) (span, error) {
 }
 
 // append writes a value to the current file, and replaces it with a pointer.
-func (w *Writer) append(op *rows.Op) (err error) {
-	if w.current != nil && w.end >= w.limit {
+func (w *Writer) append(op *rows.Op) error {
+	head, data, tail := op.Parts()
+	target, err := w.write(head, data, tail)
+	w.point(op, pointer{span: target, sum: checksum(head, data, tail)})
+	return err
+}
+
+// write appends the parts of a value to the current file.
+func (w *Writer) write(parts ...[]byte) (target span, err error) {
+	if w.current != nil && (w.end >= w.limit || w.current.incomplete.Load()) {
 		if err := errors.Join(w.sync(), w.Close()); err != nil {
-			return err
+			return target, err
 		}
 	}
 	if w.current == nil {
 		if w.current, w.handle, err = w.log.files.create(); err != nil {
-			return err
+			return target, err
 		}
 		w.end, w.limit = 0, max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())
 		w.buffer.Reset(io.NewOffsetWriter(w.handle, 0))
 	}
-	head, data, tail := op.Parts()
-	for _, part := range [...][]byte{head, data, tail} {
+	target = span{file: w.current.number, offset: w.end}
+	for _, part := range parts {
 		if _, err := w.buffer.Write(part); err != nil {
-			return err
+			return target, err
 		}
+		target.length += uint64(len(part))
 	}
-	target := span{w.current.number, w.end, largeSize(op)}
 	w.end, w.unsynced = w.end+target.length, true
-	w.point(op, pointer{span: target, sum: checksum(head, data, tail)})
-	return nil
+	return target, nil
 }
 
 // point replaces a value with a pointer, and notes the reference.

@@ -1,0 +1,122 @@
+package storage
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// rowScan is one call of Scan or ScanBack.
+type rowScan struct {
+	reader pebble.Reader
+	// version is that of the tables' damage before the reader got its view.
+	version  uint64
+	from, to []byte
+	back     bool
+	visit    func(key, value []byte) error
+
+	// last is the key of the last visit, after which the scan continues if it meets a damaged table.
+	last     []byte
+	visited  bool
+	visiting bool
+	// result ends the scan, and is no failure of the store.
+	result error
+}
+
+func (e *Engine) scan(s *rowScan) (err error) {
+	e.open.RLock()
+	defer e.open.RUnlock()
+	if e.closed {
+		return ErrClosed
+	}
+	defer func() {
+		if s.visiting {
+			return // a panic in visit belongs to the caller
+		}
+		if r := recover(); r != nil {
+			err = e.failure.caught(r)
+		}
+	}()
+	defer e.values.log.Unpin(e.values.log.Pin())
+	// interrupted is the error after which a scan of the newest rows has continued at a later moment.
+	var interrupted error
+	err = e.aroundDamage(func() error {
+		err := e.scanRest(s)
+		if err != nil && s.visited && s.reader == pebble.Reader(e.db) {
+			interrupted = err
+		}
+		return err
+	})
+	if s.result == nil {
+		err = cmp.Or(err, interrupted)
+	}
+	if err != nil {
+		return e.failure.fail("read rows", err)
+	}
+	return cmp.Or(s.result, e.failure.halted())
+}
+
+// scanRest visits the remaining rows, up to the first damage. It returns only the errors of Pebble.
+func (e *Engine) scanRest(s *rowScan) (err error) {
+	from, to := s.from, s.to
+	switch {
+	case s.visited && s.back:
+		to = bytes.Clone(s.last)
+	case s.visited:
+		from = successor(s.last)
+	}
+	it, err := s.reader.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if closeErr := it.Close(); err == nil && s.result == nil { // it returns the iterator's error
+			err = closeErr
+		}
+	}()
+	lost := e.damage.tables.first(s.version, from, to, s.back)
+	switch {
+	case lost == nil:
+	case s.back && (to == nil || bytes.Compare(lost.To, to) < 0):
+		it.SetBounds(lost.To, to)
+	case !s.back && bytes.Compare(from, lost.From) < 0:
+		it.SetBounds(from, lost.From)
+	default:
+		s.result = e.damageError(lost.damage())
+		return nil
+	}
+	if err := e.visitAll(s, it); err != nil {
+		return err
+	}
+	if s.result == nil && lost != nil {
+		s.result = e.damageError(lost.damage())
+	}
+	return nil
+}
+
+func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator) error {
+	first, next := it.First, it.Next
+	if s.back {
+		first, next = it.Last, it.Prev
+	}
+	var buffer []byte
+	for valid := first(); valid; valid = next() {
+		value, err := it.ValueAndErr()
+		if err = cmp.Or(err, e.failure.halted()); err != nil {
+			return err
+		}
+		if e.values.log.IsPointer(value) {
+			if buffer, s.result = e.readValue(it.Key(), value, buffer); s.result != nil {
+				return nil
+			}
+			value = buffer
+		}
+		s.last, s.visited, s.visiting = append(s.last[:0], it.Key()...), true, true
+		s.result = s.visit(it.Key(), value)
+		if s.visiting = false; s.result != nil {
+			return nil
+		}
+	}
+	return it.Error()
+}
