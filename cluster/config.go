@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
+	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -38,6 +39,8 @@ const (
 	DefaultJoinStable   = 10 * time.Second
 	DefaultRejoinWait   = time.Second
 	DefaultMovesMax     = 4
+	// DefaultDiskCheckInterval is a day.
+	DefaultDiskCheckInterval = storage.DefaultCheckInterval
 	// DefaultSplitBytes is 1 GiB, which a move copies in half a minute at the default rate.
 	DefaultSplitBytes = 1 << 30
 	// DefaultFinalizeAfter is a day: most faults of a new version show within one.
@@ -194,6 +197,9 @@ type Config struct {
 	// MemTableBytes and CacheBytes size the store's memory; see storage.Config.
 	// Defaults: a 32nd of Memory, up to 64 MiB, and a 16th of it.
 	MemTableBytes, CacheBytes int
+	// DiskCheckInterval is the longest time in which the node reads all its data to find damage. It
+	// reads at least 4 MiB per second. Default 24 h: a second copy is unlikely to fail in that time.
+	DiskCheckInterval time.Duration
 
 	// FinalizeAfter is how long all members must have run a newer program before the upgrade
 	// is finalized automatically. After that, older programs cannot start on the members'
@@ -288,6 +294,7 @@ func (c Config) WithDefaults() (Config, error) {
 	setDefault(&c.Partitions, DefaultPartitions)
 	setDefault(&c.Replicas, DefaultReplicas)
 	setDefault(&c.DrainTimeout, DefaultDrainTimeout)
+	setDefault(&c.DiskCheckInterval, DefaultDiskCheckInterval)
 	setDefault(&c.TaskHandover, DefaultTaskHandover)
 	setDefault(&c.TickInterval, DefaultTickInterval)
 	setDefault(&c.ReplaceAfter, DefaultReplaceAfter)
@@ -388,6 +395,7 @@ func (c Config) check() error {
 	}{
 		{"DrainTimeout (--drain-timeout)", c.DrainTimeout},
 		{"TickInterval", c.TickInterval},
+		{"DiskCheckInterval (--disk-check-interval)", c.DiskCheckInterval},
 		{"RejoinWait (--rejoin-wait)", c.RejoinWait},
 		{"ReplaceAfter (--replace-after)", c.ReplaceAfter},
 		{"JoinStable (--join-stable)", c.JoinStable},

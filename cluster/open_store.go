@@ -29,6 +29,7 @@ func (p *parts) openStore(o *opening, disk storage.FS) (err error) {
 	store, err := storage.Open(storage.Config{
 		Dir: filepath.Join(p.cfg.Dir, storeDir), FS: disk, MemTableBytes: p.cfg.MemTableBytes, CacheBytes: p.cfg.CacheBytes,
 		BatchBytesMax: min(storage.DefaultBatchBytesMax, p.cfg.MemTableBytes/4),
+		CheckInterval: p.cfg.DiskCheckInterval,
 		OnFatal:       p.failure.fail, Logger: p.logger,
 	})
 	if err != nil {

@@ -78,6 +78,7 @@ changed. The commands below manage the nodes of a running cluster.`,
 	f.DurationVar(&n.TaskHandover, "task-handover", cluster.DefaultTaskHandover, "how long running tasks may finish on this node during a shutdown, or after their actor moved; 0: interrupt them")
 	f.DurationVar(&n.StopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
 	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
+	f.DurationVar(&n.DiskCheckInterval, "disk-check-interval", cluster.DefaultDiskCheckInterval, "longest time in which the node reads all its data to find damage")
 	f.IntVar(&n.LiveQueries, "live-queries", 0, "maximum open live queries and waits of clients; 0: 50000, or less to fit --memory and 3/4 of the limit of open files")
 	limitFlags(f, &n)
 	ringFlags(c, &n)

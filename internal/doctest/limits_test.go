@@ -84,7 +84,10 @@ var limitSections = []limitSection{
 	},
 	{title: "Links between nodes", intro: "These are fixed, except for the one with a flag.", folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"}},
 	{title: "Gossip", intro: "These are fixed.", folder: "cluster/gossip", typ: "Config", except: []string{"Boot"}},
-	{title: "Storage", intro: "The first two are fields of {{cluster.Config}}. The others are fixed.", folder: "cluster/storage", typ: "Config"},
+	{
+		title: "Storage", intro: "The first two are fields of {{cluster.Config}}. The others are fixed.", folder: "cluster/storage", typ: "Config",
+		except: []string{"CheckInterval", "ValueFileBytes", "ValueGroupBytes"},
+	},
 }
 
 // limitFlags names the flags that are not called like their fields.

@@ -17,15 +17,16 @@ type partsCollector struct {
 	cfg   *Config
 	build prometheus.Metric
 
-	fsync, commit, batch         *prometheus.Desc
-	bytes, logBytes, writes      *prometheus.Desc
-	pressure                     *prometheus.Desc
-	members, health, linked      *prometheus.Desc
-	clock                        *prometheus.Desc
-	sent, sentBytes, received    *prometheus.Desc
-	queued, dropped, linkRefused *prometheus.Desc
-	turns, turnTime              *prometheus.Desc
-	workers, workerWait, offLoop *prometheus.Desc
+	fsync, commit, batch              *prometheus.Desc
+	bytes, logBytes, writes           *prometheus.Desc
+	pressure                          *prometheus.Desc
+	members, health, linked           *prometheus.Desc
+	clock                             *prometheus.Desc
+	checked, passes, repaired, damage *prometheus.Desc
+	sent, sentBytes, received         *prometheus.Desc
+	queued, dropped, linkRefused      *prometheus.Desc
+	turns, turnTime                   *prometheus.Desc
+	workers, workerWait, offLoop      *prometheus.Desc
 }
 
 func newPartsCollector(cfg *Config) *partsCollector {
@@ -42,6 +43,11 @@ func newPartsCollector(cfg *Config) *partsCollector {
 		logBytes: desc("storage_log_bytes_total", "Bytes written to the write-ahead log."),
 		writes:   desc("storage_writes_total", "Writes committed, each one whole or not at all."),
 		pressure: desc("storage_queue_ratio", "Queued writes as a share of the limit."),
+
+		checked:  desc("storage_check_bytes_total", "Bytes that the disk check has read."),
+		passes:   desc("storage_check_passes_total", "Times that the disk check has finished reading all files."),
+		repaired: desc("storage_repaired_files_total", "Damaged files that the node has repaired or replaced by itself."),
+		damage:   desc("storage_damage", "Damaged values and ranges of rows that await a repair."),
 
 		members: desc("members", "Members as gossip sees them.", "state"),
 		health:  desc("gossip_health_score", "How well gossip keeps up; 0 is best."),
@@ -99,6 +105,10 @@ func (c *partsCollector) collectStore(ch chan<- prometheus.Metric) {
 	ch <- gaugeOf(c.bytes, float64(m.QueueBytes), "queue")
 	ch <- counterOf(c.logBytes, m.LogBytes)
 	ch <- counterOf(c.writes, m.Writes)
+	ch <- counterOf(c.checked, m.CheckedBytes)
+	ch <- counterOf(c.passes, m.CheckPasses)
+	ch <- counterOf(c.repaired, m.RepairedFiles)
+	ch <- gaugeOf(c.damage, float64(m.Damage))
 	ch <- gaugeOf(c.pressure, c.cfg.Store.Pressure())
 }
 
