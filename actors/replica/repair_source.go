@@ -50,14 +50,14 @@ func (h *Host) supply(node string, ask *messages.RepairRequest) {
 	send()
 }
 
-// readRanges adds about limit bytes of the requested rows to a response, if the view is new enough.
+// readRanges adds about limit bytes of the requested rows to a response, unless the replica is empty.
 func readRanges(view rows.Snapshot, ask *messages.RepairRequest, response *messages.RepairResponse, limit int) error {
 	value, found, err := view.Get(rows.MetaKey(ask.GetGroup(), rows.MetaApplied))
 	if err != nil || !found {
 		return err
 	}
 	applied := &messages.AppliedRow{}
-	if err := proto.Unmarshal(value, applied); err != nil || applied.GetIndex() < max(ask.GetMinIndex(), 1) {
+	if err := proto.Unmarshal(value, applied); err != nil || applied.GetIndex() == 0 {
 		return err
 	}
 	response.Applied = applied

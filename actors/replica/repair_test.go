@@ -80,6 +80,52 @@ func TestNewReplicaIsFilledFromDamagedOnes(t *testing.T) {
 	g.wantRepaired()
 }
 
+func TestLostRowDoesNotBlockNewReplica(t *testing.T) {
+	limits := docLimits
+	limits.SnapshotChunkBytes, limits.SnapshotBulkPieces = 100, 8
+	g := newDocGroup(t, 4, 3, limits)
+	g.kill("C")
+	g.damageState("A", "a")
+	g.damageState("B", "a")
+	g.move("A", "B", "D")
+	g.ticks(150)
+	if g.steps[EventSnapshot] > 0 {
+		t.Fatal("the move continues although C may return with the only good copy")
+	}
+	g.table.Standings = []*messages.Standing{{NodeId: "C", State: messages.StandingState_STANDING_STATE_DEAD, ReplacedBy: "D"}}
+	g.change(func(*messages.Assignment) {})
+	g.arrived()
+	g.until("the new replica reports the row", func() bool { return g.nodes["D"].host.DamageReport().GetLost() == 1 })
+	g.do(&messages.Call{Kind: "doc", Key: "a", Delete: true})
+	g.counts["a"] = 0
+	g.wantRepaired()
+}
+
+// The only other replica needs a snapshot, which needs the row that only this replica can supply.
+func TestRepairFromLaggingSlave(t *testing.T) {
+	limits := docLimits
+	limits.LogBytesMax = 5000
+	g := newDocGroup(t, 3, 3, limits)
+	master, slaves := g.masterNode(), g.slaves()
+	g.kill(slaves[0])
+	for range 60 {
+		g.write("b")
+		g.ticks(1)
+	}
+	g.settle()
+	g.damageState(master, "a")
+	g.damageState(master, "b")
+	g.kill(slaves[1])
+	g.start(slaves[0])
+	g.checkDisks(master)
+	g.ticks(200)
+	if got := g.nodes[master].host.DamageReport().GetExamples(); !slices.Equal(got, []string{"the state of doc/b"}) {
+		t.Fatalf("still damaged: %q; want only the state that has changed since", got)
+	}
+	g.start(slaves[1])
+	g.wantRepaired()
+}
+
 func TestDamagedLog(t *testing.T) {
 	damageLog := func(g *docGroup, node string, index uint64) {
 		g.nodes[node].disk.Corrupt(rows.LogKey(groupPartition, index))

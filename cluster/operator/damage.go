@@ -40,7 +40,8 @@ func damageAlert(node string, d *api.Damage) api.Alert {
 			"for other data see 'ringmaster explain RM-0108'"
 	case d.Unrepaired > 0:
 		state = fmt.Sprintf("no other replica has supplied %d yet", d.Unrepaired)
-		fix = "start all nodes with their data directories and the same release, so that they can repair each other"
+		fix = "start all nodes with their data directories and the same release, so that they can repair each other; " +
+			"if a node is gone for good, restore or delete the damaged actors"
 	case d.NodeRecords:
 		state, fix = "the node must be replaced", "keep its data directory, and replace one node at a time; see 'ringmaster explain RM-0108'"
 	}

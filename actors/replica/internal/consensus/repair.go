@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,10 +42,10 @@ type repairer struct {
 
 // repairRound is one request for rows.
 type repairRound struct {
-	id, began uint64
-	node      string
-	repairs   []*shared.Repair
-	answered  bool
+	id, began, minIndex uint64
+	node                string
+	repairs             []*shared.Repair
+	answered            bool
 }
 
 const (
@@ -126,11 +127,11 @@ func (rp *repairer) follow(all []rows.Damage) {
 	}
 }
 
-// voters returns the nodes of the other voters.
+// voters returns the nodes of the other voters, unless a new disk has replaced theirs.
 func (rp *repairer) voters() (nodes []string) {
 	for _, id := range rp.roster.conf.voters() {
-		if id != rp.env.ID {
-			nodes = append(nodes, rp.roster.peers.node[id])
+		if node := rp.roster.peers.node[id]; id != rp.env.ID && ring.MemberState(rp.env.Table(), node).GetReplacedBy() == "" {
+			nodes = append(nodes, node)
 		}
 	}
 	return nodes
@@ -158,8 +159,11 @@ func (rp *repairer) request() {
 			continue
 		}
 		rp.host.repairRounds++
-		rp.round = &repairRound{id: rp.host.repairRounds, began: rp.env.Tick, node: node, repairs: repairs[:min(len(repairs), rangesPerRound)]}
-		ask := &messages.RepairRequest{Group: rp.env.Group.First(), Id: rp.round.id, MinIndex: rp.state.Base.GetIndex()}
+		rp.round = &repairRound{
+			id: rp.host.repairRounds, began: rp.env.Tick, minIndex: rp.state.Base.GetIndex(), node: node,
+			repairs: repairs[:min(len(repairs), rangesPerRound)],
+		}
+		ask := &messages.RepairRequest{Group: rp.env.Group.First(), Id: rp.round.id, MinIndex: rp.round.minIndex}
 		for _, r := range rp.round.repairs {
 			r.AskedAt = rp.env.Tick
 			ask.Ranges = append(ask.Ranges, rp.state.PartitionAt(rows.PartitionOf(r.From)).RangeOf(r.Damage))
@@ -175,11 +179,15 @@ func (rp *repairer) answered(m *messages.RepairResponse) {
 	if round == nil || round.id != m.GetId() || round.answered {
 		return
 	}
-	round.answered, rp.late = true, applied != nil && applied.GetIndex() < rp.state.Base.GetIndex()
+	round.answered, rp.late = true, false
 	switch {
-	case rp.late:
 	case applied == nil || !rp.fits(m):
 		rp.turn++
+	case applied.GetIndex() < round.minIndex:
+		rp.takeUnchanged(m.GetRanges())
+		rp.turn++
+	case applied.GetIndex() < rp.state.Base.GetIndex():
+		rp.late = true
 	case len(m.GetRanges()) > 0:
 		rp.state.Replace(&apply.Replacement{Applied: applied, Ranges: m.GetRanges()})
 		rp.env.Wake()
@@ -190,6 +198,27 @@ func (rp *repairer) answered(m *messages.RepairResponse) {
 			}
 		}
 		rp.turn++
+	}
+}
+
+// takeUnchanged repairs rows from a replica that lags, if their checksums show that they have not changed since. It is
+// the last resort: that replica may need a snapshot to catch up, which waits for the repair.
+func (rp *repairer) takeUnchanged(ranges []*messages.RowRange) {
+	if rp.state.Writing() {
+		return // the store may not show the newest rows
+	}
+	for _, r := range ranges {
+		if len(r.GetKeys()) != 1 {
+			continue
+		}
+		key, value := rows.Key(rp.state.PartitionAt(r.GetPartition()).Space, r.GetKeys()[0]), r.GetValues()[0]
+		if !rp.env.Repairs[string(key)].Stalled(rp.env.Tick) {
+			continue
+		}
+		_, _, err := rp.env.Cfg.Store.Get(key)
+		if d, damaged := rows.AsDamage(err); damaged && d.Matches != nil && d.Matches(value) {
+			rp.host.Disk.Add([]rows.Op{{Kind: rows.Put, Key: key, Value: value}}, false, nil)
+		}
 	}
 }
 
@@ -242,24 +271,3 @@ func (mb *Member) Peers() []string {
 
 // Receiving reports whether the next generation of the rows has a part of a snapshot.
 func (mb *Member) Receiving() bool { return mb.receiver.incoming != nil }
-
-// damaged reports whether a snapshot has to wait for a repair.
-func (sn *snapshotSender) damaged() bool {
-	from, to := sn.state.Span(sn.state.Base.GetGeneration())
-	return sn.searching || slices.ContainsFunc(rows.RecordedDamage(sn.env.Cfg.Store), func(d rows.Damage) bool { return d.Overlaps(from, to) })
-}
-
-// findDamage makes the store find all damage from a key on, after a snapshot has met some. Otherwise each damaged
-// row would cost another snapshot.
-func (sn *snapshotSender) findDamage(from []byte) {
-	_, to := sn.state.Span(sn.state.Base.GetGeneration())
-	store := sn.env.Cfg.Store
-	search := func() { _, _ = rows.FindDamage(store.Scan, from, to) } // the store reports its own failures
-	switch {
-	case sn.env.Cfg.Background == nil:
-		search()
-	case !sn.searching:
-		sn.searching = true
-		sn.host.Disk.Background(search, func() { sn.searching = false })
-	}
-}

@@ -46,8 +46,11 @@ func newPieceReader(env *shared.Env, disk *pass.Disk, view rows.Snapshot, applie
 	}
 	_, end := rows.GroupSpan(applied.GetGeneration(), env.Group.First(), rows.Count(applied))
 	limit, defect := env.Cfg.Limits.SnapshotChunkBytes, env.Planted("snapshot-without-sessions")
+	lost := lostKeys(env)
 	return &pieceReader{env: env, disk: disk, view: view, read: func(from []byte) (p pieceRows) {
-		p.rows, p.size, p.next, p.err = read(view, from, end, limit)
+		source := &withLostRows{Snapshot: view, keys: lost}
+		p.rows, p.size, p.next, p.err = read(source, from, end, limit)
+		source.mark(p.rows)
 		if defect {
 			p.rows = slices.DeleteFunc(p.rows, func(row *messages.Row) bool {
 				_, key := placeOf(layout, row)

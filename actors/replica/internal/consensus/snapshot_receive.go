@@ -145,10 +145,11 @@ func attemptOf(c *messages.SnapshotChunk) attempt { return attempt{c.GetTerm(), 
 
 // placeOf returns the partition and the relative key of a piece's row.
 func placeOf(c *messages.SnapshotChunk, row *messages.Row) (partition uint64, key []byte) {
+	key, _ = sentKey(row)
 	if c.GetOthers() == 0 {
-		return c.GetPartition(), row.GetKey()
+		return c.GetPartition(), key
 	}
-	return rows.CutPartition(row.GetKey())
+	return rows.CutPartition(key)
 }
 
 // take verifies the next piece. For the last one it returns raft's message.
@@ -160,10 +161,11 @@ func (in *incoming) take(c *messages.SnapshotChunk, self uint64) (*pb.Message, e
 		if p, _ := placeOf(c, row); p < c.GetPartition() || p > c.GetPartition()+uint64(c.GetOthers()) {
 			return nil, fmt.Errorf("piece %d has a row of partition %d, which is in another group", c.GetNumber(), p)
 		}
-		if bytes.Compare(row.GetKey(), in.lastKey) <= 0 {
+		key, _ := sentKey(row)
+		if bytes.Compare(key, in.lastKey) <= 0 {
 			return nil, fmt.Errorf("the rows of piece %d are out of order", c.GetNumber())
 		}
-		in.lastKey = row.GetKey()
+		in.lastKey = key
 	}
 	in.next++
 	in.rows += uint64(len(c.GetRows()))

@@ -22,9 +22,12 @@ func (sn *snapshotReceiver) stage(c *messages.SnapshotChunk, in *incoming) {
 	ops := make([]rows.Op, 0, len(c.GetRows())+1)
 	for _, row := range c.GetRows() {
 		p, key := placeOf(c, row)
-		ops = append(ops, rows.Op{
-			Kind: rows.Put, Key: h.Buffers.Arena.Key(rows.Space(sn.state.Staging(), p), key), Value: row.GetValue(),
-		})
+		key = h.Buffers.Arena.Key(rows.Space(sn.state.Staging(), p), key)
+		if _, lost := sentKey(row); lost {
+			h.Disk.Add([]rows.Op{{Kind: rows.Lose, Key: key}}, false, nil) // a bulk takes only puts
+		} else {
+			ops = append(ops, rows.Op{Kind: rows.Put, Key: key, Value: row.GetValue()})
+		}
 	}
 	done := &write{inbox: sn.inbox, staged: &stagedPiece{of: in, number: c.GetNumber()}}
 	if most := uint64(sn.env.Cfg.Limits.SnapshotBulkPieces); c.GetNumber() > most/plainShare {

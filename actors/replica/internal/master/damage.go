@@ -24,6 +24,16 @@ func isDamage(err error) bool {
 	return damaged
 }
 
+// checkReadable returns the damage in the pending work that a master reads only after it has loaded.
+func (m *Master) checkReadable(pt *apply.Partition) error {
+	from, to := rows.WorkSpan(pt.Space)
+	if damage := rows.DamageIn(rows.RecordedDamage(m.env.Cfg.Store), from, to); len(damage) > 0 {
+		return &rows.DamageError{Damage: damage[0]}
+	}
+	_, err := subscriptionKeys(pt)
+	return err
+}
+
 // awaitRepair makes a master wait that cannot read its pending work. It stays the leader, because a repair
 // may need to learn what is committed.
 func (m *Master) awaitRepair() {

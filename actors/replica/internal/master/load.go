@@ -54,7 +54,7 @@ func (m *Master) recall() (err error) {
 		if err := cmp.Or(m.outbox.Load(pt), m.sets.Load(pt), m.recorder.indexes[pt.Offset].load()); err != nil {
 			return err
 		}
-		if _, err := subscriptionKeys(pt); err != nil {
+		if err := m.checkReadable(pt); err != nil {
 			return err
 		}
 	}
