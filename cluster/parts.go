@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/internal/history"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
@@ -65,6 +66,7 @@ type parts struct {
 	keyring *keyring.Node
 
 	workers      *workers.Pool
+	crashFiles   *crashfile.Files
 	attempts     *metrics.Attempts
 	cancelTasks  context.CancelCauseFunc
 	stats        status.Stats

@@ -17,12 +17,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
 	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/workers"
 	"github.com/ringmaster/ringmaster/internal/bigstack"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 )
 
 // startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
@@ -34,6 +36,9 @@ func (p *parts) startEngine(o *opening) error {
 	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
 	cfg.TaskClient = tasks
 	cfg.TaskContext, p.cancelTasks = context.WithCancelCause(context.Background())
+	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, crashes.Config{
+		Node: p.self.GetName(), Clock: cfg.Clock, Steady: cfg.Steady, Logger: p.logger,
+	})
 	engine, err := node.Start(cfg)
 	if err != nil {
 		return err

@@ -130,6 +130,7 @@ func (p *parts) close(killed bool) error {
 	if p.cancelTasks != nil { // first, or a task could fail for good because its client was closed
 		p.cancelTasks(errors.New("the task's node is stopping; the task runs again"))
 	}
+	p.crashFiles.Close()
 	if p.history != nil {
 		p.history.Journal.Close()
 	}

@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-buggy": func() { cmd.Main(buggy()...) },
 		// The same program under another name.
 		"ringmaster-rooms":     func() { cmd.Main(counter.Behavior(), register.Behavior(), room.Behavior()) },
+		"ringmaster-crashing":  crashing,
 		"ringmaster-faulty":    faulty,
 		"ringmaster-orders":    orders,
 		"ringmaster-panicking": panicking,

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,6 +88,8 @@ type Config struct {
 	Background func(f func())
 	// Workers runs slow turns outside the loop; nil: the loop runs all turns.
 	Workers turns.Workers
+	// Crashes holds the work that crashes nodes. Nil: all work runs.
+	Crashes *crashes.Guard
 	// Synced returns the number of the newest synced write of the store that is durable. It never
 	// decreases, even across restarts. Called from any goroutine. Nil: the store does not number
 	// its writes, and outdated copies of it are not detected. SyncedAtStart is that number at

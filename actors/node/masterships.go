@@ -56,6 +56,7 @@ func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 		r.ending[node] = true
 		r.toReplicas(ctx, &call.PeerEnds{Node: node})
 	}
+	r.cfg.Crashes.Heard(m.GetCrashes())
 	if m.GetPurges() != nil {
 		r.purges.Heard(from.GetAddress(), m.GetPurges())
 	}

@@ -9,10 +9,12 @@ import (
 
 func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
 	r.up[m.Node] = m.Up
+	r.cfg.Crashes.LinkChanged(m.Node, !m.Up && !r.ending[m.Node])
 	delete(r.ending, m.Node)
 	r.toReplicas(ctx, m)
 	r.coordinators.sendAll(ctx, m)
 	if m.Up {
+		r.announceCrashes(ctx, r.cfg.Crashes.News(), func() []string { return []string{m.Node} })
 		r.announceTo(ctx, m.Node)
 		r.requestRecord(ctx, m.Node)
 	}

@@ -64,6 +64,7 @@ func (r *root) onTick(ctx actor.Context) {
 			}
 		}
 		if r.clock.number == passed {
+			r.announceCrashes(ctx, r.cfg.Crashes.Tick(), r.others)
 			r.toReplicas(ctx, m)
 			r.coordinators.tick(ctx, m)
 			r.host.TickTasks()

@@ -40,7 +40,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/cespare/xxhash/v2",
-		[]string{"actors/...", "cluster/...", "cmd/internal/sample"},
+		[]string{"actors/...", "cluster/...", "cmd/internal/sample", "internal/crashes"},
 		nil,
 		"a fast, stable hash for ring positions and request digests",
 	},

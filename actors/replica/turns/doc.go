@@ -9,6 +9,7 @@
 //     The remaining turns are marked as not run.
 //  3. After a send has failed, later sends from the same actor in that batch do not run.
 //  4. Nothing is stored or sent here. The effects stay in the batch, for the replica to commit.
+//  5. User code that is held for crashing nodes does not run; see [Turn.Refusal].
 //
 // It assumes that an actor has only one batch at a time, and that the replica leaves a running
 // batch alone, except for the methods that any goroutine may call.

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 )
 
 // Config is what the activations of one node share.
@@ -22,6 +23,8 @@ type Config struct {
 	Costs       *Costs
 	// Workers runs slow batches; nil: the loop runs all of them.
 	Workers Workers
+	// Crashes refuses the handlers that crash nodes; it may be nil.
+	Crashes *crashes.Guard
 
 	// free are the executors without a batch, the last used one at the end.
 	free []*actor.PID
@@ -48,6 +51,7 @@ func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 	if a.instance == nil {
 		a.instance = &instance{runner: Runner{
 			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere, Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
+			crashes: c.Crashes,
 		}}
 	}
 	b := m.batch()

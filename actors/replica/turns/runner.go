@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,7 +27,8 @@ type Runner struct {
 	TaskOptions func() *actors.Error
 	Costs       *Costs
 
-	live *actors.Activation
+	crashes *crashes.Guard
+	live    *actors.Activation
 	// buckets are those of live.
 	buckets putBuckets
 }
@@ -105,6 +107,13 @@ func (r *Runner) runWithoutState(b *Batch, why error) {
 }
 
 func (r *Runner) activate(s *Start) error {
+	if r.guarded() {
+		run, err := r.begin(&crashes.Work{Type: messages.WorkType_WORK_TYPE_ACTIVATION, Method: "activation", Input: s.Stored.State})
+		if err != nil {
+			return err
+		}
+		defer run.End()
+	}
 	live, err := r.Behavior.ActivateWith(marshal.Encode, r.ID, s.Stored, r.buckets.wrap(s.Buckets))
 	if err != nil {
 		return err
@@ -119,9 +128,17 @@ func (r *Runner) activate(s *Start) error {
 
 // Passivate runs the behavior's hook for an actor that leaves memory.
 func (r *Runner) Passivate() {
-	if r.live != nil {
-		r.live.Passivate()
+	if r.live == nil {
+		return
 	}
+	if r.guarded() {
+		run, err := r.begin(&crashes.Work{Type: messages.WorkType_WORK_TYPE_ACTIVATION, Method: "OnPassivate"})
+		if err != nil {
+			return
+		}
+		defer run.End()
+	}
+	r.live.Passivate()
 }
 
 func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
@@ -138,6 +155,13 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 			t.Effects = r.live.Delete()
 		}
 		return
+	}
+	if r.guarded() && !t.Fired.GetGiveUp() {
+		var run crashes.Run
+		if run, t.Err = r.begin(t.work()); t.Err != nil {
+			return
+		}
+		defer run.End()
 	}
 	in := actors.Input{Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number, From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired}
 	in.Caller, in.Claims = t.Caller, t.Claims

@@ -26,7 +26,8 @@ func Failing(env *cli.Env) *cobra.Command {
 		Use:   "failing [KIND[/KEY]]",
 		Short: "List, retry or discard failing timers, sends and tasks",
 		Long: `Lists the timers, sends and task results whose handlers fail, or that wait
-for another program. The cluster keeps them and retries with growing pauses.`,
+for another program. The cluster keeps them and retries with growing pauses.
+Also lists the work that is held because it crashes nodes.`,
 		Example: "  ringmaster failing\n  ringmaster failing order/1001 -o json\n  ringmaster failing retry --all",
 		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -43,10 +44,11 @@ for another program. The cluster keeps them and retries with growing pauses.`,
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of rows, oldest first")
 	c.AddCommand(
 		failingActionCommand(env, "retry", "Retry failing work now", `Runs the work without waiting for its pause, and shows what still fails.
-Exits with 1 if any fails again.`),
+Exits with 1 if any fails again. Deploy the fix before you retry held work,
+or it crashes nodes again.`),
 		failingActionCommand(env, "discard", "Discard failing work, so that it never runs", `Removes a timer or a task's result, and ends a send as rejected.
 A periodic timer continues at its next time. --all includes the sends behind
-a failing one if they fail too.`))
+a failing one if they fail too. A held call leaves the list, and stays refused.`))
 	return c
 }
 

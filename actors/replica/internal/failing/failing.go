@@ -59,6 +59,9 @@ type Record struct {
 // Discarded is the rejection of work that an operator discarded.
 const Discarded = "discarded by an operator"
 
+// idFormat makes the ID of work from its partition and 48 bits of a digest.
+const idFormat = "%d-%012x"
+
 // pauseDoublings limits the pause between attempts to 8,192 ticks, about seven minutes.
 const pauseDoublings = 13
 
@@ -67,7 +70,7 @@ const pauseDoublings = 13
 func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number uint64) *Record {
 	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d",
 		w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
-	w.Id = fmt.Sprintf("%d-%012x", partition, digest>>16)
+	w.Id = fmt.Sprintf(idFormat, partition, digest>>16)
 	if len(w.GetPayload()) > listedPayloadMax {
 		w.Payload = nil
 	}
@@ -97,7 +100,11 @@ func (r *Record) Pause() uint64 {
 	if r.discard {
 		return 1
 	}
-	return 1 << min(r.Work.GetAttempts(), pauseDoublings)
+	pause := uint64(1) << min(r.Work.GetAttempts(), pauseDoublings)
+	if r.Work.GetHold() != 0 {
+		return min(pause, heldPauseMax)
+	}
+	return pause
 }
 
 // Ends reports whether a reply is the committed end of a timer or task.
@@ -127,6 +134,7 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 		l.byID[r.offset][w.GetId()], w.Since = r, l.env.Cfg.Clock()
 	}
 	w.Reason, w.NeedsProgram = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes), reply.GetNeedsProgram()
+	w.Hold = reply.GetHold()
 	if !w.GetNeedsProgram() {
 		if r.Failures++; r.Failures == l.env.Cfg.Limits.SendFailures {
 			l.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
@@ -168,6 +176,7 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 	}
 	w := r.Work
 	delete(l.byID[r.offset], w.GetId())
+	l.env.Cfg.Crashes.Ended(w.GetHold())
 	if wasDiscarded {
 		l.env.Logger.Warn("an operator discarded a timer, send or task",
 			"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod())

@@ -37,14 +37,17 @@ func (l *List) report(r *Record, count func(*messages.FailingList)) {
 	r.waiting = nil
 }
 
+func selects(ask *messages.AskFailing, w *messages.FailingWork) bool {
+	return (ask.GetKind() == "" || ask.GetKind() == w.GetKind()) && (ask.GetKey() == "" || ask.GetKey() == w.GetKey()) &&
+		(len(ask.GetIds()) == 0 || slices.Contains(ask.GetIds(), w.GetId()))
+}
+
 // selected returns the failures that a request selects, oldest first.
 func (l *List) selected(req *call.Request) []*Record {
 	ask := req.Call.GetQuestion().GetFailing()
 	var list []*Record
-	for id, r := range l.byID[l.env.Group.Offset(l.env.PartitionOf(req))] {
-		if (ask.GetKind() == "" || ask.GetKind() == r.Work.GetKind()) &&
-			(ask.GetKey() == "" || ask.GetKey() == r.Work.GetKey()) &&
-			(len(ask.GetIds()) == 0 || slices.Contains(ask.GetIds(), id)) {
+	for _, r := range l.byID[l.env.Group.Offset(l.env.PartitionOf(req))] {
+		if selects(ask, r.Work) {
 			list = append(list, r)
 		}
 	}
@@ -72,7 +75,11 @@ func (l *List) Operate(req *call.Request) {
 // the sends behind it if they fail too: otherwise each of them would need another request.
 func (l *List) begin(op *operation, ask *messages.AskFailing) {
 	discard := ask.GetAction() == messages.FailingAction_FAILING_ACTION_DISCARD
+	l.operateHolds(op, ask)
 	for _, r := range l.selected(op.req) {
+		if !discard {
+			l.env.Cfg.Crashes.Release(r.Work.GetHold())
+		}
 		all := []*Record{r}
 		if len(ask.GetIds()) > 0 {
 			op.result.Found = append(op.result.Found, r.Work.GetId())
@@ -89,9 +96,11 @@ func (l *List) begin(op *operation, ask *messages.AskFailing) {
 
 // answer ends an operation with its results so far, and the work that still fails.
 func (l *List) answer(op *operation) {
-	list := l.selected(op.req)
-	op.result.Total = uint64(len(list))
-	for _, r := range list[:min(len(list), listedMax, int(op.req.Call.GetQuestion().GetFailing().GetLimit()))] {
+	ask := op.req.Call.GetQuestion().GetFailing()
+	list, holds := l.selected(op.req), l.selectedHolds(l.env.PartitionOf(op.req), ask)
+	limit := min(listedMax, int(ask.GetLimit()))
+	op.result.Total, op.result.Work = uint64(len(list)+len(holds)), holds[:min(len(holds), limit)]
+	for _, r := range list[:min(len(list), limit-len(op.result.GetWork()))] {
 		w := proto.CloneOf(r.Work)
 		if r.Behind != nil {
 			w.Behind = uint64(len(r.Behind()))

@@ -71,6 +71,7 @@ func (m *Master) completeErasures(b *batch) {
 func (m *Master) erased(t *messages.Turn, index uint64) {
 	m.sessions.erase(t, index)
 	m.failures.Erase(actorOf(t))
+	m.env.Cfg.Crashes.Erase(t.GetKind(), t.GetKey())
 	m.failing.HurryTimers(t.GetOffset(), actorOf(t))
 }
 

@@ -38,7 +38,7 @@ func NewHost(node *shared.Node) *Host {
 	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), programs: p, schedules: schedules.NewWatcher(node), Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
-		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers,
+		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
 	}}
 }
 

@@ -84,6 +84,7 @@ func (m *Master) backlog() *messages.Backlog {
 // Report adds what only the master knows to a replica's report, and to the figures in it.
 func (m *Master) Report(rep *messages.ReplicaReport) {
 	rep.Troubled, rep.Blocked, rep.Backlog = m.failures.Report(m.env.Tick, m.active.backoffOf), m.blocked(), m.backlog()
+	rep.Troubled = append(m.failing.Held(), rep.GetTroubled()...)
 	rep.LiveActors, rep.SendsWaiting, rep.WorksOpen = uint64(m.active.pool.Len()), uint64(m.outbox.Count()), uint64(m.tasks.Len())
 	for _, part := range m.ledger.parts[:m.state.Count()] {
 		rep.Turns += part.turns

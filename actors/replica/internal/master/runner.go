@@ -298,7 +298,9 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	if done.Effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, done.Effects.Rejection
 	}
-	if done.Err != nil {
+	if refusal := done.Refusal(); refusal != nil {
+		reply = refusal
+	} else if done.Err != nil {
 		reply = rn.env.ErrorReply(t.req.Call, done.Err)
 	}
 	if t.read != nil {

@@ -202,6 +202,9 @@ func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 			Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
 		}
 	}
+	if refusal := t.Refusal(); refusal != nil {
+		return refusal
+	}
 	if t.Err != nil {
 		return actors.ToReply(t.Err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -103,6 +104,8 @@ type Config struct {
 	Background func(f func())
 	// Workers runs the turns of slow handlers outside the loop. Nil: the loop runs all.
 	Workers turns.Workers
+	// Crashes holds the work that crashes nodes. Nil: all work runs.
+	Crashes *crashes.Guard
 	// Table returns the newest table of the ring that the node has, or nil. If Table is
 	// nil, nothing can be restored.
 	Table func() *messages.Table

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -122,6 +123,7 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 	cfg.Work(func() {
 		result, err := []byte(nil), errGoexit
 		defer func() { finish(result, err) }()
+		defer cfg.Crashes.Begin(crashes.Task(row, id)).End()
 		result, err = method.Run(ctx, row.GetPayload())
 	})
 }

@@ -68,7 +68,7 @@ func (tb *Table) next(t *task) *Step {
 		tb.enqueue(t, retryAt)
 		return nil
 	}
-	method, refusal := tb.method(t)
+	method, refusal := tb.admit(t)
 	if refusal != nil {
 		tb.block(t, refusal)
 		return nil

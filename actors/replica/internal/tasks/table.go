@@ -260,7 +260,7 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work
 	}
 	t := tb.add(pt, apply.TaskOf(id, w))
 	t.busy = true
-	if method, _ := tb.method(t); method == nil || tb.Env.Paused(paused.Tasks) || !tb.reserve(t, method) {
+	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(paused.Tasks) || !tb.reserve(t, method) {
 		return
 	}
 	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}

@@ -160,7 +160,7 @@ func (f *Failing) view(ctx context.Context, w *messages.FailingWork) views.Faili
 		ID: w.GetId(), Type: strings.TrimPrefix(strings.ToLower(w.GetType().String()), "work_type_"),
 		Actor: w.GetKind() + "/" + w.GetKey(), Method: w.GetMethod(), Name: w.GetName(),
 		Attempts: w.GetAttempts(), Since: time.Unix(0, w.GetSince()).UTC(), Reason: handlerText(f.Callers.Of(ctx), w.GetKind(), w.GetReason()),
-		NeedsProgram: w.GetNeedsProgram(), Behind: w.GetBehind(),
+		NeedsProgram: w.GetNeedsProgram(), Behind: w.GetBehind(), Held: w.GetHold() != 0,
 	}
 	if k := f.Kinds.Get(w.GetKind()); k != nil && len(w.GetPayload()) > 0 && f.Callers.Of(ctx).Allows(access.ReadState, w.GetKind(), "") {
 		if m := k.Methods[w.GetMethod()]; m != nil {

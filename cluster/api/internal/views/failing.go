@@ -25,7 +25,7 @@ type FailingView struct {
 // FailingWork is a timer, send or task whose newest attempt failed.
 type FailingWork struct {
 	ID string `json:"id"`
-	// Type is "timer", "send" or "task".
+	// Type is "timer", "send" or "task". Held work may also be a "call", an "activation" or a whole "handler".
 	Type string `json:"type"`
 	// Actor and Method handle it. Request is omitted if it is large or has no JSON form.
 	Actor   string          `json:"actor"`
@@ -39,6 +39,8 @@ type FailingWork struct {
 	Reason   string    `json:"reason"`
 	// NeedsProgram means that it waits for a program with its kind, task or behavior version.
 	NeedsProgram bool `json:"needs_program,omitempty"`
+	// Held means that it does not run, because it has crashed nodes.
+	Held bool `json:"held,omitempty"`
 	// Behind counts the later sends between the same actors, which wait for this one.
 	Behind uint64 `json:"behind,omitempty"`
 }

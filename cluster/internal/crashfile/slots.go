@@ -1,0 +1,98 @@
+package crashfile
+
+import (
+	"encoding/binary"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/ringmaster/ringmaster/internal/crashes"
+)
+
+// The file of the running work consists of pairs of little-endian numbers: the machine, the time of
+// Recorder.Alive, and then the slots.
+const (
+	slotBytes   = 16
+	aliveOffset = slotBytes
+	headerBytes = 2 * slotBytes
+	fileBytes   = headerBytes + crashes.Slots*slotBytes
+)
+
+// slots is that file. Writes do nothing while it is not open.
+type slots struct {
+	mu   sync.Mutex
+	file *mappedFile
+}
+
+func (s *slots) create(name string, m machine) error {
+	data := make([]byte, fileBytes)
+	putPair(data, m.boot, m.memoryKills)
+	err := os.WriteFile(name, data, 0o600)
+	if err == nil {
+		s.file, err = openMapped(name)
+	}
+	return err
+}
+
+func (s *slots) put(offset int, a, b uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		s.file.put(offset, a, b)
+	}
+}
+
+func (s *slots) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file != nil {
+		s.file.close()
+		s.file = nil
+	}
+}
+
+// putPair writes a last, because a makes a slot valid.
+func putPair(to []byte, a, b uint64) {
+	binary.LittleEndian.PutUint64(to[8:], b)
+	binary.LittleEndian.PutUint64(to, a)
+}
+
+func pair(from []byte) (a, b uint64) {
+	return binary.LittleEndian.Uint64(from), binary.LittleEndian.Uint64(from[8:])
+}
+
+// decodeSlots returns a nil death for an incomplete file.
+func decodeSlots(data []byte) (m machine, d *crashes.Death) {
+	if len(data) != fileBytes {
+		return m, nil
+	}
+	m.boot, m.memoryKills = pair(data)
+	alive, _ := pair(data[aliveOffset:])
+	d = &crashes.Death{AliveAt: int64(alive)}
+	for at := headerBytes; at < len(data); at += slotBytes {
+		if id, began := pair(data[at:]); id != 0 {
+			d.Running = append(d.Running, crashes.Running{ID: id, Began: int64(began)})
+		}
+	}
+	return m, d
+}
+
+// machine is what Linux reports about the machine. It never changes on other systems.
+type machine struct {
+	// boot differs after a power loss.
+	boot uint64
+	// memoryKills counts the processes that the kernel has killed for lack of memory.
+	memoryKills uint64
+}
+
+func readMachine() machine {
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	counters, _ := os.ReadFile("/proc/vmstat")
+	_, rest, _ := strings.Cut(string(counters), "\noom_kill ")
+	count, _, _ := strings.Cut(rest, "\n")
+	kills, _ := strconv.ParseUint(count, 10, 64)
+	return machine{boot: xxhash.Sum64(boot), memoryKills: kills}
+}

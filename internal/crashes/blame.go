@@ -1,0 +1,112 @@
+package crashes
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// sudden is the running time below which a kill from outside would be a rare coincidence. The time is
+// known only to a tick, so this means that the work saw at most one.
+const sudden = 40 * time.Millisecond
+
+// Death is what a process left that ended without stopping its node, while its machine continued.
+type Death struct {
+	// Cause says how the process failed; empty: it exited or was killed.
+	Cause string
+	// Label is that of the goroutine that failed, if any.
+	Label string
+	// Running has the slots, and AliveAt the last argument of Recorder.Alive.
+	Running []Running
+	AliveAt int64
+}
+
+// Recover continues from the previous process, before any work runs. Both arguments may be nil.
+func (g *Guard) Recover(saved *messages.CrashRecords, d *Death) {
+	g.mu.Lock()
+	g.merge(saved)
+	if d != nil {
+		g.blame(d)
+		g.askUntil = g.cfg.Steady() + int64(watchTime)
+		g.watch(g.askUntil)
+		g.changed()
+	}
+	g.sweep()
+	g.save()
+	g.mu.Unlock()
+	g.cfg.Recorder.Flush()
+}
+
+// blame adds a crash to the records of the work that may have caused it.
+func (g *Guard) blame(d *Death) {
+	cause := cmp.Or(d.Cause, "the process exited or was killed")
+	kind, method, named := parseLabel(d.Label)
+	if named != 0 {
+		g.cfg.Logger.Error("the previous process crashed in user code", "kind", kind, "method", method, "cause", cause)
+		r := g.recordOf(named)
+		r.Kind, r.Method = kind, method
+		g.charge(r, &messages.Crash{Weight: weightNamed, Cause: cause, Suspects: 1})
+	} else {
+		g.cfg.Logger.Warn("the previous process ended without stopping its node", "cause", cause)
+	}
+	// A goroutine that outlives its work may serve other work, so its label clears nobody.
+	if d.AliveAt == 0 || slices.ContainsFunc(d.Running, func(w Running) bool { return w.ID == named }) {
+		return
+	}
+	suspects, others := g.suspects(d)
+	for i, w := range slices.Concat(suspects, others) {
+		c := &messages.Crash{Cause: cause, Ran: max(d.AliveAt-w.Began, 0), Suspects: uint32(len(suspects))}
+		switch {
+		case len(suspects) > 1 || i > 0:
+		case d.Cause != "" || c.GetRan() < int64(sudden):
+			c.Weight = weightStrong
+		default:
+			c.Weight = weightWeak
+		}
+		g.charge(g.recordOf(w.ID), c)
+	}
+}
+
+// suspects returns the likeliest causes among the running work: the known suspects in their trials, or else
+// all known suspects, or else everything. others are the rest of the work without earlier crashes.
+func (g *Guard) suspects(d *Death) (suspects, others []Running) {
+	var inTrial, known []Running
+	seen := map[uint64]bool{}
+	for _, w := range d.Running {
+		switch r := g.records[w.ID]; {
+		case seen[w.ID]:
+		case r == nil || r.newest() == nil:
+			others = append(others, w)
+		case d.AliveAt-w.Began <= r.trialTime():
+			inTrial = append(inTrial, w)
+		default:
+			known = append(known, w)
+		}
+		seen[w.ID] = true
+	}
+	switch {
+	case len(inTrial) > 0:
+		return inTrial, others
+	case len(known) > 0:
+		return known, others
+	}
+	return others, nil
+}
+
+// charge adds a crash to a record, and to that of its handler if the blame is firm.
+func (g *Guard) charge(r *record, c *messages.Crash) {
+	now := g.cfg.Clock()
+	c.Time, c.Node = r.after(now), g.cfg.Node
+	if r.add(c); r.held(now) && r.described() {
+		g.logHold(r)
+	}
+	if r.Kind == "" || c.GetWeight() != weightNamed && !r.held(now) {
+		return
+	}
+	w := handlerOf(r.Kind, r.Method)
+	h := g.recordOf(w.id())
+	h.describe(w)
+	h.add(&messages.Crash{Time: h.after(now), Node: c.GetNode(), Weight: weightNamed, Cause: c.GetCause(), Work: r.Id})
+}
