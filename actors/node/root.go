@@ -73,6 +73,9 @@ type root struct {
 
 func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
 	processID := rng.Uint64()
+	if fault.Planted(cfg.Faults, "crashing-work-repeated") {
+		cfg.Crashes = nil
+	}
 	cfg.Self = atLevel(cfg.Self, cfg.Identities.Identity().GetLevel())
 	if cfg.Self.GetBoot() > 1 { // no older copy of the disk can return as the first boot
 		cfg.Self.Life = processID

@@ -48,6 +48,8 @@ const (
 	NeedsSlowTurns Need = "slow turns"
 	// NeedsRollbacks: nodes that restart with an older behavior version, as in the tests of this package.
 	NeedsRollbacks Need = "rollbacks"
+	// NeedsCrashingWork: user code that ends its process, as in the tests of this package.
+	NeedsCrashingWork Need = "crashing work"
 	// NeedsLags: queries that accept stale reads.
 	NeedsLags Need = "older reads"
 	// NeedsOutcomes: clients that ask for the outcome of their requests.
@@ -79,6 +81,7 @@ var defects = []Defect{
 	{"commit-not-raised", "what was applied before a restart counts as committed after it", NeedsCommands},
 	{"compensation-lost", "a rejected send is compensated", NeedsSends},
 	{"conf-not-in-batch", "the configuration changes atomically with the applied index", NeedsMoves},
+	{"crashing-work-repeated", "work that crashes its node is held", NeedsCrashingWork},
 	{"dead-at-once", "a briefly silent member is not declared dead", NeedsMoves},
 	{"declared-schedule-restarted", "a new master continues a declared schedule", NeedsDeclaredSchedules},
 	{"delivery-gap-hidden", "an endpoint gets a gap event for expired events", NeedsSubscriptions},

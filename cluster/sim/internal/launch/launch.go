@@ -62,16 +62,20 @@ type Launcher struct {
 	// ReleaseOf, if set, decides whether a node starts with Previous instead of Behaviors.
 	ReleaseOf func(*machine.Host) committed.Release
 	Previous  []*actors.Behavior
+	// ProgramOf, if set, replaces both with behaviors that can end their process.
+	ProgramOf func(*Process) []*actors.Behavior
 
 	fleet     *machine.Fleet
 	committed *committed.Log
+	// processes has the newest life of each host.
+	processes map[*machine.Host]*Process
 }
 
 // New returns a Launcher whose nodes report the entries that they apply to a log.
 func New(cfg Config, fleet *machine.Fleet, entries *committed.Log) *Launcher {
 	return &Launcher{
 		Config: cfg, TurnTimes: newTurnTimes(cfg, fleet.Env), Endpoints: map[string]*endpoint.Endpoint{},
-		fleet: fleet, committed: entries,
+		fleet: fleet, committed: entries, processes: map[*machine.Host]*Process{},
 	}
 }
 
@@ -94,10 +98,10 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level,
 	}
 	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
-	tasks := &Tasks{fleet: s.fleet, h: h, l: l}
+	tasks, guard := &Tasks{fleet: s.fleet, h: h, l: l}, s.startProcess(h, l)
 	return node.Start(node.Config{
 		System: h.NewSystem(l), Loop: l.Loop, Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
-		KindsOf: s.kindsOf, VersionOf: s.versionOf, SchedulesOf: s.schedulesOf, AwaitRestore: cfg.AwaitRestore,
+		KindsOf: s.kindsOf, VersionOf: s.versionOf, SchedulesOf: s.schedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: guard,
 		Clock: h.Clock, Steady: h.Steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot)),
 		After: func(d time.Duration, f func()) { h.After(l, d, f) },
 		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
