@@ -221,6 +221,7 @@ func TestHandlersOfCanceledRequestsAreLimited(t *testing.T) {
 }
 
 func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
+	t.Parallel()
 	s := Install(&http.Server{Handler: http.HandlerFunc(echo)}, *impatient())
 	client, server := net.Pipe() // it has no buffer
 	defer client.Close()

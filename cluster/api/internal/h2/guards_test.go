@@ -179,7 +179,7 @@ func TestPanicOfAConnectionEndsOnlyIt(t *testing.T) {
 
 func impatient() *Config {
 	cfg := patient
-	cfg.WriteTimeout = 200 * time.Millisecond
+	cfg.WriteTimeout = time.Second
 	return &cfg
 }
 
@@ -195,6 +195,7 @@ func writeForever(failed chan<- error) http.HandlerFunc {
 }
 
 func TestResponseWithoutAWindowTimesOut(t *testing.T) {
+	t.Parallel()
 	for _, window := range []uint32{0, maxWindow} { // with the larger one, the connection's window ends first
 		failed := make(chan error, 1)
 		p := dial(t, newSite(t, impatient(), false, writeForever(failed)), http2.Setting{ID: http2.SettingInitialWindowSize, Val: window})
@@ -207,6 +208,7 @@ func TestResponseWithoutAWindowTimesOut(t *testing.T) {
 }
 
 func TestConnectionThatIsNotReadTimesOut(t *testing.T) {
+	t.Parallel()
 	failed := make(chan error, 1)
 	s := newSite(t, impatient(), false, writeForever(failed))
 	p := dial(t, s, http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow})
