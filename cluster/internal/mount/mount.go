@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -45,7 +46,7 @@ func New(api http.Handler, port *tls.Config, insecure bool) *Handler {
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !h.begin() {
-		refuse(w, http.StatusServiceUnavailable, "unavailable", "this node has stopped; nothing was changed, use another node")
+		refuseStopped(w, r)
 		return
 	}
 	defer h.end()
@@ -113,6 +114,18 @@ func (h *Handler) end() {
 func overNetwork(r *http.Request) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return ok && !local.IP.IsLoopback()
+}
+
+// refuseStopped answers for a node that has stopped. A browser's EventSource would give up for good at status 503.
+func refuseStopped(w http.ResponseWriter, r *http.Request) {
+	const code, message = "unavailable", "this node has stopped; nothing was changed, use another node"
+	if r.Method != http.MethodGet || r.Header.Get("Accept") != "text/event-stream" {
+		refuse(w, http.StatusServiceUnavailable, code, message)
+		return
+	}
+	problem, _ := json.Marshal(&api.Problem{Code: code, Message: message, Explain: api.ErrorID(code, false)}) // it has only texts
+	w.Header().Set("Content-Type", "text/event-stream")
+	fmt.Fprintf(w, "event: %s\ndata: %s\n\n", api.EventProblem, problem)
 }
 
 // refuse sends an error in the API's format. gRPC clients derive their code from the status.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 )
 
@@ -64,4 +65,15 @@ func TestRefuseWaitsAndCloseCancels(t *testing.T) {
 	}
 	h.Close()
 	<-drained
+}
+
+func TestEventSourceReturnsToAStoppedNode(t *testing.T) {
+	h := New(http.NotFoundHandler(), nil, true)
+	h.Close()
+	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/v1/actors/counter/a/Get/live", nil)
+	r.Header.Set("Accept", "text/event-stream")
+	h.ServeHTTP(w, r)
+	if w.Code != http.StatusOK || !strings.HasPrefix(w.Body.String(), "event: problem\ndata: {\"code\":\"unavailable\"") {
+		t.Errorf("got %d %q", w.Code, w.Body)
+	}
 }
