@@ -19,6 +19,7 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	setDefault(&c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
 	setDefault(&c.APILimits.WatchBytes, plan.Watches)
 	setDefault(&c.APILimits.LiveQueries, plan.LiveQueries)
+	setDefault(&c.APILimits.LiveQueryHeap, plan.LiveHeap)
 	setDefault(&c.APILimits.LiveQueryBytes, 2*plan.LivePolls)
 }
 

@@ -89,7 +89,8 @@ type Limits struct {
 	// memory and in the raft log.
 	BodyBytes int
 	// CallBytes limits the calls in flight of all clients, by their payloads and expected replies. Further
-	// calls wait, up to twice as many bytes; beyond that they get status 429. Default 96 MiB.
+	// calls wait, up to twice as many bytes; beyond that they get status 429. One end user may
+	// have a quarter. Large calls also wait while responses of four times as many bytes are unread. Default 96 MiB.
 	CallBytes int
 	// HeaderBytes limits the headers of a request. Default 64 KiB.
 	HeaderBytes int
@@ -99,8 +100,7 @@ type Limits struct {
 	// senders do not occupy connections. A larger body may take BodyTimeout for each
 	// BodyBytes. Defaults 5 s and 20 s.
 	HeaderTimeout, BodyTimeout time.Duration
-	// WriteTimeout ends a watch, live query, batch or stream of calls whose client does not read.
-	// Default 20 s.
+	// WriteTimeout ends a response or stream whose client does not read. Default 20 s.
 	WriteTimeout time.Duration
 	// IdleTimeout closes connections without requests, and streams without calls. Default 2 min.
 	IdleTimeout time.Duration
@@ -132,7 +132,8 @@ type Limits struct {
 	BatchCalls int
 	// BatchBytes limits the calls that all batches and streams have in flight, each counted as its
 	// payload plus 2 KiB. Beyond it, streams wait and calls in batches get CODE_OVERLOADED. It
-	// separately limits their unsent replies. One stream may use a quarter of each. Default 64 MiB.
+	// separately limits their unsent replies. One stream may use a quarter of each, and one end user
+	// a quarter of the replies. Default 64 MiB.
 	BatchBytes int
 	// CallStreams limits the open streams of calls. Default 1024.
 	CallStreams int
@@ -153,13 +154,16 @@ type Limits struct {
 	// LiveQueries limits the open live queries and waits of all clients; more get status 429. Each
 	// one over HTTP/1.1 also needs a file descriptor. Default 50000.
 	LiveQueries int
+	// LiveQueryHeap limits the memory of live queries, waits and their connections; more get status 429. It is at least
+	// enough for LiveQueries streams over HTTP/1.1 without TLS, which need the least. Default 1 GiB.
+	LiveQueryHeap int
 	// LiveQueryBytes limits the memory of the distinct requests that they follow. Default 256 MiB.
 	LiveQueryBytes int
 	// WaitTimeoutMax is the longest timeout of a query with the parameter until, and the longest wait for a run. Default 24 h.
 	WaitTimeoutMax time.Duration
 
 	// UserRate limits the requests per second of one end user; more get status 429. A user may
-	// send twice as many at once. Default 50.
+	// send twice as many at once, and have as many calls in flight. Default 50.
 	UserRate int
 	// UserStreams limits the open streams, waits and links of one end user; more get status 429.
 	// Default 32.
@@ -216,6 +220,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.WatchWait, directory.WatchWait)
 	set(&l.Heartbeat, 15*time.Second)
 	set(&l.LiveQueries, 50000)
+	set(&l.LiveQueryHeap, 1<<30)
 	set(&l.LiveQueryBytes, 256<<20)
 	set(&l.WaitTimeoutMax, 24*time.Hour)
 	set(&l.UserRate, 50)

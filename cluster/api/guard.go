@@ -30,8 +30,9 @@ type guard struct {
 }
 
 // serve answers a request if its client has the permissions that the route needs; see
-// [access.RuleOf]. It records administrative actions and rejections in the audit log.
-func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
+// [access.RuleOf]. It records administrative actions and rejections in the audit log. If the node has
+// access rules, admitted learns the client before the handler runs.
+func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, admitted func(*access.Identity)) {
 	rule, _ := access.RuleOf(m.Route)
 	on := m.Target
 	switch {
@@ -75,6 +76,12 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match) {
 		g.deny(w, r, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
 	}
+	if p := g.callers.Limits.Take(c.Identity, auth.Requests, 1); p != nil {
+		g.deny(w, r, p)
+		return
+	}
+	defer g.callers.Limits.Return(c.Identity, auth.Requests, 1)
+	admitted(c.Identity)
 	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
 	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, rule.Action, on, m.Handler)
 }

@@ -31,7 +31,10 @@ type testLink struct {
 	routes []*messages.Route
 }
 
-func (n *node) link() *testLink {
+func (n *node) link() *testLink { return n.linkWith("") }
+
+// linkWith opens a link with further lines of headers.
+func (n *node) linkWith(headers string) *testLink {
 	n.t.Helper()
 	conn, err := net.Dial("tcp", n.addr)
 	if err != nil {
@@ -41,7 +44,7 @@ func (n *node) link() *testLink {
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		n.t.Fatal(err)
 	}
-	if _, err := io.WriteString(conn, "GET /v1/link HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ringmaster-link/1\r\n\r\n"); err != nil {
+	if _, err := io.WriteString(conn, "GET /v1/link HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ringmaster-link/1\r\n"+headers+"\r\n"); err != nil {
 		n.t.Fatal(err)
 	}
 	in := bufio.NewReader(conn)

@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
@@ -24,20 +26,31 @@ func (e admittingEngine) Submit(c *messages.Call, done func(*messages.Reply)) {
 	e.queue.Submit(c, done)
 }
 
-// reservedBody is a body that waits for memory once it turns out to be large. That is during a read, so it
-// follows the check of the client's permissions.
+// newUserLimits returns the limits of each end user.
+func newUserLimits(l *Limits) *auth.UserLimits {
+	return auth.NewUserLimits(l.UserRate, l.UserStreams, auth.Shares{
+		auth.CallBytes:   l.CallBytes / admission.UserShare,
+		auth.BatchBytes:  l.BatchBytes / admission.UserShare,
+		auth.UnreadBytes: 2 * l.CallBytes / admission.UserShare * admission.UnreadShare,
+	})
+}
+
+// reservedBody is a body that waits for memory once its first bytes have arrived, and more follow. That is
+// during a read, so it follows the check of the client's permissions.
 type reservedBody struct {
 	*timedBody
 	ctx     context.Context
 	uploads *admission.Uploads
+	// client is set once the guard has admitted the request.
+	client *access.Identity
 	// size is the declared size, or negative without one. limit is the most that handlers read.
 	size, limit int64
 	// read counts the bytes before the reservation. In gRPC, prefix is the first of them: flags and length.
 	read   int
 	prefix [5]byte
 	grpc   bool
-	// release is nil before the reservation.
-	release func()
+	// upload is nil before the reservation.
+	upload *admission.Upload
 }
 
 // reserveBody makes a request from withBodyTimeout wait for memory if its body may be large. It returns
@@ -51,7 +64,7 @@ func reserveBody(r *http.Request, uploads *admission.Uploads, limits *Limits, e 
 		return nil
 	}
 	b := &reservedBody{
-		timedBody: body, ctx: r.Context(), uploads: uploads, size: r.ContentLength, limit: int64(limits.BodyBytes),
+		timedBody: body, ctx: r.Context(), uploads: uploads, client: access.Nobody(), size: r.ContentLength, limit: int64(limits.BodyBytes),
 		grpc: strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"),
 	}
 	r.Body = b
@@ -60,17 +73,21 @@ func reserveBody(r *http.Request, uploads *admission.Uploads, limits *Limits, e 
 
 // Read implements io.Reader.
 func (b *reservedBody) Read(p []byte) (n int, err error) {
-	if b.release == nil && (b.size >= 0 || b.read >= h2.FreeBytes) {
-		if b.release, err = b.uploads.Reserve(b.ctx, b.expected()); err != nil {
+	if b.upload == nil && b.read >= h2.FreeBytes {
+		if b.upload, err = b.uploads.Reserve(b.ctx, b.client.User, b.expected()); err != nil {
 			return 0, err
 		}
+		b.upload.Arrived(b.read)
 		b.renew() // the sender is not to blame for the wait
 	}
-	n, err = b.timedBody.Read(p)
-	if b.release == nil {
-		copy(b.prefix[min(b.read, len(b.prefix)):], p[:n])
-		b.read += n
+	if b.upload != nil {
+		n, err = b.timedBody.Read(p)
+		b.upload.Arrived(n)
+		return n, err
 	}
+	n, err = b.timedBody.Read(p[:min(len(p), h2.FreeBytes-b.read)])
+	copy(b.prefix[min(b.read, len(b.prefix)):], p[:n])
+	b.read += n
 	return n, err
 }
 
@@ -87,7 +104,7 @@ func (b *reservedBody) expected() int64 {
 
 // finish ends the reservation.
 func (b *reservedBody) finish() {
-	if b.release != nil {
-		b.release()
+	if b.upload != nil {
+		b.upload.Release()
 	}
 }

@@ -29,7 +29,7 @@ func TestLargeBodiesWaitForMemory(t *testing.T) {
 		// read is what a handler gets before it waits; reserved is 0 if it never does.
 		read, reserved int64
 	}{
-		{name: "declared length", length: size, reserved: size},
+		{name: "declared length", length: size, read: h2.FreeBytes, reserved: size},
 		{name: "gRPC", contentType: "application/grpc+proto", length: -1, read: h2.FreeBytes, reserved: size - 5},
 		{name: "unknown length", length: -1, read: h2.FreeBytes, reserved: limit},
 		{name: "stream of calls", contentType: "application/grpc", length: -1, streams: true, read: size},

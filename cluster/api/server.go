@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
@@ -32,10 +33,11 @@ type Server struct {
 	http *http.Server
 	h2   *h2.Server
 	// A request passes these in turn.
-	origins *crossOrigin
-	router  *router
-	guard   *guard
-	uploads *admission.Uploads
+	origins   *crossOrigin
+	router    *router
+	guard     *guard
+	uploads   *admission.Uploads
+	responses responseLimits
 
 	kinds  *dispatch.Kinds
 	access *admin.Access
@@ -75,7 +77,8 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: admission.NewUploads(cfg.Limits.CallBytes),
 		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),
-		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
+		responses: responseLimits{pool: &p.admitted.Responses, users: p.callers.Limits, timeout: cfg.Limits.WriteTimeout},
+		router:    &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
 			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate,
 			endpoints: endpoints, rpcErrors: rpcErrors,
@@ -85,7 +88,7 @@ func New(cfg Config) (*Server, error) {
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
-		BaseContext:       streams.OwnPort,
+		ConnContext:       streams.ConnContext,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
 		MaxHeaderBytes:    cfg.Limits.HeaderBytes,
@@ -159,13 +162,16 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	endpoint := s.router.endpoints[r.URL.Path]
 	r = withBodyTimeout(w, r, &s.cfg.Limits, endpoint)
-	if body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint); body != nil {
+	body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint)
+	if body != nil {
 		defer body.finish()
 	}
+	out := &writers{limited: limitedWriter{ResponseWriter: w, limits: &s.responses, request: r, client: access.Nobody()}}
+	defer out.limited.finish()
+	w = &out.limited
 	if isGRPC(r) {
-		grpc := &trailersOnlyWriter{ResponseWriter: w}
-		defer grpc.finish()
-		w = grpc
+		out.grpc.ResponseWriter, w = w, &out.grpc
+		defer out.grpc.finish()
 	}
 	if s.guard.rejectsAnonymous(w, r) || s.origins.serve(w, r) {
 		return
@@ -187,7 +193,18 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.cfg.Pages.ServeHTTP(w, r)
 		return
 	}
-	s.guard.serve(w, r, s.router.match(r))
+	s.guard.serve(w, r, s.router.match(r), func(client *access.Identity) {
+		out.limited.client = client
+		if body != nil {
+			body.client = client
+		}
+	})
+}
+
+// writers has the wrappers of a response in one allocation.
+type writers struct {
+	limited limitedWriter
+	grpc    trailersOnlyWriter
 }
 
 // recovered turns a panic of a handler into an error response.
@@ -208,7 +225,7 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 // [access.RuleOf].
 func (s *Server) Guarded(route string, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.guard.serve(w, r, routing.Match{Route: route, Target: routing.Target{Name: r.URL.Path}, Handler: h})
+		s.guard.serve(w, r, routing.Match{Route: route, Target: routing.Target{Name: r.URL.Path}, Handler: h}, func(*access.Identity) {})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 
@@ -57,7 +58,7 @@ type parts struct {
 func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p := &parts{
 		names:    respond.NewNames(cfg.Engine.Route),
-		callers:  auth.Callers{Policy: cfg.Access, Limits: auth.NewUserLimits(cfg.Limits.UserRate, cfg.Limits.UserStreams)},
+		callers:  auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits)},
 		timeouts: parse.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:  dispatch.NewMetrics(),
 		batches:  batch.NewMetrics(),
@@ -84,7 +85,9 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		nodesWith = f.NodesWith
 	}
 	p.kinds = dispatch.NewKinds(cfg.Engine.Kinds(), p.metrics, nodesWith)
-	p.dispatcher = &dispatch.Dispatcher{Engine: admittingEngine{cfg.Engine, p.admitted}, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer}
+	p.dispatcher = &dispatch.Dispatcher{
+		Engine: admittingEngine{cfg.Engine, p.admitted}, Cost: p.admitted.Cost, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer,
+	}
 	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics)
 	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
 	p.watches = streams.New(life, streams.Config{
@@ -93,6 +96,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	})
 	p.hub = hub.New(hub.Config{
 		Submit: p.questions.Submit, Max: cfg.Limits.LiveQueries, BytesMax: cfg.Limits.LiveQueryBytes,
+		HeapMax: max(cfg.Limits.LiveQueryHeap, min(cfg.Limits.LiveQueries, math.MaxInt/hub.FollowerBytes)*hub.FollowerBytes),
 		Timeout: cfg.Limits.CallTimeout, Wait: cfg.Limits.WatchWait, Metrics: live,
 	})
 	return p, nil

@@ -96,7 +96,7 @@ var limitFlags = map[string]string{
 	"QueuedRequests": "queued-requests-max", "Workers": "workers-max", "Works": "tasks-max", "Links": "links-max",
 	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
 	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory",
-	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory",
+	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
 	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory", "QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
 }
 

@@ -61,8 +61,8 @@ type Plan struct {
 	// The others are parts of the heap. Several hold their data in more than one copy, and the garbage
 	// collector needs headroom, so they add up to far less than the heap.
 	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks int
-	// LiveQueries is a count.
-	LiveQueries int
+	// LiveQueries is a count, and LiveHeap the heap for live queries and their connections.
+	LiveQueries, LiveHeap int
 }
 
 // Check returns an error if the budget is too small.
@@ -137,6 +137,10 @@ func (r Request) divide(budget int, source string, goLimit int) Plan {
 	p.LivePolls = min(wholeMiB(heap/8), 128<<20)
 	// The queue must take the largest message, of 16 MiB, behind others.
 	p.PeerQueue = min(max(wholeMiB(heap/10), 24<<20), 64<<20)
+	p.LiveHeap = heap
+	if goLimit == 0 { // their count is modest already on a shared machine
+		p.LiveHeap = max(heap, p.heapWithin(budget))
+	}
 	p.LiveQueries = min(heap/liveQuery/1000*1000, 50_000)
 	return p
 }

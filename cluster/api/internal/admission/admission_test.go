@@ -139,31 +139,109 @@ func TestWaitingCallsExpireWithoutRunning(t *testing.T) {
 	})
 }
 
+// reserve returns the reservation of a body of which some bytes have arrived, and how long it has waited.
+func reserve(t *testing.T, u *Uploads, user string, size, arrived int) (*Upload, time.Duration) {
+	begin := time.Now()
+	upload, err := u.Reserve(t.Context(), user, int64(size))
+	if err != nil {
+		t.Error(err)
+		return nil, 0
+	}
+	upload.Arrived(arrived)
+	return upload, time.Since(begin)
+}
+
 func TestUploadsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		u, begin := NewUploads(limit), time.Now()
-		reserve := func() func() {
-			release, err := u.Reserve(t.Context(), 2*limit)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return release
-		}
-		reserve()()
-		stalled := reserve()
-		if waited := time.Since(begin); waited != 0 {
+		u := NewUploads(limit)
+		first, _ := reserve(t, u, "", 2*limit, 2*limit)
+		first.Release()
+		slow, waited := reserve(t, u, "", 2*limit, 2*limit)
+		if waited != 0 {
 			t.Errorf("waited %v for free memory", waited)
 		}
-		release := reserve()
-		if waited := time.Since(begin); waited != lease {
-			t.Errorf("waited %v for a stalled sender", waited)
+		last, waited := reserve(t, u, "", 2*limit, 2*limit)
+		if waited != lease {
+			t.Errorf("waited %v for a slow request", waited)
 		}
-		stalled()
+		slow.Release()
 		ctx, cancel := context.WithTimeout(t.Context(), lease/2)
 		defer cancel()
-		if _, err := u.Reserve(ctx, 1); err == nil {
+		if _, err := u.Reserve(ctx, "", 1); err == nil {
 			t.Error("an expired reservation was released twice")
 		}
-		release()
+		last.Release()
+		if u.used != 0 || len(u.waiting) != 0 {
+			t.Errorf("%d bytes are reserved, and %d uploads wait", u.used, len(u.waiting))
+		}
+	})
+}
+
+func TestStalledUploadsKeepOnlyWhatHasArrived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := NewUploads(limit)
+		stalled, _ := reserve(t, u, "", limit, SmallBody)
+		other, waited := reserve(t, u, "", limit/4, limit/4)
+		if waited != advance {
+			t.Errorf("waited %v for a stalled sender", waited)
+		}
+		other.Release()
+		stalled.Arrived(limit)
+		if _, waited := reserve(t, u, "", 1, 1); waited != lease-advance {
+			t.Errorf("waited %v for a sender that has continued", waited)
+		}
+	})
+}
+
+func TestOneUserCannotTakeAllUploads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := NewUploads(limit)
+		var uploads sync.WaitGroup
+		for range 100 {
+			uploads.Go(func() { reserve(t, u, "greedy", 1<<20, 1<<20) })
+		}
+		synctest.Wait()
+		for _, user := range []string{"", "modest"} {
+			if _, waited := reserve(t, u, user, 1<<20, 1<<20); waited != 0 {
+				t.Errorf("%q waited %v", user, waited)
+			}
+		}
+		uploads.Wait()
+		time.Sleep(2 * lease)
+		if u.used != 0 || len(u.byUser) != 0 {
+			t.Errorf("%d bytes are reserved, of users %v", u.used, u.byUser)
+		}
+	})
+}
+
+func TestStalledResponsesAreDroppedOnlyIfMemoryIsShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed()
+		stalled := b.Responses.Begin(UnreadShare*limit/2, func() {})
+		time.Sleep(time.Minute)
+		if !stalled.Progress() {
+			t.Fatal("a response was dropped although memory is free")
+		}
+		slow := b.Responses.Begin(UnreadShare*limit/2, func() { t.Error("a response that makes progress was dropped") })
+		b.call("k", "small", 10)
+		b.answerAll(0)
+		b.call("k", "large", 1<<20)
+		time.Sleep(stalledAfter / 2)
+		slow.Progress()
+		b.answerAll(0)
+		if len(b.started) != 1 {
+			t.Errorf("%d calls have started, want only the small one", len(b.started))
+		}
+		time.Sleep(stalledAfter/2 + 2*checkInterval)
+		b.answerAll(0)
+		b.expect(t, 2, 0)
+		if stalled.Progress() || b.Responses.dropped.Load() != 1 {
+			t.Errorf("%d responses were dropped, want the stalled one", b.Responses.dropped.Load())
+		}
+		stalled.End()
+		slow.End()
+		if left := b.Responses.bytes.Load(); left != 0 {
+			t.Errorf("%d bytes are left", left)
+		}
 	})
 }

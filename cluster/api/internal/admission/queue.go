@@ -5,6 +5,7 @@
 //  1. Calls to one actor reach the engine in the order of their arrival.
 //  2. A slow actor takes at most half of the limit, and small calls to most other actors never wait for it.
 //  3. A call that is rejected here did not run.
+//  4. A client that stops sending or reading delays the large calls of others only for a moment.
 //
 // Only clients wait. Replication, sends, timers and tasks don't pass through here, so the calls that hold
 // memory never depend on those that wait for it, on any node.
@@ -46,6 +47,9 @@ const (
 // Queue passes calls to the engine while those in flight take less memory than a limit. A call counts
 // for its payload and for the recent replies of its method. It is safe for concurrent use.
 type Queue struct {
+	// Responses has the replies that clients have not read yet.
+	Responses Responses
+
 	submit func(*messages.Call, func(*messages.Reply))
 	limit  func() int
 	seed   maphash.Seed
@@ -79,6 +83,7 @@ type waiter struct {
 // NewQueue returns a queue in front of submit. limit returns the current limit in bytes.
 func NewQueue(submit func(*messages.Call, func(*messages.Reply)), limit func() int) *Queue {
 	q := &Queue{submit: submit, limit: limit, seed: maphash.MakeSeed(), freed: make(chan struct{}, 1)}
+	q.Responses.limit, q.Responses.freed, q.Responses.open = limit, q.signalFreed, map[*Response]struct{}{}
 	for i := range q.replies {
 		q.replies[i] = firstReply
 	}
@@ -112,6 +117,14 @@ func (q *Queue) Submit(c *messages.Call, done func(*messages.Reply)) {
 
 func weight(c *messages.Call) int { return callOverhead + len(c.GetPayload()) }
 
+// Cost returns what a call would count for now.
+func (q *Queue) Cost(c *messages.Call) int {
+	reply := q.replyOf(c)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return weight(c) + *reply
+}
+
 // replyOf returns the expected size of a call's reply, which the lock guards.
 func (q *Queue) replyOf(c *messages.Call) *int {
 	hash := 31*maphash.String(q.seed, c.GetKind()) + maphash.String(q.seed, c.GetMethod())
@@ -121,7 +134,7 @@ func (q *Queue) replyOf(c *messages.Call) *int {
 // reserve counts a call as running if there is room. The last one may exceed the limit, so that a large
 // call is not starved by small ones.
 func (q *Queue) reserve(l *lane, cost, limit int) bool {
-	if l.running+cost > limit/lanes && (q.running >= limit || l.running >= limit/2) {
+	if l.running+cost > limit/lanes && (q.running >= limit || l.running >= limit/2 || q.Responses.full(limit)) {
 		return false
 	}
 	l.running += cost
@@ -140,13 +153,17 @@ func (q *Queue) start(l *lane, reply *int, cost int, c *messages.Call, done func
 		draining := q.draining
 		q.mu.Unlock()
 		if draining {
-			select {
-			case q.freed <- struct{}{}:
-			default:
-			}
+			q.signalFreed()
 		}
 		done(r)
 	})
+}
+
+func (q *Queue) signalFreed() {
+	select {
+	case q.freed <- struct{}{}:
+	default:
+	}
 }
 
 // enqueue lets a call wait for three quarters of its timeout. Started later, it would likely end with an
@@ -164,9 +181,13 @@ func (q *Queue) enqueue(l *lane, c *messages.Call, done func(*messages.Reply)) {
 
 func (q *Queue) reject(c *messages.Call, done func(*messages.Reply)) {
 	q.rejected.Add(1)
+	full, limit := "calls in flight", q.limit()
+	if q.Responses.full(limit) {
+		full, limit = "replies that clients have not read", UnreadShare*limit
+	}
 	done(&messages.Reply{
 		Id: c.GetId(), Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: retryMs,
-		Message: fmt.Sprintf("the call did not run: calls in flight fill the %d MiB that this node has for them (--memory); retry later", q.limit()>>20),
+		Message: fmt.Sprintf("the call did not run: %s fill the %d MiB that this node has for them (--memory); retry later", full, limit>>20),
 	})
 }
 

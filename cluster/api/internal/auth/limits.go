@@ -22,10 +22,11 @@ const (
 	sweepInterval = time.Second
 )
 
-// UserLimits limits the requests and streams of each end user on one node. Other clients have no
+// UserLimits limits the requests, streams and memory of each end user on one node. Other clients have no
 // such limits. Its methods are safe for concurrent use.
 type UserLimits struct {
 	rate, streams, usersMax int
+	shares                  Shares
 	now                     func() time.Time
 	limited                 *prometheus.CounterVec
 
@@ -39,16 +40,19 @@ type UserLimits struct {
 type usage struct {
 	requests *rate.Limiter
 	streams  int
+	held     Shares
 }
 
-// NewUserLimits returns limits of requests per second and of open streams.
-func NewUserLimits(requests, streams int) *UserLimits {
-	l := &UserLimits{rate: requests, streams: streams, usersMax: usersMax, now: time.Now, users: make(map[string]*usage)}
+// NewUserLimits returns limits of requests per second and of open streams. shares has the shares of memory;
+// the others follow from these limits.
+func NewUserLimits(requests, streams int, shares Shares) *UserLimits {
+	shares[Calls], shares[Requests] = burstSeconds*requests, burstSeconds*requests+streams
+	l := &UserLimits{rate: requests, streams: streams, shares: shares, usersMax: usersMax, now: time.Now, users: make(map[string]*usage)}
 	l.limited = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "ringmaster_user_requests_limited_total",
-		Help: "Requests of end users that were rejected, by the limit that they exceeded: rate, streams or users.",
+		Help: "Requests of end users that were rejected, by the limit that they exceeded: rate, streams, calls, memory or users.",
 	}, []string{"limit"})
-	for _, limit := range []string{"rate", "streams", "users"} {
+	for _, limit := range []string{"rate", "streams", "calls", "memory", "users"} {
 		l.limited.WithLabelValues(limit)
 	}
 	return l
@@ -57,7 +61,7 @@ func NewUserLimits(requests, streams int) *UserLimits {
 // Collector returns the metric of rejected requests.
 func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
 
-// Admit counts a request. It returns a problem if its client exceeds the rate.
+// Admit counts a request. It returns a problem if its client exceeds the rate, or does not read its replies.
 func (l *UserLimits) Admit(i *access.Identity) *respond.Problem {
 	if !i.EndUser() {
 		return nil
@@ -66,8 +70,14 @@ func (l *UserLimits) Admit(i *access.Identity) *respond.Problem {
 	defer l.mu.Unlock()
 	now := l.now()
 	u, p := l.usageOf(i, now)
-	if p != nil || u.requests.AllowN(now, 1) {
+	if p != nil {
 		return p
+	}
+	if u.held[UnreadBytes] > l.shares[UnreadBytes]/2 {
+		return l.rejectShare(i, UnreadBytes)
+	}
+	if u.requests.AllowN(now, 1) {
+		return nil
 	}
 	p = l.reject("rate", fmt.Sprintf("%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate))
 	p.RetryAfterMillis = int64((1-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
@@ -109,7 +119,9 @@ func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *respon
 	burst := l.rate * burstSeconds
 	if now.Sub(l.swept) >= sweepInterval {
 		l.swept = now
-		maps.DeleteFunc(l.users, func(_ string, u *usage) bool { return u.streams == 0 && u.requests.TokensAt(now) >= float64(burst) })
+		maps.DeleteFunc(l.users, func(_ string, u *usage) bool {
+			return u.streams == 0 && u.held == Shares{} && u.requests.TokensAt(now) >= float64(burst)
+		})
 	}
 	if len(l.users) >= l.usersMax {
 		return nil, l.reject("users", fmt.Sprintf("this node serves %d end users, its limit; retry, or use another node", len(l.users)))

@@ -13,7 +13,7 @@ func user(name string) *access.Identity {
 }
 
 func TestUserLimits(t *testing.T) {
-	l, now := NewUserLimits(10, 1), time.Now()
+	l, now := NewUserLimits(10, 1, Shares{}), time.Now()
 	l.now, l.usersMax = func() time.Time { return now }, 2
 	for i := range 20 {
 		if p := l.Admit(user("a")); p != nil {
@@ -47,5 +47,26 @@ func TestUserLimits(t *testing.T) {
 	_, first := l.open(user("b"))
 	if _, second := l.open(user("b")); first != nil || second == nil {
 		t.Errorf("after a release, the first stream: %+v; the second: %+v", first, second)
+	}
+}
+
+func TestSharesOfUsers(t *testing.T) {
+	l, now := NewUserLimits(10, 1, Shares{CallBytes: 100, UnreadBytes: 100}), time.Now()
+	l.now = func() time.Time { return now }
+	if l.Take(user("a"), CallBytes, 500) != nil || l.Take(user("b"), CallBytes, 60) != nil || l.Take(access.Everyone(), CallBytes, 500) != nil {
+		t.Fatal("any amount must fit into an empty share")
+	}
+	now = now.Add(time.Minute)
+	l.Admit(user("c")) // forgets the idle users
+	if l.Take(user("b"), CallBytes, 41) == nil || l.Take(user("b"), CallBytes, 40) != nil {
+		t.Errorf("b holds %v", l.users["b"])
+	}
+	l.Return(user("b"), CallBytes, 100)
+	if l.Take(user("b"), UnreadBytes, 51) != nil || l.Admit(user("b")) == nil || l.Take(user("b"), UnreadBytes, 49) != nil {
+		t.Error("half of the share of unread replies must stop requests, but not their replies")
+	}
+	l.Return(user("b"), UnreadBytes, 50)
+	if p := l.Admit(user("b")); p != nil {
+		t.Error(p.Message)
 	}
 }

@@ -6,18 +6,43 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/internal/gate"
 )
 
 // smallReplyBytes is the size of a reply that the weight of its call covers.
 const smallReplyBytes = 1 << 10
 
+// budget is what a client may use of the node's memory for unsent replies.
+type budget struct {
+	node   *gate.Budget
+	users  *auth.UserLimits
+	client *access.Identity
+}
+
+func (b budget) reserve(n int) bool {
+	if b.users.Take(b.client, auth.BatchBytes, n) != nil {
+		return false
+	}
+	ok := b.node.Reserve(n)
+	if !ok {
+		b.users.Return(b.client, auth.BatchBytes, n)
+	}
+	return ok
+}
+
+func (b budget) release(n int) {
+	b.node.Release(n)
+	b.users.Return(b.client, auth.BatchBytes, n)
+}
+
 // queue collects the results of one batch or stream, and accounts for their memory. One goroutine
 // starts calls, one takes results, and any may add them.
 type queue struct {
 	// share limits both weight and reserved.
 	share   int
-	budget  *gate.Budget
+	budget  budget
 	dropped prometheus.Counter
 	// added signals new results, and freed new room. complete is closed when the queue is sealed
 	// and has the result of every call.
@@ -33,9 +58,9 @@ type queue struct {
 	sealed, closed             bool
 }
 
-func newQueue(share int, budget *gate.Budget, dropped prometheus.Counter) *queue {
+func newQueue(share int, b budget, dropped prometheus.Counter) *queue {
 	return &queue{
-		share: share, budget: budget, dropped: dropped,
+		share: share, budget: b, dropped: dropped,
 		added: make(chan struct{}, 1), freed: make(chan struct{}, 1), complete: make(chan struct{}),
 	}
 }
@@ -102,7 +127,7 @@ func (q *queue) add(r result) {
 // cannot stop this one. The caller holds the lock.
 func (q *queue) reserve(n int) bool {
 	switch {
-	case q.reserved+n <= q.share && q.budget.Reserve(n):
+	case q.reserved+n <= q.share && q.budget.reserve(n):
 	case q.reserved == 0:
 		q.borrowed = n
 	default:
@@ -138,7 +163,7 @@ func (q *queue) unreserve(n int) {
 	repaid := min(n, q.borrowed)
 	q.reserved, q.borrowed = q.reserved-n, q.borrowed-repaid
 	if n > repaid {
-		q.budget.Release(n - repaid)
+		q.budget.release(n - repaid)
 	}
 }
 

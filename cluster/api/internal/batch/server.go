@@ -107,7 +107,8 @@ type exchangeKey struct{}
 // written, which is after an RPC's method has returned.
 func (s *Server) withExchange(h http.Handler) http.Handler {
 	return s.cfg.Watches.Streaming(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		x := &exchange{results: newQueue(s.share(), s.unsent, s.cfg.Metrics.dropped), body: r.Body}
+		b := budget{node: s.unsent, users: s.cfg.Callers.Limits, client: s.cfg.Callers.Of(r.Context()).Identity}
+		x := &exchange{results: newQueue(s.share(), b, s.cfg.Metrics.dropped), body: r.Body}
 		defer x.results.close()
 		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), exchangeKey{}, x)))
 	}))

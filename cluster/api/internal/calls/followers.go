@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,13 +23,19 @@ type Followers struct {
 // Follower is a live query that ends with its client's credentials.
 type Follower struct {
 	*hub.Follower
-	caller  *access.Identity
-	release func()
+	caller *access.Identity
+	// release ends its count among the client's streams, and refund that of its memory.
+	release, refund func()
 }
 
 // Open follows a query as the client of a request, whose permissions are checked. The follower
 // outlives the request, so its owner must close it.
 func (fs *Followers) Open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*Follower, *actors.Error) {
+	return fs.open(ctx, m, call, false)
+}
+
+// open is Open for a request whose connection the pusher may take over.
+func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *messages.Call, takenOver bool) (*Follower, *actors.Error) {
 	if !m.Query {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: notAQuery(m)}
 	}
@@ -38,8 +45,14 @@ func (fs *Followers) Open(ctx context.Context, m *dispatch.Method, call *message
 	}
 	caller := fs.Callers.Of(ctx).Identity
 	auth.SetCaller(call, caller)
+	refund, err := streams.Charge(ctx, fs.Hub, takenOver)
+	if err != nil {
+		release()
+		return nil, err
+	}
 	fl, err := fs.Hub.Follow(call)
 	if err != nil {
+		refund()
 		release()
 		return nil, err
 	}
@@ -50,7 +63,7 @@ func (fs *Followers) Open(ctx context.Context, m *dispatch.Method, call *message
 			}
 		})
 	}
-	return &Follower{fl, caller, release}, nil
+	return &Follower{Follower: fl, caller: caller, release: release, refund: refund}, nil
 }
 
 func notAQuery(m *dispatch.Method) string {
@@ -69,9 +82,10 @@ func (f *Follower) Next(ctx context.Context) (*hub.Value, *actors.Error) {
 	return v, auth.RedactError(f.caller, err)
 }
 
-// Close ends the live query.
+// Close ends the live query. Its owner calls it once.
 func (f *Follower) Close() {
 	f.Follower.Close()
+	f.refund()
 	f.release()
 }
 

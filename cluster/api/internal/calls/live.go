@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -41,7 +42,11 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	var err *actors.Error
-	if events.follower, err = a.Followers.Open(r.Context(), events.method, call); err != nil {
+	if events.follower, err = a.Followers.open(r.Context(), events.method, call, streams.TakesOver(r)); err != nil {
+		// The idle connections of refused browsers would take the memory that the limit saves.
+		if c := streams.ConnectionOf(r.Context()); err.RetryAfter >= hub.MemoryRetry && c != nil && !c.HasStreams() {
+			w.Header().Set("Connection", "close")
+		}
 		respond.Error(w, err, a.Names)
 		return
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
@@ -35,7 +36,9 @@ type Engine interface {
 
 // Dispatcher runs calls of actors. Its methods are safe for concurrent use.
 type Dispatcher struct {
-	Engine  Engine
+	Engine Engine
+	// Cost returns the memory that a call will take.
+	Cost    func(*messages.Call) int
 	Metrics *Metrics
 	Callers auth.Callers
 	// Tracer is nil if calls are not traced.
@@ -64,7 +67,7 @@ func (d *Dispatcher) CallNeeding(ctx context.Context, needs access.Permission, m
 	}
 	running := d.Begin(m, c)
 	d.Metrics.CountStale(c)
-	reply := d.wait(ctx, c, m.Query)
+	reply := d.wait(ctx, caller, c, m.Query)
 	running.End(reply)
 	return auth.Redact(caller, reply)
 }
@@ -102,11 +105,34 @@ func (r Running) End(reply *messages.Reply) {
 	r.method.calls[code].Inc()
 }
 
+// Submit passes a call to the engine, unless its caller is an end user who has too many in flight.
+func (d *Dispatcher) Submit(caller *access.Identity, c *messages.Call, done func(*messages.Reply)) {
+	if !caller.EndUser() {
+		d.Engine.Submit(c, done)
+		return
+	}
+	limits, cost := d.Callers.Limits, d.Cost(c)
+	if p := limits.Take(caller, auth.Calls, 1); p != nil {
+		done(respond.OverloadedReply(p))
+		return
+	}
+	if p := limits.Take(caller, auth.CallBytes, cost); p != nil {
+		limits.Return(caller, auth.Calls, 1)
+		done(respond.OverloadedReply(p))
+		return
+	}
+	d.Engine.Submit(c, func(r *messages.Reply) {
+		limits.Return(caller, auth.CallBytes, cost)
+		limits.Return(caller, auth.Calls, 1)
+		done(r)
+	})
+}
+
 // wait submits a call and waits for its reply. repeatable means that the call changes
 // nothing, so the caller can simply repeat it.
-func (d *Dispatcher) wait(ctx context.Context, c *messages.Call, repeatable bool) *messages.Reply {
+func (d *Dispatcher) wait(ctx context.Context, caller *access.Identity, c *messages.Call, repeatable bool) *messages.Reply {
 	replies := make(chan *messages.Reply, 1)
-	d.Engine.Submit(c, func(r *messages.Reply) { replies <- r })
+	d.Submit(caller, c, func(r *messages.Reply) { replies <- r })
 	stuck := time.NewTimer(stuckAfter(c))
 	defer stuck.Stop()
 	var reply *messages.Reply

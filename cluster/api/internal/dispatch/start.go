@@ -24,7 +24,7 @@ func (d *Dispatcher) Start(caller *access.Identity, m *Method, c *messages.Call,
 	s.span = c.GetTrace()
 	d.Metrics.CountStale(c)
 	stuck := time.AfterFunc(stuckAfter(c), func() { s.finish(unanswered(m.Query, engineStuck)) })
-	d.Engine.Submit(c, func(r *messages.Reply) {
+	d.Submit(caller, c, func(r *messages.Reply) {
 		stuck.Stop()
 		s.finish(r)
 	})

@@ -34,6 +34,11 @@ import (
 )
 
 const (
+	// FollowerBytes is the heap that a follower needs, including its poll at the master, a plain socket and the
+	// garbage collector's headroom.
+	FollowerBytes = 24 << 10
+	// MemoryRetry is the pause for a client that finds no memory. It returns with a new connection.
+	MemoryRetry = 10 * time.Second
 	// topicBytes is about what a topic costs besides its request.
 	topicBytes = 2 << 10
 	// userRequestBytesMax limits the request that an end user follows. Polls cannot be canceled, so
@@ -47,6 +52,8 @@ type Config struct {
 	Submit func(call *messages.Call, done func(*messages.Reply))
 	// Max limits the followers.
 	Max int
+	// HeapMax limits their memory: FollowerBytes for each, and what Reserve adds.
+	HeapMax int
 	// BytesMax limits the memory of all topics. A topic outlives its followers until its poll
 	// ends, so the limit of followers does not bound them.
 	BytesMax int
@@ -75,7 +82,9 @@ type topics struct {
 	mu               sync.Mutex
 	byQuery          map[query]*topic
 	followers, bytes int
-	closed           bool
+	// reserved is the sum of Reserve.
+	reserved int
+	closed   bool
 }
 
 // New returns a hub, which the caller closes.
@@ -119,6 +128,8 @@ func (h *Hub) admit(q query) (*topic, *actors.Error) {
 		return nil, shuttingDown()
 	case ts.followers >= h.engine.Max:
 		return nil, h.overloaded(fmt.Sprintf("this node has %d live queries and waits, its limit (--live-queries)", ts.followers))
+	case !h.fits(FollowerBytes):
+		return nil, h.outOfMemory()
 	case t == nil && ts.bytes+q.bytes() > h.engine.BytesMax:
 		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)", h.engine.BytesMax>>20))
 	case t == nil:
@@ -130,6 +141,36 @@ func (h *Hub) admit(q query) (*topic, *actors.Error) {
 	follow.Followers.Add(1)
 	h.engine.Metrics.followers.Inc()
 	return t, nil
+}
+
+// Reserve counts memory that a follower needs beyond FollowerBytes, until Release.
+func (h *Hub) Reserve(bytes int) *actors.Error {
+	h.topics.mu.Lock()
+	defer h.topics.mu.Unlock()
+	if !h.fits(bytes) {
+		return h.outOfMemory()
+	}
+	h.topics.reserved += bytes
+	return nil
+}
+
+// Release ends the count of Reserve.
+func (h *Hub) Release(bytes int) {
+	h.topics.mu.Lock()
+	defer h.topics.mu.Unlock()
+	h.topics.reserved -= bytes
+}
+
+// fits and outOfMemory need the lock of the topics.
+func (h *Hub) fits(bytes int) bool {
+	return h.topics.followers*FollowerBytes+h.topics.reserved+bytes <= h.engine.HeapMax
+}
+
+func (h *Hub) outOfMemory() *actors.Error {
+	e := h.overloaded(fmt.Sprintf("this node's %d live queries and waits, with their connections, fill the %d MiB that it has for them (--memory)",
+		h.topics.followers, h.engine.HeapMax>>20))
+	e.RetryAfter = MemoryRetry
+	return e
 }
 
 func (h *Hub) overloaded(why string) *actors.Error {

@@ -101,7 +101,7 @@ func (l *link) submit(c *messages.Call) {
 	}
 	c.Trace = checkTrace(c.GetTrace())
 	running := l.cfg.Dispatcher.Begin(m, c)
-	l.cfg.Engine.Submit(c, func(r *messages.Reply) {
+	l.cfg.Dispatcher.Submit(caller, c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
 		l.answer(withID(auth.Redact(caller, r), id), size)

@@ -22,6 +22,8 @@ type link struct {
 	frames *wire.FrameReader
 	// caller is the client. A change of the access rules replaces it.
 	caller atomic.Pointer[access.Identity]
+	// user is the client if it is an end user, whose share of unread replies the link counts toward.
+	user *access.Identity
 
 	// calls and bytes count the calls in flight and their payloads.
 	calls, bytes atomic.Int64

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -47,8 +48,12 @@ func (l *link) reply(r *messages.Reply, reserved int, whileLocked func()) {
 	l.reserved += reserved
 	first := len(l.ready) == 0
 	l.ready = append(l.ready, r)
-	l.readyBytes += replyOverheadBytes + len(r.GetPayload()) + len(r.GetMessage())
-	if l.readyBytes > l.cfg.Limits.Unread {
+	size := replyOverheadBytes + len(r.GetPayload()) + len(r.GetMessage())
+	fits := l.user == nil || l.cfg.Callers.Limits.Take(l.user, auth.UnreadBytes, size) == nil
+	if fits {
+		l.readyBytes += size
+	}
+	if !fits || l.readyBytes > l.cfg.Limits.Unread {
 		l.cfg.Logger.Warn("client is not reading replies; closing link", "client", l.conn.RemoteAddr(), "bytes", l.readyBytes)
 		l.closed = true
 		l.conn.Close()
@@ -76,7 +81,7 @@ func (l *link) write() {
 	for {
 		l.mu.Lock()
 		taken, l.ready = l.ready, taken[:0]
-		reserved := l.reserved
+		reserved, size := l.reserved, l.readyBytes
 		l.readyBytes, l.reserved = 0, 0
 		pong, closed := l.pong, l.closed
 		l.pong = false
@@ -85,7 +90,7 @@ func (l *link) write() {
 		l.mu.Unlock()
 		notify(l.drained)
 		if closed || done {
-			l.cfg.Budget.Release(reserved)
+			l.release(reserved, size)
 			l.conn.Close()
 			return
 		}
@@ -96,7 +101,7 @@ func (l *link) write() {
 		} else if len(taken) > 0 || pong {
 			buf, err = sendFrames(l.send, buf, nil, taken)
 		}
-		l.cfg.Budget.Release(reserved)
+		l.release(reserved, size)
 		if err != nil {
 			l.abort()
 			continue
@@ -108,6 +113,14 @@ func (l *link) write() {
 			continue // more may have arrived during the write
 		}
 		<-l.wake
+	}
+}
+
+// release ends the counts of replies that are written or dropped.
+func (l *link) release(reserved, size int) {
+	l.cfg.Budget.Release(reserved)
+	if l.user != nil {
+		l.cfg.Callers.Limits.Return(l.user, auth.UnreadBytes, size)
 	}
 }
 

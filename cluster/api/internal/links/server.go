@@ -121,6 +121,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	c := s.cfg.Callers.Of(r.Context())
 	l.caller.Store(c.Identity)
+	if c.EndUser() {
+		l.user = c.Identity
+	}
 	release, p := s.cfg.Callers.CountStream(c.Identity)
 	if p == nil {
 		defer release()

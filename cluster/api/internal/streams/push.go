@@ -45,18 +45,14 @@ func NewPusher(writeTimeout, heartbeat time.Duration) *Pusher {
 	return &Pusher{writeTimeout: writeTimeout, heartbeat: heartbeat, conns: map[net.Conn]struct{}{}}
 }
 
-type ownPortKey struct{}
-
-// OwnPort returns the base context of the node's own server. Another server may have middleware
-// that must see the whole response.
-func OwnPort(net.Listener) context.Context {
-	return context.WithValue(context.Background(), ownPortKey{}, true)
-}
+// TakesOver reports whether Serve takes over the connection of a request. Another server may have
+// middleware that must see the whole response.
+func TakesOver(r *http.Request) bool { return r.ProtoMajor == 1 && ConnectionOf(r.Context()) != nil }
 
 // Serve sends the events of a source until either side ends, and then closes the source. The
 // stream may continue after Serve has returned.
 func (p *Pusher) Serve(w http.ResponseWriter, r *http.Request, source Source) {
-	takesOver := r.ProtoMajor == 1 && r.Context().Value(ownPortKey{}) != nil
+	takesOver := TakesOver(r)
 	if takesOver {
 		w.Header().Set("Transfer-Encoding", "identity") // no chunks: the body ends with the connection
 	}
