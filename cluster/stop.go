@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Time limits for stopping the parts of a node.
@@ -181,8 +184,27 @@ func (p *parts) close(killed bool) error {
 	return errors.Join(append(errs, p.audit.Close())...)
 }
 
+// writeRowsTimeout limits writeRows. The log has everything, so a stop need not wait for a slow disk.
+const writeRowsTimeout = time.Second
+
+// writeRows makes the replicas submit the rows of all applied entries, so that the next start does not need those
+// entries. A damaged row affects one actor, but a damaged entry its whole group.
+func (p *parts) writeRows() {
+	submitted := make(chan struct{})
+	// A replica has one write of rows at a time, so the pending ones must end first.
+	p.store.Submit(&rows.Write{Done: func(error) {
+		p.engine.Flush()
+		p.engine.Replicas(func([]*messages.ReplicaReport) { close(submitted) })
+	}})
+	select {
+	case <-submitted:
+	case <-time.After(writeRowsTimeout):
+	}
+}
+
 // stopEngine lets the actors answer their pending requests, and stops them.
 func (p *parts) stopEngine() {
+	p.writeRows()
 	done := make(chan struct{})
 	p.engine.Stop(func() { close(done) })
 	timer := time.NewTimer(engineTimeout)
