@@ -17,7 +17,7 @@ const examplesMax = 5
 // DamageReport sums up the damage that the store has recorded; nil if there is none. It is called on the loop.
 func (h *Host) DamageReport() *messages.DamageReport {
 	all := rows.RecordedDamage(h.node.Cfg.Store)
-	if len(all) == 0 {
+	if len(all) == 0 || h.node.Planted("damage-forgotten") {
 		return nil
 	}
 	report := &messages.DamageReport{Count: uint64(len(all))}

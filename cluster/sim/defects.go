@@ -42,6 +42,8 @@ const (
 	// indexes, as in the tests of this package.
 	NeedsIndexes      Need = "indexes"
 	NeedsIndexChanges Need = "index changes"
+	// NeedsDamagedValues: a real store whose value files are damaged, as in the tests of this package.
+	NeedsDamagedValues Need = "damaged values"
 	// NeedsCallers: clients with callers; see Client.As.
 	NeedsCallers Need = "callers"
 	// NeedsSlowTurns: a long queue at one actor; see World.SlowHandlers.
@@ -82,6 +84,7 @@ var defects = []Defect{
 	{"compensation-lost", "a rejected send is compensated", NeedsSends},
 	{"conf-not-in-batch", "the configuration changes atomically with the applied index", NeedsMoves},
 	{"crashing-work-repeated", "work that crashes its node is held", NeedsCrashingWork},
+	{"damage-forgotten", "known damage is reported and repaired", NeedsDamagedValues},
 	{"dead-at-once", "a briefly silent member is not declared dead", NeedsMoves},
 	{"declared-schedule-restarted", "a new master continues a declared schedule", NeedsDeclaredSchedules},
 	{"delivery-gap-hidden", "an endpoint gets a gap event for expired events", NeedsSubscriptions},

@@ -20,7 +20,7 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		NeedsSchedules: "schedules", NeedsTasks: "attempts", NeedsDeclaredSchedules: "declared",
 		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes", NeedsCallers: "callers", NeedsLiveQueries: "live",
-		NeedsWorkflows: "workflows", NeedsParkedRuns: "parking",
+		NeedsWorkflows: "workflows", NeedsParkedRuns: "parking", NeedsDamagedValues: "values",
 	}[d.Needs]
 	switch {
 	case d.Needs == NeedsSubscriptions:

@@ -30,6 +30,12 @@ type (
 	diskEngine struct{ Engine }
 )
 
+// valueEngine is a diskEngine whose Engine has value files.
+type valueEngine struct {
+	diskEngine
+	disk.ValueFiles
+}
+
 func (e ownEngine) Crash(lose int) (Engine, error) {
 	after, err := e.Engine.Crash(lose)
 	return ownEngine{after}, err
@@ -40,6 +46,9 @@ func (e diskEngine) Crash(lose int) (disk.Engine, error) { return forDisk(e.Engi
 func forDisk(e Engine, err error) (disk.Engine, error) {
 	if err != nil {
 		return nil, err
+	}
+	if files, ok := e.(disk.ValueFiles); ok {
+		return valueEngine{diskEngine{e}, files}, nil
 	}
 	return diskEngine{e}, nil
 }

@@ -27,8 +27,10 @@ func openPebble(disk *storage.Disk) (Engine, error) {
 		Dir: "node", FS: disk.FS(), MemTableBytes: 4 << 20, CacheBytes: 1 << 20,
 		// Compactions run when they like, which no seed decides.
 		DisableCompactions: true,
-		Logger:             slog.New(slog.DiscardHandler),
-		Now:                func() time.Time { return time.Unix(0, machine.StartOfTime) },
+		// Even a single large value goes to a file, and a few dozen fill it.
+		ValueGroupBytes: 1, ValueFileBytes: 128 << 10,
+		Logger: slog.New(slog.DiscardHandler),
+		Now:    func() time.Time { return time.Unix(0, machine.StartOfTime) },
 	})
 	if err != nil {
 		return nil, err

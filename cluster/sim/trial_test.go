@@ -23,6 +23,8 @@ type trial struct {
 	name      string
 	behaviors func() []*actors.Behavior
 	clients   []func(c *Client)
+	// engine, if set, opens the store of every node.
+	engine func(node int) (Engine, error)
 	// clientsOf replaces clients if one of them changes the world.
 	clientsOf func(w *World) []func(c *Client)
 	finally   finals
@@ -72,6 +74,7 @@ func trials() []trial {
 		liveTrial(),
 		workflowsTrial(),
 		parkingTrial(),
+		valuesTrial(),
 	}
 }
 
@@ -80,6 +83,9 @@ func (tr trial) config(seed uint64) Config {
 	cfg := swarm(seed)
 	cfg.Behaviors, cfg.Duration, cfg.OpsMax = tr.behaviors(), time.Minute, 120
 	cfg.Limits, cfg.CoordinatorLimits = random.Limits(random.Stream(cfg.Seed, "limits"))
+	if tr.engine != nil {
+		cfg.Engine = tr.engine
+	}
 	if cfg.Limits.SendFailures == 0 {
 		cfg.Limits.SendFailures = 4 // or a run is mostly spent on what fails always
 	}

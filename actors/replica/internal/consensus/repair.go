@@ -62,7 +62,7 @@ const (
 // ticked follows the store's list, and takes the next step.
 func (rp *repairer) ticked() {
 	all := rows.RecordedDamage(rp.env.Cfg.Store)
-	if len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil {
+	if len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil || rp.env.Planted("damage-forgotten") {
 		return
 	}
 	if r := rp.round; r != nil && (rp.env.Tick-r.began > roundTicks || r.answered && rp.state.Replacement() == nil && !rp.state.Writing()) {

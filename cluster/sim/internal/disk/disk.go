@@ -138,6 +138,9 @@ func (d *Disk) Open(boot uint64) (rows.Store, error) {
 	}
 	d.found, d.boot = d.number, boot
 	s := &store{Engine: d.engine, disk: d, boot: boot}
+	if files, ok := d.engine.(ValueFiles); ok {
+		return valueStore{s, files}, nil
+	}
 	if d.cfg.Sized {
 		return sizedStore{s}, nil
 	}
