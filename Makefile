@@ -22,7 +22,7 @@ VERSION       ?= 0.0.0
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
-SIM           ?= ^(TestSwarm|TestTrials)$$
+SIM           ?= ^(TestSwarm|TestTrials|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e /cluster/sim$$ -e /cmd$$)
 # plants: the defects to plant. reach: the time limit.
