@@ -94,6 +94,7 @@ func runScripts(t *testing.T, long bool) {
 			"store":         storeCommand(t),
 			"exits":         exits,
 			"finally-exits": finallyExits,
+			"old-journal":   oldJournal,
 			"ready":         ready,
 			"terminate":     terminate,
 			"unzip":         unzip,

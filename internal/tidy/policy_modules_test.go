@@ -132,7 +132,7 @@ var dependencies = []dependency{
 		"golang.org/x/text",
 		[]string{"cmd/internal/rowfile"},
 		nil,
-		"decodes Windows-1252, in which spreadsheets save CSV files",
+		"decodes the code pages in which spreadsheets save CSV files",
 	},
 	{
 		"golang.org/x/time",

@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
-	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -32,9 +31,12 @@ type commands struct {
 	mapper       *rowmap.Mapper
 	// past means that the first row was read.
 	past bool
+	// nullWord means that the file writes NULL for no value.
+	nullWord bool
 }
 
-func openCommands(ctx context.Context, env *cli.Env, o *options, nodes *nodeapi.Client, in *input, note func(string)) (*source, error) {
+func (j *job) openCommands(ctx context.Context, reading rowfile.Options) (*source, error) {
+	env, o, nodes, in, note := j.env, j.o, j.nodes, j.in, reading.Note
 	types, err := actordata.FetchTypes(ctx, nodes, o.kind, env.Behavior(o.kind))
 	if own := env.Behavior(o.kind); o.dryRun && own != nil && exit.Code(err) == exit.Unreachable {
 		note("no node is reachable; checking against the types of this program")
@@ -49,27 +51,49 @@ func openCommands(ctx context.Context, env *cli.Env, o *options, nodes *nodeapi.
 	}
 	cfg := o.mapping
 	cfg.Request, cfg.Resolver, cfg.Key = request, types.Resolver(), cmp.Or(cfg.Key, keyField(request.Descriptor()), "key")
+	cfg.Nulls, cfg.Legacy = reading.Nulls, reading.Legacy
 	c := &commands{kind: o.kind, method: o.method}
 	if c.mapper, err = rowmap.New(cfg); err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	if c.file, err = rowfile.Open(in, c.mapper.IsColumn, note); err != nil {
+	reading.IsColumn = c.mapper.IsColumn
+	if reading, err = in.survey(ctx, reading); err == nil && !reading.Legacy {
+		err = c.survey(ctx, in, reading)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.file, err = rowfile.Open(in.rows(ctx), reading); err == nil && reading.Legacy {
+		err = c.useHeader(c.file, note)
+	}
+	if err != nil {
 		return nil, in.invalid(err)
 	}
-	if c.file.Header != nil {
-		skipped, err := c.mapper.UseHeader(c.file.Header, c.file.Delimiter)
-		if err != nil {
-			return nil, in.invalid(fmt.Errorf("the header in line %d does not fit %s.%s:\n  %w", c.file.HeaderLine, o.kind, o.method, err))
-		}
-		if len(skipped) > 0 {
-			note("ignoring the columns " + strings.Join(skipped, ", "))
-		}
+	if c.mapper.DecimalComma() && !reading.Legacy {
+		c.file.BadDelimiter = ';' // so that no import of the bad rows takes 1.234 for a fraction
 	}
 	next := func() (importer.Row, error) {
 		row, err := c.next()
 		return row, in.invalid(err)
 	}
-	return &source{target: o.kind + "." + o.method, file: c.file, next: next}, nil
+	return &source{target: o.kind + "." + o.method, file: c.file, next: next, flags: c.mapper.Flags()}, nil
+}
+
+// useHeader matches the columns of a CSV file with the fields.
+func (c *commands) useHeader(file *rowfile.Reader, note func(string)) error {
+	if file.Header == nil {
+		return nil
+	}
+	skipped, err := c.mapper.UseHeader(file.Header, file.Delimiter)
+	switch {
+	case err != nil && file.HeaderLine == 0:
+		return fmt.Errorf("--columns does not fit %s.%s:\n  %w", c.kind, c.method, err)
+	case err != nil:
+		return fmt.Errorf("the header in line %d does not fit %s.%s:\n  %w", file.HeaderLine, c.kind, c.method, err)
+	case len(skipped) > 0:
+		note("ignoring the columns " + strings.Join(skipped, ", "))
+	}
+	return nil
 }
 
 // keyField returns the name of the field that a service has marked as the key; empty if there is none.
@@ -107,13 +131,21 @@ func (c *commands) next() (importer.Row, error) {
 	if err != nil {
 		return importer.Row{}, err
 	}
+	if err := c.clearNulls(read); err != nil && read.Problem == "" {
+		return importer.Row{}, err
+	}
 	row := importer.Row{Line: read.Line, Method: c.method, Problem: read.Problem, Bytes: sizeOf(read), WriteBad: badWriter(c.file, read)}
 	switch {
 	case read.Problem != "":
 	case read.JSON != nil:
 		row.Actor.Key, row.Payload, err = c.mapper.Object(read.JSON)
+	case !c.file.OfBadRows && c.mapper.IsTotal(read.Cells):
+		row.Problem = "the row looks like a spreadsheet's total" + rowfile.IfData
 	default:
 		row.Actor.Key, row.Payload, err = c.mapper.Cells(read.Cells)
+	}
+	if _, unclear := errors.AsType[*rowmap.AmbiguityError](err); unclear { // beyond the sample of a stream
+		return row, fmt.Errorf("line %d: %w", read.Line, err)
 	}
 	// JSON has no header. If its first row does not fit, the others probably don't either.
 	if _, misfit := errors.AsType[*rowmap.ColumnError](err); misfit && !c.past {

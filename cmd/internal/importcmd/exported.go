@@ -2,6 +2,7 @@ package importcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -38,16 +39,17 @@ type exportLine struct {
 
 const useCommand = "to send its rows to a command, use: ringmaster import FILE KIND METHOD"
 
-func (e *exported) open(note func(string)) (*source, error) {
-	var err error
-	isKey := func(name string) bool { return actordata.IsCSVHeader([]string{name}) }
-	if e.file, err = rowfile.Open(e.in, isKey, note); err != nil {
+func (e *exported) open(ctx context.Context, reading rowfile.Options) (*source, error) {
+	reading.IsColumn = func(name string) bool { return actordata.IsCSVHeader([]string{name}) }
+	reading.Quoting = rowfile.Quotes
+	reading, err := e.in.survey(ctx, reading)
+	if err != nil {
+		return nil, err
+	}
+	if e.file, err = rowfile.Open(e.in.rows(ctx), reading); err != nil {
 		return nil, e.in.invalid(err)
 	}
-	s := &source{target: "actors", file: e.file, next: e.nextActor}
-	if e.storer.options.Replace {
-		s.target = "actors-replace"
-	}
+	s := &source{target: actorsTarget(e.storer.options.Replace), file: e.file, next: e.nextActor}
 	switch {
 	case e.file.Header == nil:
 		return s, nil
@@ -62,6 +64,21 @@ func (e *exported) open(note func(string)) (*source, error) {
 	e.table, err = e.types.CSV(e.file.Header)
 	e.file.Exact, s.next, s.target = true, e.nextState, e.kind+"-"+s.target
 	return s, e.in.invalid(err)
+}
+
+func actorsTarget(replace bool) string {
+	if replace {
+		return "actors-replace"
+	}
+	return "actors"
+}
+
+// targets returns what the target of the import can be, before the format of the file is known.
+func (o *options) targets() []string {
+	if o.method != "" {
+		return []string{o.kind + "." + o.method}
+	}
+	return []string{actorsTarget(o.replace), o.kind + "-" + actorsTarget(o.replace)}
 }
 
 // nextState reads a row of an export in CSV.

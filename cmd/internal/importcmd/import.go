@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowmap"
 	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 )
@@ -29,20 +30,27 @@ type options struct {
 	// kind and method are empty if they are not given.
 	file, kind, method string
 
-	mapping       rowmap.Config
-	maps          []string
-	decimal, zone string
-	replace       bool
+	mapping                    rowmap.Config
+	reading                    rowfile.Options
+	maps, dates                []string
+	encoding, quoting, columns string
+	decimal, zone              string
+	replace                    bool
 
 	dryRun, again    bool
 	journal, inDoubt string
 	concurrency      int
 	// repeat has the arguments after the file that an import of its bad rows needs, too.
 	repeat string
+	// modern means that a flag is given which the legacy rules for reading a file lack.
+	modern bool
 }
 
 // mappingFlags apply only to rows that become commands.
 var mappingFlags = []string{"key", "map", "ignore", "ignore-unknown", "decimal", "time-zone"}
+
+// formatFlags describe the file's conventions. All but the first apply only to rows that become commands.
+var formatFlags = []string{"encoding", "quoting", "columns", "null", "date-format"}
 
 // Import returns the command 'import'.
 func Import(env *cli.Env) *cobra.Command {
@@ -57,6 +65,10 @@ same names. Rows of one actor are applied in the order of the file.
 Without METHOD, stores the actors in a file from 'ringmaster export', without
 running handlers. An export in CSV needs KIND.
 
+The import first reads the whole file to learn its encoding, quoting, decimal
+separator and order of day and month. If the file leaves one of them open, the
+import sends nothing and names the flag that settles it.
+
 Bad rows don't stop the import. They are printed with their lines, and written
 to a file that you can fix and import. The exit code is then 1.
 
@@ -65,6 +77,7 @@ ensures that no row is applied twice. If the cluster no longer knows whether a
 row was applied, the import names the row and exits with 6.`,
 		Example: `  ringmaster import users.csv user Update --key id --dry-run
   ringmaster import users.csv user Update --key id --map Land=country
+  ringmaster import dump.tsv user Update --columns key,name,born --date-format dmy
   ringmaster import rooms.jsonl.gz`,
 		Args: cli.Between(1, 3, "FILE and, unless it is an export, KIND METHOD"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -94,7 +107,14 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.maps, "map", nil, "set a field from a column with another name: COLUMN=FIELD; repeatable")
 	f.StringArrayVar(&o.mapping.Ignore, "ignore", nil, "column that sets no field; repeatable")
 	f.BoolVar(&o.mapping.IgnoreUnknown, "ignore-unknown", false, "ignore all columns that match no field")
-	f.StringVar(&o.decimal, "decimal", "", "decimal separator, point or comma; default: accept what is unambiguous")
+	f.StringVar(&o.decimal, "decimal", "", "decimal separator, point or comma; default: as the file shows")
+	f.StringSliceVar(&o.dates, "date-format", nil,
+		"dmy, mdy or ymd; for numbers unix, unix-ms, unix-us, unix-ns or excel; default: as the file shows")
+	f.StringVar(&o.encoding, "encoding", "", "encoding of a file that is not Unicode, such as windows-1250 or shift_jis")
+	f.StringVar(&o.quoting, "quoting", "",
+		"how cells are enclosed: quotes, none, or backslash for database dumps; default: as the file shows")
+	f.StringVar(&o.columns, "columns", "", "names of the columns of a file without a header, separated by commas")
+	f.StringArrayVar(&o.reading.Nulls, "null", nil, `cell that means no value, such as NA; repeatable; default: \N`)
 	f.StringVar(&o.zone, "time-zone", "", "time zone of times without one, such as UTC or Europe/Berlin")
 	f.BoolVar(&o.replace, "replace", false, "let an export replace actors that exist")
 	f.BoolVar(&o.dryRun, "dry-run", false, "check the rows, and change nothing")
@@ -132,6 +152,16 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 	for _, name := range o.mapping.Ignore {
 		words = append(words, "--ignore", name)
 	}
+	if err := o.parseFormat(flags); err != nil {
+		return err
+	}
+	// The file of bad rows has its own encoding, quoting and header.
+	if len(o.dates) > 0 {
+		words = append(words, "--date-format", strings.Join(o.dates, ","))
+	}
+	for _, marker := range o.reading.Nulls {
+		words = append(words, "--null", marker)
+	}
 	if o.replace {
 		words = append(words, "--replace")
 	}
@@ -145,6 +175,35 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 	}
 	o.mapping.Decimal = map[string]byte{"point": '.', ".": '.', "comma": ',', ",": ','}[strings.ToLower(o.decimal)]
 	return o.check()
+}
+
+func (o *options) parseFormat(flags *pflag.FlagSet) (err error) {
+	for i, name := range formatFlags {
+		if flags.Changed(name) && i > 0 && o.method == "" {
+			return exit.Errorf(exit.Usage, "--%s needs a command: ringmaster import FILE KIND METHOD", name)
+		}
+		o.modern = o.modern || flags.Changed(name)
+	}
+	for _, name := range o.dates {
+		if err := o.mapping.SetDateFormat(strings.ToLower(name)); err != nil {
+			return exit.Errorf(exit.Usage, "--date-format %q: %w", name, err)
+		}
+	}
+	if o.encoding != "" {
+		if o.reading.Encoding, err = rowfile.ParseEncoding(o.encoding); err != nil {
+			return exit.Errorf(exit.Usage, "--encoding: %w", err)
+		}
+	}
+	if o.columns != "" {
+		for name := range strings.SplitSeq(o.columns, ",") {
+			o.reading.Columns = append(o.reading.Columns, strings.TrimSpace(name))
+		}
+	}
+	o.reading.Quoting = rowfile.Quoting(strings.ToLower(o.quoting))
+	if !slices.Contains([]rowfile.Quoting{"", rowfile.Quotes, rowfile.NoQuoting, rowfile.Backslash}, o.reading.Quoting) {
+		return exit.Errorf(exit.Usage, "--quoting %q: use quotes, none or backslash", o.quoting)
+	}
+	return nil
 }
 
 func (o *options) check() error {

@@ -21,20 +21,29 @@ const journalExtension = ".import"
 
 // An input is the file or stream of an import. It names the files that belong to it.
 type input struct {
-	from io.Reader
 	file *os.File
+	// section is a regular file, which can be read several times; nil for a stream.
+	section *io.SectionReader
+	// sample is the start of a stream, sampleEnd the error that follows it in a survey, and stream the rest.
+	sample    []byte
+	sampleEnd error
+	stream    io.Reader
 	// name is for messages. path is that of the file without .gz, or "stdin" for any stream.
 	name, path string
 	// journal is the flag of that name.
 	journal string
 	// size is 0 for a stream.
 	size int64
-	read atomic.Int64
+	// read counts the bytes that the import has read.
+	read *atomic.Int64
 }
 
 func openInput(env *cli.Env, o *options) (*input, error) {
-	in := &input{from: env.In, name: "standard input", path: "stdin", journal: o.journal}
+	in := &input{stream: env.In, name: "standard input", path: "stdin", journal: o.journal}
 	if o.file == "-" {
+		if f, ok := env.In.(*os.File); ok {
+			in.useSection(f)
+		}
 		return in, nil
 	}
 	info, err := os.Stat(o.file)
@@ -49,17 +58,25 @@ func openInput(env *cli.Env, o *options) (*input, error) {
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	in.from, in.name = in.file, o.file
+	in.stream, in.name = in.file, o.file
+	in.useSection(in.file)
 	if info.Mode().IsRegular() && !strings.HasPrefix(o.file, "/dev/fd/") && o.file != "/dev/stdin" {
-		in.path, in.size = strings.TrimSuffix(o.file, ".gz"), info.Size()
+		in.path = strings.TrimSuffix(o.file, ".gz")
 	}
 	return in, nil
 }
 
-func (in *input) Read(p []byte) (int, error) {
-	n, err := in.from.Read(p)
-	in.read.Add(int64(n))
-	return n, err
+// useSection makes the rest of a regular file the input. Rows that are appended during the import
+// are left to the next run, whose survey sees them.
+func (in *input) useSection(f *os.File) {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return
+	}
+	if at, err := f.Seek(0, io.SeekCurrent); err == nil && at < info.Size() {
+		in.size = info.Size() - at
+		in.section = io.NewSectionReader(f, at, in.size)
+	}
 }
 
 func (in *input) close() { in.file.Close() }

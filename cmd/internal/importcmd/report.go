@@ -60,7 +60,7 @@ type reporter struct {
 }
 
 func newReporter(env *cli.Env, o *options, in *input) *reporter {
-	return &reporter{env: env, o: o, in: in, line: env.Progress(), badRows: []importer.Finding{}}
+	return &reporter{env: env, o: o, in: in, began: time.Now(), line: env.Progress(), badRows: []importer.Finding{}}
 }
 
 // print writes a line that may contain user text.
@@ -88,7 +88,7 @@ func (r *reporter) close() {
 }
 
 func (r *reporter) begin(j *journal.Journal) {
-	r.began, r.before = time.Now(), j.State.Progress
+	r.before = j.State.Progress
 	if r.before.Seen > 0 && r.before.Finished.IsZero() {
 		r.note("continuing an interrupted import after " + quantity(rowsOf(&r.before), "row"))
 	}
@@ -138,8 +138,9 @@ func quantity(n int64, noun string) string {
 	return term.Thousands(n) + " " + noun
 }
 
-// end prints the summary, and returns the error of the command. err is that of the import.
-func (r *reporter) end(j *journal.Journal, unknown []importer.Finding, err error) error {
+// end prints the summary, and returns the error of the command. err is that of the import, and flags
+// are those that an import of the bad rows needs in addition.
+func (r *reporter) end(j *journal.Journal, flags []string, unknown []importer.Finding, err error) error {
 	r.close()
 	p := &j.State.Progress
 	switch {
@@ -167,7 +168,7 @@ func (r *reporter) end(j *journal.Journal, unknown []importer.Finding, err error
 		return exit.Errorf(exit.Failed, "%s has %s", r.in.name, quantity(s.Bad, "bad row"))
 	}
 	return exit.Errorf(exit.Failed, "%s not imported\n  fix %s, then run: ringmaster import %s%s",
-		quantity(s.Bad, "bad row"), s.BadFile, program.Quote(s.BadFile), r.o.repeat)
+		quantity(s.Bad, "bad row"), s.BadFile, program.Quote(s.BadFile), strings.Join(append([]string{r.o.repeat}, flags...), " "))
 }
 
 func (r *reporter) summarize(j *journal.Journal, finished bool, unknown []importer.Finding) *summary {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -23,6 +24,8 @@ type source struct {
 	target string
 	file   *rowfile.Reader
 	next   func() (importer.Row, error)
+	// flags state the conventions that the file has proved, for an import of its bad rows.
+	flags []string
 }
 
 func run(ctx context.Context, env *cli.Env, o *options) error {
@@ -39,47 +42,120 @@ func run(ctx context.Context, env *cli.Env, o *options) error {
 	report := newReporter(env, o, in)
 	defer report.close()
 
-	var src *source
-	var cluster *client.Client
-	if o.method != "" {
-		src, err = openCommands(ctx, env, o, nodes, in, report.note)
-	}
-	if err == nil && (o.method == "" || !o.dryRun) {
-		if cluster, err = o.remote.Dial(ctx); err == nil {
-			defer cluster.Close()
-		}
-	}
-	if err == nil && o.method == "" {
-		e := &exported{
-			in: in, kind: o.kind, kinds: map[string]*actordata.Types{},
-			storer: &storer{cluster, actordata.Options{Replace: o.replace, DryRun: o.dryRun}},
-			fetch: func(kind string) (*actordata.Types, error) {
-				types, err := actordata.FetchTypes(ctx, nodes, kind, env.Behavior(kind))
-				if err != nil {
-					return nil, err
-				}
-				return types, actordata.CheckPut(ctx, cluster, kind)
-			},
-		}
-		src, err = e.open(report.note)
-	}
-	if err != nil {
-		return err
-	}
-	return send(ctx, o, in, src, cluster, report)
+	j := &job{env: env, o: o, in: in, nodes: nodes, report: report}
+	defer j.close()
+	return j.run(ctx)
 }
 
-func send(ctx context.Context, o *options, in *input, src *source, cluster *client.Client, report *reporter) (err error) {
-	j := journal.Discard()
-	if !o.dryRun {
-		id, _ := cluster.Cluster()
-		if j, err = openJournal(in.journalDir(), src.target, id, o.again); err != nil {
+// A job is one run of the command.
+type job struct {
+	env    *cli.Env
+	o      *options
+	in     *input
+	nodes  *nodeapi.Client
+	report *reporter
+	// cluster and journal are nil until they are needed.
+	cluster *client.Client
+	journal *journal.Journal
+}
+
+func (j *job) close() {
+	if j.journal != nil {
+		j.journal.Close()
+	}
+	if j.cluster != nil {
+		j.cluster.Close()
+	}
+}
+
+func (j *job) dial(ctx context.Context) (err error) {
+	if j.cluster == nil {
+		j.cluster, err = j.o.remote.Dial(ctx)
+	}
+	return err
+}
+
+// run imports the file. An import that the first version of the command began continues under the
+// current rules if they read its rows alike, and otherwise under the legacy rules.
+func (j *job) run(ctx context.Context) error {
+	mayBeLegacy := !j.o.dryRun && !j.o.modern && j.hasLegacyJournal(ctx)
+	legacy := mayBeLegacy && j.in.section == nil // a stream allows no second attempt
+	for ; ; legacy = true {
+		src, err := j.open(ctx, legacy)
+		if err != nil && mayBeLegacy && !legacy && exit.Code(err) == exit.Usage {
+			continue
+		}
+		if err == nil && j.journal == nil {
+			err = j.begin(ctx, src.target)
+		}
+		if err != nil {
 			return err
 		}
+		unknown, err := j.send(ctx, src)
+		if !errors.Is(err, importer.ErrChanged) || !mayBeLegacy || legacy {
+			return j.report.end(j.journal, src.flags, unknown, err)
+		}
 	}
-	defer j.Close()
+}
+
+// hasLegacyJournal reports whether the run continues an import that the first version began.
+func (j *job) hasLegacyJournal(ctx context.Context) bool {
+	if !exists(j.in.journalDir()) || j.dial(ctx) != nil { // begin reports the error
+		return false
+	}
+	id, _ := j.cluster.Cluster()
+	for _, target := range j.o.targets() {
+		if state, err := journal.Read(j.in.journalDir(), target, id); err == nil && continues(&state, j.o.again) {
+			return state.Rules == 0
+		}
+	}
+	return false
+}
+
+func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
+	reading := j.o.reading
+	if reading.Note, reading.Legacy = j.report.note, legacy; legacy {
+		j.report.note("an older version of ringmaster began this import, so its rules for reading the file apply; " +
+			"--dry-run shows what this version finds")
+	}
+	if j.o.method != "" {
+		return j.openCommands(ctx, reading)
+	}
+	if err := j.dial(ctx); err != nil {
+		return nil, err
+	}
+	e := &exported{
+		in: j.in, kind: j.o.kind, kinds: map[string]*actordata.Types{},
+		storer: &storer{j.cluster, actordata.Options{Replace: j.o.replace, DryRun: j.o.dryRun}},
+		fetch: func(kind string) (*actordata.Types, error) {
+			types, err := actordata.FetchTypes(ctx, j.nodes, kind, j.env.Behavior(kind))
+			if err != nil {
+				return nil, err
+			}
+			return types, actordata.CheckPut(ctx, j.cluster, kind)
+		},
+	}
+	return e.open(ctx, reading)
+}
+
+// begin opens the journal.
+func (j *job) begin(ctx context.Context, target string) (err error) {
+	if j.o.dryRun {
+		j.journal = journal.Discard()
+	} else if err = j.dial(ctx); err == nil {
+		id, _ := j.cluster.Cluster()
+		j.journal, err = openJournal(j.in.journalDir(), target, id, j.o.again)
+	}
+	if err == nil {
+		j.report.begin(j.journal)
+	}
+	return err
+}
+
+func (j *job) send(ctx context.Context, src *source) (unknown []importer.Finding, err error) {
+	o, in, report := j.o, j.in, j.report
 	cfg := importer.Config{
-		Cluster: cluster, Journal: j, Next: src.next, Name: src.target, Concurrency: o.concurrency,
+		Cluster: j.cluster, Journal: j.journal, Next: src.next, Name: src.target, Concurrency: o.concurrency,
 		InDoubt: importer.DoubtPolicy(o.inDoubt), Steps: o.method == "", DryRun: o.dryRun,
 		BadHeader: src.file.BadHeader(), BadFile: func() string { return in.badFile(src.file.BadExtension()) },
 		OnBad: report.bad, OnProgress: report.progress, Now: time.Now,
@@ -90,9 +166,12 @@ func send(ctx context.Context, o *options, in *input, src *source, cluster *clie
 	if cfg.Steps && !o.replace && cfg.InDoubt == importer.Stop {
 		cfg.InDoubt = importer.Retry // it cannot change an actor that exists
 	}
-	report.begin(j)
-	unknown, err := importer.Run(ctx, cfg)
-	return report.end(j, unknown, err)
+	return importer.Run(ctx, cfg)
+}
+
+// continues reports whether a run builds on a journal, rather than starting over.
+func continues(s *journal.State, again bool) bool {
+	return s.HasEffects() && (!again || s.Finished.IsZero())
 }
 
 // openJournal decides whether an import continues or starts over. again never discards the journal
@@ -106,7 +185,7 @@ func openJournal(dir, target, clusterID string, again bool) (*journal.Journal, e
 	} else if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	if j.State.HasEffects() && (!again || j.State.Finished.IsZero()) {
+	if continues(&j.State, again) {
 		return j, nil
 	}
 	other, err := j.OtherCluster()

@@ -2,6 +2,7 @@ package rowfile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -60,15 +61,17 @@ func (r *Reader) AppendBad(to []byte, row Row, reason string) []byte {
 }
 
 func (r *Reader) appendCells(to []byte, cells []string) []byte {
+	delimiter := cmp.Or(r.BadDelimiter, r.Delimiter)
 	for i, cell := range cells {
 		if i > 0 {
-			to = append(to, r.Delimiter)
+			to = append(to, delimiter)
 		}
 		if startsFormula(cell) && !negativeNumber.MatchString(cell) {
 			cell = "'" + cell
 		}
+		isMarker := cell == nullEscape || cell == NullWord || cell != "" && slices.Contains(r.options.Nulls, cell)
 		// A spreadsheet may split at another delimiter than the file's.
-		if strings.ContainsAny(cell, "\"\r\n"+delimiters) || strings.IndexByte(cell, r.Delimiter) >= 0 || strings.TrimSpace(cell) != cell {
+		if isMarker || strings.ContainsAny(cell, "\"\r\n"+delimiters+string(delimiter)) || strings.TrimSpace(cell) != cell {
 			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
 		}
 		to = append(to, cell...)
@@ -93,7 +96,16 @@ func (r *Reader) findMarks() {
 	}
 }
 
-// unmark undoes AppendBad.
+// unmarkRow undoes AppendBad for a row.
+func (r *Reader) unmarkRow(row *Row) {
+	row.Cells = r.unmark(row.Cells)
+	row.NullWords = slices.DeleteFunc(row.NullWords, func(i int) bool { return slices.Contains(r.marks, i) })
+	for n, i := range row.NullWords {
+		row.NullWords[n] -= count(r.marks, func(mark int) bool { return mark < i })
+	}
+}
+
+// unmark removes the added columns and apostrophes.
 func (r *Reader) unmark(cells []string) []string {
 	for _, i := range r.marks {
 		if i < len(cells) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/internal/english"
@@ -17,13 +16,10 @@ const headerLinesMax = 50
 // delimiters are the candidates, the most common first.
 const delimiters = ",;\t|"
 
-// totalLabels start the rows that spreadsheets add below a table.
-var totalLabels = []string{"Total", "TOTAL", "Totals", "Grand Total", "Grand total", "Subtotal", "Sum", "SUM"}
-
 // findHeader chooses the line and the delimiter that give the most known columns. Without any, it
 // chooses the first line with the most cells, so that the caller can name the unknown columns.
-func (r *Reader) findHeader(isColumn func(string) bool) error {
-	l := r.lines
+func (r *Reader) findHeader() error {
+	l, isColumn := r.lines, r.options.IsColumn
 	for size := 0; len(l.ahead) < headerLinesMax && size < RowBytesMax; {
 		next, err := l.readLine()
 		if err != nil {
@@ -38,10 +34,15 @@ func (r *Reader) findHeader(isColumn func(string) bool) error {
 			candidates, first = sep[:1], 1
 		}
 	}
+	if len(r.options.Columns) > 0 && len(l.ahead) > first && !strings.Contains(strings.ToLower(l.ahead[first].text), errorColumn) {
+		l.ahead = l.ahead[first:]
+		r.useColumns(candidates)
+		return nil
+	}
 	var best struct{ known, cells, end int }
 	for start := first; start < len(l.ahead); start++ {
 		for _, delimiter := range []byte(candidates) {
-			trial := &Reader{Delimiter: delimiter, lines: &lines{ahead: l.ahead[start:], err: io.EOF}}
+			trial := r.trial(start, delimiter)
 			row, err := trial.split()
 			if err != nil || row.Problem != "" {
 				continue
@@ -61,11 +62,43 @@ func (r *Reader) findHeader(isColumn func(string) bool) error {
 	}
 	above := count(l.ahead[first:r.HeaderLine-1], func(l line) bool { return strings.Trim(l.text, " \r\n\""+delimiters) != "" })
 	if above > 0 && best.known > 0 {
-		l.note(fmt.Sprintf("the header is in line %d; skipping %s above it", r.HeaderLine, english.Count(above, "line")))
+		r.options.Note(fmt.Sprintf("the header is in line %d; skipping %s above it", r.HeaderLine, english.Count(above, "line")))
 	}
+	r.quotedHeader = strings.HasPrefix(l.ahead[r.HeaderLine-1].text, `"`)
 	l.ahead = l.ahead[best.end:]
 	r.findMarks()
 	return nil
+}
+
+// trial returns a reader for the lines that were read ahead, from one of them on.
+func (r *Reader) trial(start int, delimiter byte) *Reader {
+	return &Reader{Delimiter: delimiter, options: r.options, lines: &lines{ahead: r.lines.ahead[start:], end: r.lines.end, err: io.EOF}}
+}
+
+// useColumns prepares for a file without a header. It chooses the delimiter that gives the most lines
+// one cell for each column.
+func (r *Reader) useColumns(candidates string) {
+	r.Header, r.Delimiter = r.options.Columns, candidates[0]
+	best := 0
+	for _, delimiter := range []byte(candidates) {
+		score := 0
+		for start := range r.lines.ahead {
+			switch row, _ := r.trial(start, delimiter).split(); { // a row that cannot be read has no cells
+			case len(row.Cells) == len(r.Header):
+				score += headerLinesMax
+			case len(row.Cells) > 1:
+				score++
+			}
+		}
+		if score > best {
+			best, r.Delimiter = score, delimiter
+		}
+	}
+	// The file may have a header after all.
+	trial := r.trial(0, r.Delimiter)
+	if row, err := trial.split(); err == nil && count(row.Cells, r.options.IsColumn) == len(r.Header) {
+		r.HeaderLine, r.lines.ahead = row.Line, trial.lines.ahead
+	}
 }
 
 func count[T any](all []T, matches func(T) bool) (n int) {
@@ -79,43 +112,6 @@ func count[T any](all []T, matches func(T) bool) (n int) {
 
 func isFilled(cell string) bool { return cell != "" }
 
-func (r *Reader) nextCSV() (Row, error) {
-	for {
-		row, err := r.split()
-		if err != nil {
-			return Row{}, err
-		}
-		if r.OfBadRows {
-			row.Cells = r.unmark(row.Cells)
-		}
-		// Files that were joined repeat their header.
-		if !slices.ContainsFunc(row.Cells, isFilled) || slices.Equal(row.Cells, r.Header) {
-			continue
-		}
-		if r.fit(&row); !r.OfBadRows && !r.Exact && slices.Contains(totalLabels, row.Cells[0]) {
-			row.Problem = "the row looks like a spreadsheet's total; if it is data, import it from the file of bad rows"
-		}
-		return row, nil
-	}
-}
-
-// fit gives a row as many cells as the header has, if the difference is only in empty ones.
-func (r *Reader) fit(row *Row) {
-	have, want := len(row.Cells), len(r.Header)
-	switch {
-	case have == want || row.Problem != "":
-	case have > want && !slices.ContainsFunc(row.Cells[want:], isFilled):
-		row.Cells = row.Cells[:want]
-	case have < want && !slices.ContainsFunc(r.Header[have:], isFilled):
-		row.Cells = append(row.Cells, make([]string, want-have)...)
-	default:
-		row.Problem = fmt.Sprintf("the row has %s, but the header has %d", english.Count(have, "cell"), want)
-		if have > want {
-			row.Problem += fmt.Sprintf("; a cell that contains %q needs quotes", r.Delimiter)
-		}
-	}
-}
-
 // split reads one record. Unlike encoding/csv, it accepts a quote within a cell (a 5" disk) and yet
 // notices one that is never closed, and it limits the size of the record.
 func (r *Reader) split() (Row, error) {
@@ -123,13 +119,20 @@ func (r *Reader) split() (Row, error) {
 	if err != nil {
 		return Row{}, err
 	}
+	if r.options.Quoting == Backslash && first.text != "" {
+		return r.splitEscaped(first)
+	}
 	row := Row{Line: first.number, Problem: first.problem, Cells: make([]string, 0, len(r.Header)+len(r.marks))}
 	for rest, more, joined := first.text, true, false; more; {
 		quoted, isQuoted := strings.CutPrefix(strings.TrimLeft(rest, " "), `"`)
 		var cell, plain string
-		if isQuoted {
+		if isQuoted = isQuoted && r.options.Quoting != NoQuoting; isQuoted {
 			if cell, rest, err = r.unquote(quoted, &row, &joined); err != nil {
 				return Row{}, err
+			}
+			// The survey of a stream has not seen this line.
+			if r.options.Quoting == "" && !r.options.Legacy && !isCSV(r.Delimiter) && strings.IndexByte(cell, r.Delimiter) >= 0 && joined {
+				return Row{}, unclearQuote(row.Line)
 			}
 		}
 		if i := strings.IndexByte(rest, r.Delimiter); i >= 0 {
@@ -148,8 +151,11 @@ func (r *Reader) split() (Row, error) {
 		case trimmed != "":
 			cell = `"` + cell + `"` + plain
 			row.Problem = fmt.Sprintf(`cell %d has text after its closing quote; write a quote within quotes as ""`, len(row.Cells)+1)
+			if strings.Contains(cell, `\"`) {
+				row.Problem += ", or import the original file with --quoting backslash"
+			}
 		}
-		row.Cells = append(row.Cells, cell)
+		r.addCell(&row, cell, isQuoted)
 	}
 	return row, nil
 }
@@ -169,7 +175,7 @@ func (r *Reader) unquote(text string, row *Row, joined *bool) (cell, rest string
 		case closed:
 			return out.String() + before, after, nil
 		default:
-			if !r.Exact {
+			if r.options.Legacy && !r.Exact {
 				text = strings.TrimRight(text, "\r\n") + "\n"
 			}
 			out.WriteString(text)

@@ -43,7 +43,10 @@ func (r *Reader) nextOfStream() (Row, error) {
 	if err != nil {
 		return Row{}, err
 	}
-	l := r.lines.decode(number, text)
+	l, err := r.lines.decoder.decode(number, text)
+	if err != nil {
+		return Row{}, err
+	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, []byte(l.text)); err != nil {
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {

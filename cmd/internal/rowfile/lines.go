@@ -6,11 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
-	"unicode"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
 )
 
 // A line is a physical line.
@@ -29,15 +24,15 @@ type lines struct {
 	end  byte
 	read int64
 	// ahead has the lines that were read to find the header.
-	ahead []line
-	err   error
-	note  func(string)
-	// sawUTF8 and saw1252 record the encodings of the text beyond ASCII.
-	sawUTF8, saw1252 bool
+	ahead   []line
+	err     error
+	decoder *decoder
+	// unended means that the last line of the file has no line end.
+	unended bool
 }
 
-func newLines(text *bufio.Reader, head []byte, note func(string)) *lines {
-	l := &lines{text: text, end: '\n', note: note}
+func newLines(text *bufio.Reader, head []byte, d *decoder) *lines {
+	l := &lines{text: text, end: '\n', decoder: d}
 	if i := bytes.IndexAny(head, "\r\n"); i >= 0 && !bytes.HasPrefix(bytes.TrimLeft(head[i:], "\r"), []byte("\n")) {
 		l.end = '\r'
 	}
@@ -77,64 +72,24 @@ func (l *lines) readLine() (line, error) {
 		if text = bytes.TrimSuffix(text, []byte("\x1a")); len(text) == 0 { // DOS ends files with Ctrl-Z
 			return line{}, io.EOF
 		}
+		l.unended = true
 	case err != nil:
 		l.err = fmt.Errorf("line %d: %w", l.read, readError(err))
 		return line{}, l.err
 	}
 	// Files that were joined have a byte order mark in the middle.
-	return l.decode(l.read, bytes.TrimPrefix(text, []byte(byteOrderMark))), nil
+	decoded, err := l.decoder.decode(l.read, bytes.TrimPrefix(text, []byte(byteOrderMark)))
+	if err != nil {
+		l.err = err
+	}
+	return decoded, err
 }
+
+// cutOff reports whether the line that next has returned is the last one, and has no line end.
+func (l *lines) cutOff() bool { return l.unended && len(l.ahead) == 0 }
 
 const byteOrderMark = "\ufeff"
 
 func tooLong(line int64) error {
 	return fmt.Errorf("line %d: the row has more than %d MiB", line, RowBytesMax>>20)
-}
-
-// decode reads a text as UTF-8 or, if nothing speaks against it, as Windows-1252.
-func (l *lines) decode(number int64, text []byte) line {
-	if utf8.Valid(text) {
-		l.sawUTF8 = l.sawUTF8 || utf8.RuneCount(text) < len(text)
-		return line{number: number, text: string(text)}
-	}
-	decoded, plausible := fromWindows1252(text)
-	switch {
-	case l.sawUTF8:
-		return line{number, string(text), "the row is not UTF-8, although earlier rows are"}
-	case !plausible:
-		return line{number, string(text), "the row is neither UTF-8 nor Windows-1252; save the file as UTF-8"}
-	case !l.saw1252:
-		l.saw1252 = true
-		l.note(fmt.Sprintf("line %d is not UTF-8; reading it as Windows-1252: %q", number, firstAccented(decoded)))
-	}
-	return line{number: number, text: decoded}
-}
-
-// fromWindows1252 decodes a text. Western languages have few accented letters in a row, whereas
-// the words of other scripts consist of such bytes.
-func fromWindows1252(text []byte) (decoded string, plausible bool) {
-	const accentedMax = 3
-	var out strings.Builder
-	accented := 0
-	for _, b := range text {
-		if accented++; b < utf8.RuneSelf {
-			accented = 0
-		}
-		r := charmap.Windows1252.DecodeByte(b)
-		if accented > accentedMax || accented > 0 && (r == utf8.RuneError || unicode.IsControl(r)) {
-			return "", false
-		}
-		out.WriteRune(r)
-	}
-	return out.String(), true
-}
-
-// firstAccented returns the first word that is not ASCII.
-func firstAccented(text string) string {
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r < utf8.RuneSelf && !unicode.IsLetter(r) }) {
-		if utf8.RuneCountInString(word) < len(word) {
-			return word
-		}
-	}
-	return ""
 }

@@ -1,8 +1,9 @@
 // Package rowfile reads the rows of CSV and JSON files as people save them, in constant memory, and
 // writes bad rows so that they can be fixed and read again.
 //
-// It detects compression, encoding, line ends, delimiter and header. A row that cannot be read is
-// returned with its problem. An error means that the start of the next row is unknown.
+// It detects compression, line ends, delimiter and header from the start of a file. Encoding and
+// quoting depend on all lines, so [Survey] reads the file once before [Open] does. A row that cannot
+// be read is returned with its problem. An error means that no further row can be read.
 package rowfile
 
 import (
@@ -13,6 +14,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"golang.org/x/text/encoding"
 
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -29,36 +32,66 @@ type Row struct {
 	Line int64
 	// Cells has one text for each column of a CSV file, unless the row has a problem.
 	Cells []string
+	// NullWords has the positions of the cells that are [NullWord] without quotes, unless
+	// Options.Nulls is set. The caller decides what they mean.
+	NullWords []int
 	// JSON is the row of a JSON file, on one line. It is a valid object unless the row has a problem.
 	JSON []byte
 	// Problem says why the row cannot be read; empty if it can.
 	Problem string
 }
 
+// Options say how to read a file.
+type Options struct {
+	// IsColumn reports whether the header may have a name, which tells the header from a title.
+	IsColumn func(name string) bool
+	// Note gets remarks on what the reader has concluded, also from later reads.
+	Note func(text string)
+	// Encoding and Quoting are detected unless they are set.
+	Encoding encoding.Encoding
+	Quoting  Quoting
+	// Columns names the columns of a CSV file without a header.
+	Columns []string
+	// Nulls are the cells that stand for no value; nil: \N.
+	Nulls []string
+	// Legacy reads each line by itself, as the first version of the import did. The journal of an
+	// import that this version began matches only such rows.
+	Legacy bool
+
+	// isUTF8 is the result of a survey.
+	isUTF8 bool
+}
+
 // A Reader reads the rows of a file.
 type Reader struct {
 	// Header has the names of the columns; nil for JSON.
 	Header []string
-	// HeaderLine is the line of the header.
+	// HeaderLine is the line of the header; 0 if the file has none.
 	HeaderLine int64
 	// Delimiter separates the cells of a CSV file.
 	Delimiter byte
-	// Exact keeps spaces around cells and the line ends within them. Set it before the first row.
+	// Exact reads cells as they are, with spaces and null markers, and needs all of them. Set it before the first row.
 	Exact bool
 	// OfBadRows means that [Reader.AppendBad] wrote the file.
 	OfBadRows bool
+	// BadDelimiter separates the cells of bad rows; 0: Delimiter. Set it before the first bad row.
+	BadDelimiter byte
 
-	lines *lines
+	options Options
+	lines   *lines
+	// quotedHeader means that the header starts with a quote, and sawShort that a row lacked cells.
+	quotedHeader, sawShort bool
 	// stream reads JSON that is not one object on each line.
 	stream *jsonStream
 	// marks are the positions of the columns that AppendBad added, in descending order.
 	marks []int
 }
 
-// Open detects the format of a file. isColumn reports whether a name is one that the header may
-// have, which tells the header from a title. note gets remarks on guesses, also from later reads.
-func Open(in io.Reader, isColumn func(name string) bool, note func(text string)) (*Reader, error) {
-	text, err := decompress(in)
+// Open detects the format of a file. The options are those that [Survey] has returned.
+func Open(in io.Reader, o Options) (*Reader, error) { return open(in, o, false) }
+
+func open(in io.Reader, o Options, surveying bool) (*Reader, error) {
+	text, marked, err := decompress(in)
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +105,13 @@ func Open(in io.Reader, isColumn func(name string) bool, note func(text string))
 	case bytes.HasPrefix(start, []byte("<")):
 		return nil, errors.New("the file is XML or HTML; save it as CSV or JSON Lines")
 	}
-	r := &Reader{lines: newLines(text, head, note)}
+	d := &decoder{named: o.Encoding, isUTF8: o.isUTF8 || marked && !o.Legacy, legacy: o.Legacy, note: o.Note, surveying: surveying}
+	r := &Reader{options: o, lines: newLines(text, head, d)}
+	if first, _, _ := bytes.Cut(start, []byte{r.lines.end}); bytes.Contains(first, []byte(errorColumn)) {
+		r.options.Quoting = Quotes // as AppendBad writes, whatever the original had
+	}
 	if len(start) > 0 && !startsJSON(start) {
-		return r, r.findHeader(isColumn)
+		return r, r.findHeader()
 	}
 	r.OfBadRows = badMark.Match(start)
 	if first, _, _ := bytes.Cut(start, []byte{r.lines.end}); bytes.HasPrefix(start, []byte("[")) || string(bytes.TrimSpace(first)) == "{" {
@@ -97,22 +134,24 @@ func startsJSON(start []byte) bool {
 	return start[0] == '{' || start[0] == '[' && (len(rest) == 0 || strings.IndexByte(`{[]"`, rest[0]) >= 0)
 }
 
-// decompress returns the text of a file, with UTF-16 converted to UTF-8.
-func decompress(in io.Reader) (*bufio.Reader, error) {
+// decompress returns the text of a file, with UTF-16 converted to UTF-8. marked means that the file
+// has a byte order mark or is UTF-16.
+func decompress(in io.Reader) (text *bufio.Reader, marked bool, err error) {
 	raw := bufio.NewReaderSize(&stickyReader{from: in}, headBytes)
 	head, _ := raw.Peek(headBytes) // the next read returns the error
 	if bytes.HasPrefix(head, []byte("\x1f\x8b")) {
 		plain, err := gzip.NewReader(raw)
 		if err != nil {
-			return nil, readError(err)
+			return nil, false, readError(err)
 		}
 		raw = bufio.NewReaderSize(plain, headBytes)
 		head, _ = raw.Peek(headBytes)
 	}
 	if problem := otherFormat(head); problem != "" {
-		return nil, errors.New("the file is " + problem)
+		return nil, false, errors.New("the file is " + problem)
 	}
-	return bufio.NewReaderSize(&stickyReader{from: files.Text(raw)}, headBytes), nil
+	marked = bytes.HasPrefix(head, []byte(byteOrderMark)) || bytes.IndexByte(head[:min(len(head), 512)], 0) >= 0
+	return bufio.NewReaderSize(&stickyReader{from: files.Text(raw)}, headBytes), marked, nil
 }
 
 // stickyReader repeats the first error. A bufio.Reader reports it only once, also to Peek.
@@ -158,6 +197,8 @@ func otherFormat(head []byte) string {
 		return "in the Parquet format; convert it to CSV or JSON Lines"
 	case starts("SQLite format 3"):
 		return "a SQLite database; write its table to a CSV file"
+	case starts("PGDMP") || starts("--\n-- PostgreSQL database dump") || starts("-- MySQL dump") || starts("PRAGMA foreign_keys="):
+		return "the dump of a whole database; write one table to a CSV file"
 	case starts("\xff\xfe\x00\x00") || starts("\x00\x00\xfe\xff"):
 		return "in UTF-32; save it as UTF-8"
 	}

@@ -13,8 +13,17 @@ import (
 )
 
 func read(text string) (r *Reader, rows []Row, err error) {
-	isColumn := func(name string) bool { return name == "key" || name == "name" }
-	r, err = Open(strings.NewReader(text), isColumn, func(string) {})
+	return readWith(text, Options{})
+}
+
+func readWith(text string, o Options) (r *Reader, rows []Row, err error) {
+	o.IsColumn, o.Note = func(name string) bool { return name == "key" || name == "name" }, func(string) {}
+	if !o.Legacy {
+		o, err = Survey(strings.NewReader(text), o)
+	}
+	if err == nil {
+		r, err = Open(strings.NewReader(text), o)
+	}
 	for err == nil {
 		var row Row
 		if row, err = r.Next(); err == nil {
@@ -48,7 +57,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		"key,name\ra,Zo\xeb\r":                               "2:a|Zoë",
 		string(wide):                                         "2:a|Zoë",
 		gzipped("key,name\na,b\n"):                           "2:a|b",
-		"key,name\na,\"x\r\n\"\"y\"\"\"\nb,5\" disk\n":       "2:a|x\n\"y\" 4:b|5\" disk",
+		"key,name\na,\"x\r\n\"\"y\"\"\"\nb,5\" disk\n":       "2:a|x\r\n\"y\" 4:b|5\" disk",
 		"{\"a\":1}\r\n\n{\"a\":2}":                           `1:{"a":1} 3:{"a":2}`,
 		"[\n {\"a\":\n \"]}\"},\n {\"a\":2}\n]":              `2:{"a":"]}"} 4:{"a":2}`,
 		"{\n \"a\": 1\n}\n{\n \"a\": 2\n}":                   `1:{"a":1} 4:{"a":2}`,
@@ -72,10 +81,9 @@ func TestProblemsNameTheirCause(t *testing.T) {
 		whole[:len(whole)-4]:                   "line 3: the file is truncated",
 		"key,name\na,\"b\nc,d\n":               "line 2: a quote is not closed",
 		"key,name\na,\"b\nc,\"d\"\n":           "line 2: a quote is not closed",
-		"key,name\nTotal,7\n":                  "a spreadsheet's total",
 		"key,name\na,b,c\n":                    "3 cells, but the header has 2",
-		"key,name\na,\xc8\xe2\xe0\xed\xee\xe2": "neither UTF-8 nor Windows-1252",
-		"key,name\na,Zoë\nb,Zo\xeb":            "earlier rows are",
+		"key,name\na,\xc8\xe2\xe0\xed\xee\xe2": `windows-1251  reads "Иванов"`,
+		"key,name\na,Zoë\nb,Zo\xeb":            "other rows are",
 		"{\"a\":1}\n{\"a\":\n":                 "not JSON",
 		"[{\"a\":1},":                          "the array does not end",
 	} {

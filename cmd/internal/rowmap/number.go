@@ -35,10 +35,11 @@ func isDigits(text string) bool {
 	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
 }
 
-func (m *Mapper) number(kind protoreflect.Kind, text string, from origin) (value protoreflect.Value, err error) {
+func (m *Mapper) number(field protoreflect.FieldDescriptor, text string, from origin) (value protoreflect.Value, err error) {
+	kind := scalarKind(field)
 	whole := kind != protoreflect.DoubleKind && kind != protoreflect.FloatKind
 	if !isDigits(strings.TrimPrefix(text, "-")) {
-		if text, err = m.plainNumber(text, whole, from); err != nil {
+		if text, err = m.plainNumber(m.conventionsOf(field), text, whole, from); err != nil {
 			return value, err
 		}
 	}
@@ -72,7 +73,7 @@ func (m *Mapper) number(kind protoreflect.Kind, text string, from origin) (value
 }
 
 // plainNumber rewrites a number for package strconv.
-func (m *Mapper) plainNumber(text string, whole bool, from origin) (plain string, err error) {
+func (m *Mapper) plainNumber(c *conventions, text string, whole bool, from origin) (plain string, err error) {
 	switch {
 	case !whole && (text == "NaN" || text == "Infinity" || text == "-Infinity"):
 		return text, nil
@@ -83,7 +84,7 @@ func (m *Mapper) plainNumber(text string, whole bool, from origin) (plain string
 	case whole && checkRounded(text) != nil:
 		return "", checkRounded(text)
 	default:
-		if plain, err = m.withoutSeparators(typographic.Replace(text), whole); err != nil {
+		if plain, err = m.withoutSeparators(c, typographic.Replace(text), whole); err != nil {
 			return "", err
 		}
 	}
@@ -107,7 +108,7 @@ var (
 )
 
 // withoutSeparators returns a number with a decimal point and without groups.
-func (m *Mapper) withoutSeparators(text string, whole bool) (string, error) {
+func (m *Mapper) withoutSeparators(c *conventions, text string, whole bool) (string, error) {
 	var point, comma string
 	if m.cfg.Decimal != ',' && withPoint.MatchString(text) {
 		point = fromPoint.Replace(text)
@@ -121,11 +122,35 @@ func (m *Mapper) withoutSeparators(text string, whole bool) (string, error) {
 	case point == "" && comma == "":
 		return "", errNoNumber
 	case point == "":
-		return comma, nil
-	case comma == "" || comma == point:
+		return comma, m.proveDecimal(c, ',')
+	case comma == "":
+		return point, m.proveDecimal(c, '.')
+	case comma == point:
 		return point, nil
-	case !whole && !m.pointMayGroup && !strings.Contains(text, ","):
-		return point, nil // 1.234, as every program writes it
 	}
-	return "", fmt.Errorf("may mean %s or %s; use --decimal point or --decimal comma", point, comma)
+	hasPoint := strings.Contains(text, ".")
+	c.padded = c.padded || hasPoint && strings.HasSuffix(text, "0") && m.survey != nil
+	var fallback byte
+	if hasPoint && !whole && !m.pointMayGroup && (!c.padded || !c.whole) {
+		fallback = '.' // 1.234, as every program writes it
+	}
+	separator := decide(&c.decimal, &m.file.decimal, fallback)
+	if separator == 0 || m.survey != nil {
+		const advice = "may mean %s or %s; use --decimal point or --decimal comma"
+		if m.cfg.Legacy {
+			return "", fmt.Errorf(advice, point, comma)
+		}
+		return "", ambiguous(fmt.Sprint("decimal ", hasPoint), advice, point, comma)
+	}
+	if c.decimal.assumed = separator; separator == ',' {
+		return comma, nil
+	}
+	return point, nil
+}
+
+func (m *Mapper) proveDecimal(c *conventions, separator byte) error {
+	if m.cfg.Legacy {
+		return nil
+	}
+	return errors.Join(c.decimal.prove(separator, "--decimal"), m.file.decimal.prove(separator, "--decimal"))
 }

@@ -29,6 +29,8 @@ func (m *Mapper) Object(text []byte) (key string, payload []byte, err error) {
 	switch {
 	case err != nil:
 		return o.key, nil, err
+	case m.survey != nil:
+		return "", nil, nil
 	case !o.hasKey:
 		return "", nil, m.noKey()
 	}
@@ -45,6 +47,9 @@ func (m *Mapper) addMembers(o *object, prefix, text string) error {
 			}
 		}
 		o.hasKey = o.hasKey || c.isKey
+		if !m.cfg.Legacy && (c.isKey || c.field != nil && !holdsJSON(c.field.last())) {
+			value = withoutMongoTypes(value, 0)
+		}
 		var err error
 		switch isObject := value[0] == '{'; {
 		case isObject && c.field != nil && nested(c.field.last()) != nil:
@@ -105,7 +110,9 @@ func (m *Mapper) addValue(o *object, c column, value string) error {
 		}
 		o.key = text
 	}
-	if c.field != nil {
+	if c.field != nil && m.survey != nil {
+		m.observe(c, text, from)
+	} else if c.field != nil {
 		if err := m.set(c.field, text, from); err != nil {
 			return valueError(c, text, err)
 		}

@@ -1,5 +1,8 @@
 // Package rowmap turns the rows of a file into requests. It matches columns with fields by name,
-// and reads values as people write them. It rejects a value that has two possible meanings.
+// and reads values as people write them.
+//
+// The decimal separator, the order of day and month and the unit of numeric times belong to a column.
+// A survey of the rows learns them from the values that have only one meaning.
 package rowmap
 
 import (
@@ -7,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +40,14 @@ type Config struct {
 	Decimal byte
 	// Zone is that of times without an offset; nil rejects them.
 	Zone *time.Location
+	// Order is that of day, month and year, and Unit that of times that are numbers; empty if unknown.
+	Order DateOrder
+	Unit  TimeUnit
+	// Nulls are the texts that leave a number, a bool or a time unset.
+	Nulls []string
+	// Legacy reads each value by itself, as the first version of the import did. The journal of an
+	// import that this version began matches only such rows.
+	Legacy bool
 }
 
 // A Resolver finds message types by name.
@@ -55,6 +67,13 @@ type Mapper struct {
 	byName map[string]column
 	// pointMayGroup means that the file's origin may write a thousand as 1.000.
 	pointMayGroup bool
+	// columns and file have what the values have proved. survey is nil outside of the survey.
+	columns map[protoreflect.FieldDescriptor]*conventions
+	file    conventions
+	survey  *survey
+	// totals has the sums of the rows so far, and amounts the numbers of the last row.
+	totals  totals
+	amounts []float64
 	// request and used are reused for each row.
 	request protoreflect.Message
 	used    []column
@@ -97,7 +116,7 @@ func (e *ColumnError) Error() string { return e.text }
 func New(cfg Config) (*Mapper, error) {
 	m := &Mapper{
 		cfg: cfg, key: fold(cfg.Key), fields: map[string]path{}, ignored: map[string]bool{}, byName: map[string]column{},
-		request: cfg.Request.New(),
+		request: cfg.Request.New(), columns: map[protoreflect.FieldDescriptor]*conventions{},
 	}
 	for name, field := range cfg.Fields {
 		if m.fields[fold(name)] = find(cfg.Request.Descriptor(), field); m.fields[fold(name)] == nil {
@@ -221,6 +240,9 @@ func (m *Mapper) UseHeader(header []string, delimiter byte) (skipped []string, e
 	if !slices.ContainsFunc(m.header, func(c column) bool { return c.isKey }) {
 		problems = append([]string{m.noKey().Error()}, problems...)
 	}
+	if !slices.ContainsFunc(header, m.IsColumn) {
+		problems = append(problems, "if the file has no header, name its columns with --columns A,B,C")
+	}
 	// A misspelled flag must not let its column through.
 	for _, name := range slices.Concat(m.cfg.Ignore, slices.Sorted(maps.Keys(m.cfg.Fields))) {
 		if !slices.ContainsFunc(m.header, func(c column) bool { return fold(c.name) == fold(name) }) {
@@ -268,7 +290,7 @@ func (m *Mapper) Cells(cells []string) (key string, payload []byte, err error) {
 		case c.unknown:
 			return key, nil, fmt.Errorf("%s has a value, but no name; name it, or use --ignore '%[1]s'", c.name)
 		case c.isKey || c.field != nil && c.field.last().Kind() == protoreflect.StringKind:
-			err = checkRounded(text)
+			text, err = m.cellText(text)
 		}
 		if c.isKey {
 			key = text
@@ -283,7 +305,31 @@ func (m *Mapper) Cells(cells []string) (key string, payload []byte, err error) {
 	return m.encode(key)
 }
 
+var (
+	// formulaError matches what a spreadsheet saves for a formula that has failed.
+	formulaError = regexp.MustCompile(`^#(N/A|NV|NAME\?|(REF|VALUE|DIV/0|NUM|NULL|SPILL|WERT|BEZUG|VALEUR)!)$`)
+	// objectID matches an ID in the CSV files of mongoexport.
+	objectID = regexp.MustCompile(`^ObjectId\("?([0-9a-f]{24})"?\)$`)
+	// nullLike matches common markers for a missing value.
+	nullLike = regexp.MustCompile(`^(?i:null|nil|none|nan|#?n/?a|-+|\.+|\?)$`)
+)
+
+// cellText returns the key or string in a cell.
+func (m *Mapper) cellText(text string) (string, error) {
+	switch {
+	case m.cfg.Legacy:
+	case text[0] == '#' && formulaError.MatchString(text):
+		return text, errors.New("is the error of a spreadsheet's formula")
+	case strings.HasPrefix(text, "ObjectId("):
+		return objectID.ReplaceAllString(text, "$1"), nil
+	}
+	return text, checkRounded(text)
+}
+
 func valueError(c column, text string, err error) error {
+	if nullLike.MatchString(text) {
+		return fmt.Errorf("%.80s: %q %w; if it means no value, use --null '%[2]s'", c.name, text, err)
+	}
 	return fmt.Errorf("%.80s: %.60q %w", c.name, text, err)
 }
 

@@ -2,10 +2,12 @@ package rowmap
 
 import (
 	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,6 +31,9 @@ const (
 func (m *Mapper) set(p path, text string, from origin) error {
 	field := p.last()
 	if text == "" && field.Kind() != protoreflect.StringKind && field.Kind() != protoreflect.BytesKind && field.Message() == nil {
+		return nil
+	}
+	if slices.Contains(m.cfg.Nulls, text) && !holdsText(field) {
 		return nil
 	}
 	parent, err := m.parentOf(p)
@@ -62,12 +67,18 @@ func (m *Mapper) parentOf(p path) (protoreflect.Message, error) {
 }
 
 func (m *Mapper) scalar(field protoreflect.FieldDescriptor, text string, from origin) (protoreflect.Value, error) {
-	kind := field.Kind()
+	kind := scalarKind(field)
 	switch {
 	case from == inJSON && (text[0] == '{' || text[0] == '['):
 		return protoreflect.Value{}, fmt.Errorf("is not a single value, which the type %s needs", kind)
 	case kind == protoreflect.StringKind:
 		return protoreflect.ValueOfString(text), nil
+	case kind == protoreflect.BytesKind && strings.HasPrefix(text, `\x`) && !m.cfg.Legacy: // PostgreSQL's bytea
+		data, err := hex.DecodeString(text[2:])
+		if err != nil {
+			return protoreflect.Value{}, errors.New(`is not hexadecimal after \x`)
+		}
+		return protoreflect.ValueOfBytes(data), nil
 	case kind == protoreflect.BytesKind:
 		return parseBytes(text)
 	case kind == protoreflect.BoolKind:
@@ -75,7 +86,7 @@ func (m *Mapper) scalar(field protoreflect.FieldDescriptor, text string, from or
 	case kind == protoreflect.EnumKind:
 		return parseEnum(field.Enum(), text)
 	}
-	return m.number(kind, text, from)
+	return m.number(field, text, from)
 }
 
 func parseBytes(text string) (protoreflect.Value, error) {
@@ -130,24 +141,30 @@ func (m *Mapper) setComposite(parent protoreflect.Message, field protoreflect.Fi
 	switch file {
 	case "google/protobuf/wrappers.proto":
 		inner := field.Message().Fields().ByName("value")
-		value, err := m.scalar(inner, text, from)
+		value, err := m.scalar(field, text, from)
 		if err == nil {
 			parent.Mutable(field).Message().Set(inner, value)
 		}
 		return err
 	case "google/protobuf/timestamp.proto":
-		t, err := parseTime(text, m.cfg.Zone)
+		t, err := m.time(field, text)
 		if err != nil {
 			return err
 		}
 		text, from = t.UTC().Format(time.RFC3339Nano), inString
 	case "google/protobuf/duration.proto":
+		if !m.cfg.Legacy {
+			text = clockDuration.ReplaceAllString(text, "${1}h${2}m${3}s")
+		}
 		if d, err := time.ParseDuration(text); err == nil {
 			text = fmt.Sprintf("%s%d.%09ds", text[:len(text)-len(strings.TrimPrefix(text, "-"))], d.Abs()/time.Second, d.Abs()%time.Second)
 		}
 	}
 	return m.setFromJSON(parent, field, text, from)
 }
+
+// clockDuration matches a duration as spreadsheets and databases write it.
+var clockDuration = regexp.MustCompile(`^(-?\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$`)
 
 // jsonPosition is the start of protojson's errors. The position is not one in the file.
 var jsonPosition = regexp.MustCompile(`^proto:[\s\x{a0}]*(syntax error )?(\(line \d+:\d+\): )?`)
@@ -173,23 +190,4 @@ func (m *Mapper) setFromJSON(parent protoreflect.Message, field protoreflect.Fie
 		parent.Set(field, holder.Get(field))
 	}
 	return nil
-}
-
-// parseTime reads ISO 8601, also as databases write it. Other orders of day and month are ambiguous.
-func parseTime(text string, zone *time.Location) (time.Time, error) {
-	iso := strings.Replace(strings.ToUpper(text), " ", "T", 1)
-	iso = strings.ReplaceAll(strings.Replace(iso, "UTC", "Z", 1), " ", "")
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07", "2006-01-02T15:04Z07:00"} {
-		if t, err := time.Parse(layout, iso); err == nil {
-			return t, nil
-		}
-	}
-	for _, layout := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
-		if _, err := time.Parse(layout, iso); err == nil && zone == nil {
-			return time.Time{}, errors.New("has no time zone; add one, or use --time-zone")
-		} else if err == nil {
-			return time.ParseInLocation(layout, iso, zone)
-		}
-	}
-	return time.Time{}, errors.New("is not a time such as 2024-12-31T23:59:00Z; write the year first")
 }

@@ -26,6 +26,8 @@ import (
 const (
 	// format is the version of the records.
 	format = 1
+	// rules is the current value of [Progress.Rules].
+	rules = 1
 	// growthMax is how many bytes are appended before the file is replaced by a snapshot.
 	growthMax = 4 << 20
 	extension = ".journal"
@@ -58,8 +60,7 @@ func Open(dir, target, clusterID string) (_ *Journal, err error) {
 	if err := files.MakeDir(dir); err != nil {
 		return nil, err
 	}
-	j := &Journal{prefix: url.QueryEscape(target) + "@"}
-	j.Path = filepath.Join(dir, j.prefix+url.QueryEscape(clusterID)+extension)
+	j := &Journal{prefix: prefixOf(target), Path: pathOf(dir, target, clusterID)}
 	if j.unlock, err = files.TryLock(filepath.Join(dir, url.QueryEscape(target)+".lock")); err != nil {
 		return nil, err
 	}
@@ -81,6 +82,15 @@ func Open(dir, target, clusterID string) (_ *Journal, err error) {
 		return nil, err
 	}
 	return j, nil
+}
+
+// Read returns the state of a journal without opening it for an import.
+func Read(dir, target, clusterID string) (State, error) { return read(pathOf(dir, target, clusterID)) }
+
+func prefixOf(target string) string { return url.QueryEscape(target) + "@" }
+
+func pathOf(dir, target, clusterID string) string {
+	return filepath.Join(dir, prefixOf(target)+url.QueryEscape(clusterID)+extension)
 }
 
 // Close releases the journal.
@@ -109,7 +119,7 @@ func (j *Journal) OtherCluster() (string, error) {
 func (j *Journal) Reset(claimed bool) error {
 	owner := j.State.Owner
 	j.State = newState()
-	j.State.Owner, j.State.Claimed = owner, claimed
+	j.State.Owner, j.State.Claimed, j.State.Rules = owner, claimed, rules
 	return j.compact()
 }
 

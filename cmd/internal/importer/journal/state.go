@@ -18,6 +18,9 @@ type State struct {
 type Progress struct {
 	// Owner is a random number that identifies this journal to the cluster.
 	Owner uint32 `json:"owner"`
+	// Rules is the version of the rules by which the import began to read its file; 0 for the first.
+	// A program that lacks the field drops it. Digest protects the rows in either case.
+	Rules int `json:"rules,omitempty"`
 	// Claimed means that the import need not look for others of the same rows.
 	Claimed bool `json:"claimed,omitempty"`
 	// All rows before Done have their result, and the bad ones are written. No row from Seen on was
