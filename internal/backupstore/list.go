@@ -80,6 +80,9 @@ func Survey(ctx context.Context, location string) (entries []Entry, itself bool,
 	if len(children) == 0 && p.key != "" {
 		// An interrupted backup may have nothing but its claim.
 		claims, err := claimsOf(ctx, p, bucket)
+		if e, ok := errors.AsType[*s3.Error](err); ok && e.Cause == s3.Denied {
+			return nil, false, nil // the claim would be beside the prefix, to which the credentials may be limited
+		}
 		if err != nil || len(claims) == 0 {
 			return nil, false, err
 		}

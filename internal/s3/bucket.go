@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -36,9 +37,11 @@ const (
 
 // Bucket is a connection to a bucket. It is safe for concurrent use.
 type Bucket struct {
-	name      string
-	settings  *settings
-	client    *minio.Core
+	name     string
+	settings *settings
+	keys     *credentials.Credentials
+	// client is replaced when the store names the bucket's region.
+	client    atomic.Pointer[minio.Core]
 	transport *http.Transport
 	// answered is set once a request has succeeded.
 	answered atomic.Bool
@@ -61,15 +64,45 @@ func open(name string, stall time.Duration) (*Bucket, error) {
 		return nil, &Error{Cause: Misconfigured, text: err.Error()}
 	}
 	s.stall = stall
+	if path.Base(s.endpoint.Path) == name {
+		text := fmt.Sprintf("invalid AWS_ENDPOINT_URL: %s ends with the bucket; remove /%s", s.endpoint, name)
+		return nil, &Error{Cause: Misconfigured, text: text}
+	}
 	b := &Bucket{name: name, settings: s, transport: s.transport()}
-	b.client, err = minio.NewCore(s.endpoint.Host, &minio.Options{
-		Creds: credentials.New(s.credentials(b.transport)), Secure: s.endpoint.Scheme == "https", Region: s.region,
-		Transport: &watchdog{next: b.transport, stall: stall}, MaxRetries: 1,
-	})
-	if err != nil {
+	b.keys = credentials.New(s.credentials(b.transport))
+	if err := b.useRegion(s.region); err != nil {
 		return nil, &Error{Cause: Misconfigured, text: fmt.Sprintf("invalid endpoint %s: %v", s.endpoint, err)}
 	}
 	return b, nil
+}
+
+// useRegion creates the client. Without a region, the client asks the store for the bucket's location.
+func (b *Bucket) useRegion(region string) error {
+	s := b.settings
+	var transport http.RoundTripper = &watchdog{next: b.transport, stall: s.stall}
+	if s.endpoint.Path != "" {
+		transport = &basePath{next: transport, endpoint: s.endpoint, keys: b.keys}
+	}
+	client, err := minio.NewCore(s.endpoint.Host, &minio.Options{
+		Creds: b.keys, Secure: s.endpoint.Scheme == "https", Region: region, BucketLookup: s.lookup, Transport: transport, MaxRetries: 1,
+	})
+	if err == nil {
+		b.client.Store(client)
+	}
+	return err
+}
+
+// regionIn returns the region to try after an error, or "". The credentials or the store may not
+// allow the question for the bucket's location, but a request for the wrong region gets the right one.
+func (b *Bucket) regionIn(err error) string {
+	switch r, _ := errors.AsType[minio.ErrorResponse](err); {
+	case b.settings.region != "" || !regionName.MatchString(r.Region):
+	case r.Code == minio.AuthorizationHeaderMalformed || r.Code == minio.InvalidRegion || r.StatusCode/100 == 3:
+		return r.Region
+	case (r.StatusCode == http.StatusNotImplemented || r.StatusCode == http.StatusMethodNotAllowed) && !b.answered.Load():
+		return "us-east-1"
+	}
+	return ""
 }
 
 // Close closes the idle connections.
@@ -81,6 +114,11 @@ func (b *Bucket) retry(ctx context.Context, what string, request func() error) e
 	deadline := time.Now().Add(2 * b.settings.stall)
 	for attempt := 1; ; attempt++ {
 		err := request()
+		for range 2 { // a guess, and then the store's answer
+			if region := b.regionIn(err); region != "" && b.useRegion(region) == nil {
+				err = request()
+			}
+		}
 		if err == nil {
 			b.answered.Store(true)
 			return nil
@@ -117,7 +155,7 @@ type Object struct {
 func (b *Bucket) List(ctx context.Context, prefix string) (objects []Object, folders []string, err error) {
 	err = b.retry(ctx, "list "+b.url(prefix), func() error {
 		objects, folders = nil, nil
-		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
+		for o := range b.client.Load().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 			switch {
 			case o.Err != nil:
 				return o.Err
@@ -136,7 +174,7 @@ func (b *Bucket) List(ctx context.Context, prefix string) (objects []Object, fol
 // Remove deletes an object if it exists.
 func (b *Bucket) Remove(ctx context.Context, key string) error {
 	return b.retry(ctx, "delete "+b.url(key), func() error {
-		return ignore(b.client.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}), minio.NoSuchKey)
+		return ignore(b.client.Load().RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}), minio.NoSuchKey)
 	})
 }
 
@@ -155,7 +193,7 @@ func (b *Bucket) ListPending(ctx context.Context, prefix string) ([]Pending, err
 	for more := true; more; more = page.IsTruncated && len(page.Uploads) > 0 {
 		key, id := page.NextKeyMarker, page.NextUploadIDMarker
 		err := b.retry(ctx, "list the uploads in "+b.url(prefix), func() (err error) {
-			page, err = b.client.ListMultipartUploads(ctx, b.name, prefix, key, id, "", 1000)
+			page, err = b.client.Load().ListMultipartUploads(ctx, b.name, prefix, key, id, "", 1000)
 			return ignore(err, minio.AccessDenied, minio.NotImplemented, minio.NoSuchUpload)
 		})
 		if err != nil {
@@ -173,7 +211,7 @@ func (b *Bucket) ListPending(ctx context.Context, prefix string) ([]Pending, err
 // Abort deletes the parts of an upload if it exists.
 func (b *Bucket) Abort(ctx context.Context, p Pending) error {
 	return b.retry(ctx, "abort the upload of "+b.url(p.Key), func() error {
-		return ignore(b.client.AbortMultipartUpload(ctx, b.name, p.Key, p.id), minio.NoSuchUpload)
+		return ignore(b.client.Load().AbortMultipartUpload(ctx, b.name, p.Key, p.id), minio.NoSuchUpload)
 	})
 }
 

@@ -58,9 +58,15 @@ func (b *Bucket) explain(what string, err error) *Error {
 		if s.source == fromInstance {
 			e.text += "; " + setCredentials
 		}
+	case responded && response.StatusCode == http.StatusNotFound && response.Code != minio.NoSuchBucket && !b.answered.Load() &&
+		strings.HasPrefix(what, "list "):
+		e.Cause, e.text = Misconfigured, fmt.Sprintf("%s is not the address of an S3-compatible store; check AWS_ENDPOINT_URL", s.endpoint)
 	case responded:
 		e.Cause, e.text = b.explainResponse(response)
 		e.transient = e.Cause == Unreachable
+		if response.Code == minio.AccessDenied && strings.HasPrefix(what, "write ") && s.encryption == nil {
+			e.text += "; allow s3:PutObject or, if the bucket's policy requires encryption, set AWS_SERVER_SIDE_ENCRYPTION"
+		}
 	case untrusted:
 		e.Cause, e.text = Misconfigured, fmt.Sprintf("the certificate of the store at %s is not trusted: %v; check the endpoint, or set AWS_CA_BUNDLE", s.endpoint, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
@@ -101,6 +107,10 @@ func (b *Bucket) explainResponse(r minio.ErrorResponse) (Cause, string) {
 		return Misconfigured, fmt.Sprintf("%s answers %s; check AWS_REGION", store, answer)
 	case minio.NoSuchKey, minio.NoSuchUpload, minio.PreconditionFailed:
 		return Gone, "it was deleted or replaced meanwhile"
+	case "InvalidPart":
+		return Rejected, fmt.Sprintf("%s answers %s; if it needs parts of one size, set %s", store, answer, partVariable)
+	case "PathStyleRequestNotAllowed", "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "InvalidPathAccess":
+		return Misconfigured, fmt.Sprintf("%s answers %s; set AWS_S3_ADDRESSING_STYLE=virtual", store, answer)
 	case "RequestTimeout", "SlowDown", "InternalError":
 		return Unreachable, fmt.Sprintf("%s is unavailable: %s", store, answer)
 	}

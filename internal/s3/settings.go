@@ -6,62 +6,52 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"os"
-	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7/pkg/credentials"
-	"gopkg.in/ini.v1"
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
-
-// source is where credentials come from. Its value names it in errors.
-type source string
-
-// The sources, in the order of AWS's SDK for Go.
-const (
-	fromVariables   source = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-	fromWebIdentity source = "AWS_WEB_IDENTITY_TOKEN_FILE"
-	fromProfile     source = "the AWS profile"
-	fromContainer   source = "the container's role"
-	fromInstance    source = "the instance's role"
-)
-
-const setCredentials = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"
 
 // settings are what the environment says about the store.
 type settings struct {
+	profile profile
+	// endpoint has no slash at the end of its path.
 	endpoint *url.URL
 	// region is empty if the store must be asked.
 	region string
 	source source
 	// roots is nil for the system's certificates.
 	roots *x509.CertPool
+	// lookup says whether the bucket is part of the host's name or of the path.
+	lookup minio.BucketLookupType
+	// encryption is nil if uploads leave it to the bucket.
+	encryption encrypt.ServerSide
+	// partBytes is the size of all parts of an upload; 0 if they may grow.
+	partBytes int
 	// attempts is 0 if only time limits them.
 	attempts int
 	stall    time.Duration
 }
 
 func readSettings() (*settings, error) {
-	profile := readProfile()
-	s := &settings{region: cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), profile["region"])}
-	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), profile["endpoint_url"], defaultEndpoint(s.region))
-	var err error
-	s.endpoint, err = url.Parse(strings.TrimSpace(endpoint))
-	if u := s.endpoint; err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		// The value may have a password.
-		return nil, errors.New("invalid AWS_ENDPOINT_URL or AWS_ENDPOINT_URL_S3: write https://HOST or http://HOST:PORT, without a bucket or a user")
+	p := readProfile()
+	s := &settings{profile: p, region: cmp.Or(variable("AWS_REGION"), p.setting("AWS_DEFAULT_REGION", "region"))}
+	err := s.readEndpoint()
+	if err != nil {
+		return nil, err
 	}
-	if text := os.Getenv("AWS_MAX_ATTEMPTS"); text != "" {
+	if text := variable("AWS_MAX_ATTEMPTS"); text != "" {
 		if s.attempts, err = strconv.Atoi(text); err != nil || s.attempts < 1 {
 			return nil, fmt.Errorf("AWS_MAX_ATTEMPTS is %.20q, not a positive number", text)
 		}
 	}
-	if file := cmp.Or(os.Getenv("AWS_CA_BUNDLE"), profile["ca_bundle"]); file != "" {
+	if file := p.setting("AWS_CA_BUNDLE", "ca_bundle"); file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return nil, fmt.Errorf("read AWS_CA_BUNDLE: %w", err)
@@ -70,58 +60,99 @@ func readSettings() (*settings, error) {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %s has no certificate in PEM format", file)
 		}
 	}
-	s.source, err = chooseSource(profile)
+	if err := cmp.Or(s.readEncryption(), s.readPartBytes()); err != nil {
+		return nil, err
+	}
+	s.source, err = chooseSource(p)
 	return s, err
 }
 
-func defaultEndpoint(region string) string {
-	if strings.HasPrefix(region, "cn-") {
-		return "https://s3." + region + ".amazonaws.com.cn"
-	}
-	return "https://s3.amazonaws.com" // the client replaces it by that of the bucket's region
-}
+var regionName = regexp.MustCompile(`^[\w.:-]*$`)
 
-// readProfile returns the settings of the AWS profile; none if its files are missing or invalid.
-func readProfile() map[string]string {
-	name := cmp.Or(os.Getenv("AWS_PROFILE"), "default")
-	home, _ := os.UserHomeDir()
-	profile := map[string]string{}
-	for _, f := range []struct{ variable, base string }{{"AWS_CONFIG_FILE", "config"}, {"AWS_SHARED_CREDENTIALS_FILE", "credentials"}} {
-		path := os.Getenv(f.variable)
-		if path == "" && home != "" {
-			path = filepath.Join(home, ".aws", f.base)
-		}
-		if file, err := ini.Load(path); err == nil {
-			maps.Copy(profile, file.Section(name).KeysHash())
-			maps.Copy(profile, file.Section("profile "+name).KeysHash())
-		}
-	}
-	return profile
-}
-
-// chooseSource returns the first source that is configured. If it fails later, no other one takes
-// its place: that would hide the mistake, and act as someone else.
-func chooseSource(profile map[string]string) (source, error) {
-	id, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+func (s *settings) readEndpoint() (err error) {
+	address, origin := s.profile.endpoint("s3")
 	switch {
-	case id != "" && secret != "":
-		return fromVariables, nil
-	case id != "" || secret != "":
-		return "", errors.New("only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both")
-	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
-		return fromWebIdentity, nil
-	case profile["role_arn"] != "":
-		return "", errors.New("the AWS profile has a role_arn, which is not supported; set the variables that 'aws configure export-credentials --format env' prints")
-	case cmp.Or(profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["sso_role_name"], profile["credential_process"]) != "":
-		return fromProfile, nil
-	case os.Getenv("AWS_PROFILE") != "" && len(profile) == 0:
-		return "", fmt.Errorf("AWS_PROFILE is %.80q, but AWS's config and credentials files have no such profile or cannot be read", os.Getenv("AWS_PROFILE"))
-	case cmp.Or(os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")) != "":
-		return fromContainer, nil
-	case strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true"):
-		return "", errors.New("no credentials for the store: " + setCredentials)
+	case s.profile.err != nil && !strings.HasPrefix(origin, "AWS_"):
+		return s.profile.err // the profile may have meant another store than AWS
+	case !regionName.MatchString(s.region):
+		return fmt.Errorf("%.40q is not the name of a region; check AWS_REGION", s.region)
+	case address != "":
+	case s.profile.enabled("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint"):
+		address = "https://s3-fips." + cmp.Or(s.region, "us-east-1") + ".amazonaws.com"
+	case strings.HasPrefix(s.region, "cn-"):
+		address = "https://s3." + s.region + ".amazonaws.com.cn"
+	default:
+		address = "https://s3.amazonaws.com" // the client replaces it by that of the bucket's region
 	}
-	return fromInstance, nil
+	s.endpoint, err = url.Parse(strings.TrimRight(address, "/"))
+	if u := s.endpoint; err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" {
+		// The value may have a password.
+		return fmt.Errorf("invalid %s: write https://HOST or http://HOST:PORT, without a bucket or a user", origin)
+	}
+	switch style := s.profile.setting("AWS_S3_ADDRESSING_STYLE", "s3.addressing_style"); strings.ToLower(style) {
+	case "", "auto":
+	case "path":
+		s.lookup = minio.BucketLookupPath
+	case "virtual":
+		s.lookup = minio.BucketLookupDNS
+	default:
+		return fmt.Errorf("AWS_S3_ADDRESSING_STYLE or the profile's addressing_style is %.20q; use auto, path or virtual", style)
+	}
+	return nil
+}
+
+// serverSide asks the store to encrypt an object.
+type serverSide struct{ algorithm, key string }
+
+// Type implements encrypt.ServerSide.
+func (s serverSide) Type() encrypt.Type {
+	if s.algorithm == "AES256" {
+		return encrypt.S3
+	}
+	return encrypt.KMS
+}
+
+// Marshal implements encrypt.ServerSide.
+func (s serverSide) Marshal(h http.Header) {
+	if h.Set(encrypt.SseGenericHeader, s.algorithm); s.key != "" {
+		h.Set(encrypt.SseKmsKeyID, s.key)
+	}
+}
+
+func (s *settings) readEncryption() error {
+	e := serverSide{variable("AWS_SERVER_SIDE_ENCRYPTION"), variable("AWS_SSE_KMS_KEY_ID")}
+	switch {
+	case e == serverSide{}:
+		return nil
+	case e.algorithm == "":
+		e.algorithm = "aws:kms"
+	case e.algorithm == "AES256" && e.key != "":
+		return errors.New("AWS_SSE_KMS_KEY_ID needs AWS_SERVER_SIDE_ENCRYPTION=aws:kms")
+	case e.algorithm != "AES256" && e.algorithm != "aws:kms" && e.algorithm != "aws:kms:dsse":
+		return fmt.Errorf("AWS_SERVER_SIDE_ENCRYPTION is %.20q; use AES256, aws:kms or aws:kms:dsse", e.algorithm)
+	}
+	s.encryption = e
+	return nil
+}
+
+// partVariable sets the size of all parts. The profile's multipart_chunksize is not used: people raise
+// it for the speed of AWS's CLI, but here each part is a buffer in the memory of a node.
+const partVariable = "AWS_S3_PART_MIB"
+
+func (s *settings) readPartBytes() error {
+	text := variable(partVariable)
+	if text == "" {
+		if strings.HasSuffix(s.endpoint.Hostname(), ".r2.cloudflarestorage.com") { // it needs parts of one size
+			s.partBytes = 8 << 20
+		}
+		return nil
+	}
+	mib, err := strconv.Atoi(text)
+	if err != nil || mib < PartBytes>>20 || mib > 1024 {
+		return fmt.Errorf("%s is %.20q, not a number from %d to 1024", partVariable, text, PartBytes>>20)
+	}
+	s.partBytes = mib << 20
+	return nil
 }
 
 func (s *settings) transport() *http.Transport {
@@ -129,42 +160,4 @@ func (s *settings) transport() *http.Transport {
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: s.roots},
 		MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: s.stall, DisableCompression: true,
 	}
-}
-
-// credentials returns the provider of the chosen source.
-func (s *settings) credentials(transport *http.Transport) credentials.Provider {
-	// The services of containers and instances are on the local link, which no proxy reaches.
-	local := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 3 * time.Second}
-	p := &provider{client: &http.Client{Transport: transport, Timeout: s.stall}}
-	switch s.source {
-	case fromVariables:
-		p.Provider = &credentials.EnvAWS{}
-	case fromWebIdentity:
-		p.Provider = &credentials.IAM{Region: s.region, Endpoint: cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL"))}
-	case fromProfile:
-		p.Provider = &credentials.FileAWSCredentials{}
-	case fromContainer:
-		p.Provider = &credentials.IAM{Client: local}
-	case fromInstance:
-		p.Provider = &credentials.IAM{Client: local, Endpoint: strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")}
-	}
-	return p
-}
-
-// provider marks the errors of a provider, which would look like those of the store.
-type provider struct {
-	credentials.Provider
-	client *http.Client
-}
-
-// credentialsError is a failure to get credentials.
-type credentialsError struct{ error }
-
-// RetrieveWithCredContext implements credentials.Provider.
-func (p *provider) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
-	value, err := p.Provider.RetrieveWithCredContext(&credentials.CredContext{Client: p.client})
-	if err != nil {
-		return value, credentialsError{err}
-	}
-	return value, nil
 }

@@ -2,6 +2,7 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/md5"
 	"crypto/sha256"
@@ -17,19 +18,24 @@ import (
 const (
 	// PartBytes is the size of the first parts of an upload: the least that S3 allows.
 	PartBytes = 5 << 20
-	// partsMax is S3's limit. Parts double in size after every partsPerSize, so an object may have
-	// 302 GiB.
+	// partsMax is S3's limit. Unless their size is set, parts double in size after every
+	// partsPerSize, so an object may have 302 GiB.
 	partsMax, partsPerSize = 10_000, 2000
 	// smallBytes is the size up to which a buffer grows in steps.
 	smallBytes = 256 << 10
 )
 
+// partSize returns the size of the part with an index from 0.
+func (s *settings) partSize(index int) int {
+	return cmp.Or(s.partBytes, PartBytes<<(index/partsPerSize))
+}
+
 // Put writes a small object.
 func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {
 	md5Sum, sha256Sum := checksums(content)
 	return b.retry(ctx, "write "+b.url(key), func() error {
-		_, err := b.client.PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), md5Sum, sha256Sum,
-			minio.PutObjectOptions{DisableContentSha256: true}) // that is, not in signed chunks
+		_, err := b.client.Load().PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), md5Sum, sha256Sum,
+			minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption, DisableContentSha256: true}) // that is, not in signed chunks
 		return err
 	})
 }
@@ -62,7 +68,7 @@ func (b *Bucket) Upload(ctx context.Context, key string) *Upload {
 // Write implements io.Writer.
 func (u *Upload) Write(p []byte) (int, error) {
 	for done := 0; done < len(p); {
-		size := PartBytes << (len(u.parts) / partsPerSize)
+		size := u.bucket.settings.partSize(len(u.parts))
 		n := min(len(p)-done, size-len(u.buffer))
 		if len(u.buffer)+n > smallBytes {
 			u.buffer = slices.Grow(u.buffer, size-len(u.buffer))
@@ -81,17 +87,19 @@ func (u *Upload) Write(p []byte) (int, error) {
 func (u *Upload) sendPart() error {
 	b, what := u.bucket, "write "+u.bucket.url(u.key)
 	if len(u.parts) == partsMax {
-		return &Error{text: fmt.Sprintf("cannot %s: it has more than %d GiB", what, (u.size-int64(len(u.buffer)))>>30)}
+		return &Error{text: fmt.Sprintf("cannot %s: it has more than %d GiB; set %s to a size at which %d parts hold it",
+			what, (u.size-int64(len(u.buffer)))>>30, partVariable, partsMax)}
 	}
 	md5Sum, sha256Sum := checksums(u.buffer)
 	return b.retry(u.ctx, what, func() (err error) {
 		if u.id == "" {
-			if u.id, err = b.client.NewMultipartUpload(u.ctx, b.name, u.key, minio.PutObjectOptions{}); err != nil {
+			options := minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption}
+			if u.id, err = b.client.Load().NewMultipartUpload(u.ctx, b.name, u.key, options); err != nil {
 				return err
 			}
 		}
 		number := len(u.parts) + 1
-		part, err := b.client.PutObjectPart(u.ctx, b.name, u.key, u.id, number, bytes.NewReader(u.buffer), int64(len(u.buffer)),
+		part, err := b.client.Load().PutObjectPart(u.ctx, b.name, u.key, u.id, number, bytes.NewReader(u.buffer), int64(len(u.buffer)),
 			minio.PutObjectPartOptions{Md5Base64: md5Sum, Sha256Hex: sha256Sum, DisableContentSha256: true})
 		if err != nil {
 			return err
@@ -115,7 +123,7 @@ func (u *Upload) Complete() error {
 	attempts := 0
 	err := b.retry(u.ctx, "write "+b.url(u.key), func() error {
 		attempts++
-		_, err := b.client.CompleteMultipartUpload(u.ctx, b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
+		_, err := b.client.Load().CompleteMultipartUpload(u.ctx, b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
 		return err
 	})
 	if e, ok := errors.AsType[*Error](err); ok && e.Cause == Gone && attempts > 1 {

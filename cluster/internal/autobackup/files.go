@@ -75,8 +75,9 @@ func (f *files) probe(ctx context.Context, location string) error {
 	return f.checkSpace(ctx, location)
 }
 
-// probeName matches the random name that backupstore.Probe uses.
-var probeName = regexp.MustCompile(`probe-[0-9]+(\.partial-[0-9]+)?`)
+// probeName matches the random name that backupstore.Probe uses. A quote follows it in the command
+// that deletes a leftover.
+var probeName = regexp.MustCompile(`probe-[0-9]+(\.partial-[0-9]+)?'?`)
 
 // tryLocation lists a location, and writes, reads and deletes a file there.
 func tryLocation(ctx context.Context, location string) error {
@@ -88,7 +89,12 @@ func tryLocation(ctx context.Context, location string) error {
 		err = backupstore.Probe(ctx, location)
 	}
 	if err != nil { // without the random name, nodes with the same problem are reported together
-		return errors.New(probeName.ReplaceAllString(err.Error(), "probe"))
+		return errors.New(probeName.ReplaceAllStringFunc(err.Error(), func(name string) string {
+			if strings.HasSuffix(name, "'") {
+				return name
+			}
+			return "probe"
+		}))
 	}
 	return nil
 }

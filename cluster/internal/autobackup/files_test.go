@@ -3,11 +3,14 @@ package autobackup
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/backupstore"
 	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/s3/s3test"
 )
 
 func TestBackupsLeaveTheLastSpaceToTheData(t *testing.T) {
@@ -43,5 +46,28 @@ func TestOperationsThatHangAreLeftBehindAndLimited(t *testing.T) {
 	}
 	if _, err := detach(t.Context(), f, hang); err == nil || !strings.Contains(err.Error(), "have not returned") {
 		t.Errorf("beyond the limit: %v", err)
+	}
+}
+
+func TestProbeWithCredentialsForOnePrefix(t *testing.T) {
+	s := s3test.Start(t)
+	s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+		q := r.URL.Query()
+		return q.Has("prefix") && !strings.HasPrefix(q.Get("prefix"), "shop/") && s3test.Reject(403, "AccessDenied")(w, r)
+	})
+	if err := tryLocation(t.Context(), s.Location("shop")); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAdviceNamesTheLeftoverOfAProbe(t *testing.T) {
+	s := s3test.Start(t)
+	s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+		return r.Method == http.MethodDelete && s3test.Reject(403, "AccessDenied")(w, r)
+	})
+	problem := tryLocation(t.Context(), s.Location("shop"))
+	left, err := backupstore.List(t.Context(), s.Location("shop"))
+	if err != nil || len(left) != 1 || problem == nil || !strings.Contains(problem.Error(), "backup delete "+left[0].Location+"'") {
+		t.Errorf("the probe says %v, and the store has %v, %v", problem, left, err)
 	}
 }
