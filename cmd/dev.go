@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -83,6 +84,10 @@ func (a *app) dev(ctx context.Context, d *devConfig) error {
 	if err != nil {
 		return err
 	}
+	if !d.given("log-level") {
+		d.log.DefaultLevel = slog.LevelInfo // the nodes are quiet, but the developer's own lines are not
+	}
+	d.log.CaptureDefault(a.Err)
 	if err := d.checkNodes(); err != nil {
 		return err
 	}

@@ -1,8 +1,11 @@
 package noderun
 
 import (
+	"cmp"
+	"context"
 	"io"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 
@@ -12,6 +15,8 @@ import (
 // Logging holds the log flags of a server.
 type Logging struct {
 	Format, Level string
+	// DefaultLevel is that of the default logger; nil: Level.
+	DefaultLevel slog.Leveler
 	// current can change while the logger is in use.
 	current *slog.LevelVar
 }
@@ -32,14 +37,52 @@ func (l *Logging) Logger(w io.Writer) (*slog.Logger, error) {
 	}
 	l.current = &slog.LevelVar{}
 	l.current.Set(level)
-	options := &slog.HandlerOptions{Level: l.current}
-	switch l.Format {
-	case "text":
-		return slog.New(slog.NewTextHandler(w, options)), nil
-	case "json":
-		return slog.New(slog.NewJSONHandler(w, options)), nil
+	if l.Format != "text" && l.Format != "json" {
+		return nil, exit.Errorf(exit.Usage, "--log-format %q: use text or json", l.Format)
 	}
-	return nil, exit.Errorf(exit.Usage, "--log-format %q: use text or json", l.Format)
+	return slog.New(l.handler(w, l.current)), nil
+}
+
+func (l *Logging) handler(w io.Writer, level slog.Leveler) slog.Handler {
+	if l.Format == "json" {
+		return slog.NewJSONHandler(w, &slog.HandlerOptions{Level: level})
+	}
+	return slog.NewTextHandler(w, &slog.HandlerOptions{Level: level})
+}
+
+// standardLogger is the default logger of a program that has not set its own.
+var standardLogger = slog.Default()
+
+// CaptureDefault applies the flags to what handlers and tasks log with the packages slog and log. Call it
+// after Logger. It does nothing if the program has set a default logger, or if w is not the process's
+// standard error, as when one process runs several commands.
+func (l *Logging) CaptureDefault(w io.Writer) {
+	if w == os.Stderr {
+		l.setDefault(w)
+	}
+}
+
+func (l *Logging) setDefault(w io.Writer) {
+	if slog.Default() != standardLogger {
+		return
+	}
+	slog.SetLogLoggerLevel(unleveled)
+	slog.SetDefault(slog.New(relabel{l.handler(w, cmp.Or[slog.Leveler](l.DefaultLevel, l.current))}))
+}
+
+// unleveled is the level of the lines of package log. It passes every filter, because such a line may
+// be the reason for log.Fatal.
+const unleveled = slog.LevelError + 1
+
+// relabel writes these lines with the level INFO.
+type relabel struct{ slog.Handler }
+
+// Handle implements slog.Handler.
+func (h relabel) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level == unleveled {
+		r.Level = slog.LevelInfo
+	}
+	return h.Handler.Handle(ctx, r)
 }
 
 // SetLevel changes the level of the logger that is in use.

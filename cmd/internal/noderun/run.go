@@ -26,6 +26,7 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 	if err := cfg.Complete(t.Err); err != nil {
 		return err
 	}
+	cfg.Log.CaptureDefault(t.Err)
 	if cfg.DebugListen != "" && cfg.AccessFile == "" {
 		if err := serveDebug(ctx, cfg.DebugListen, profiles(), nil); err != nil {
 			return err
