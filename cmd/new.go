@@ -46,7 +46,7 @@ func newProject(ctx context.Context, env *cli.Env, p *scaffold.Project, source s
 	if err := p.Check(); err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	library, err := checkout.Find(source, env.Version)
+	library, err := checkout.Find(source, env.Version, newVersionView().Commit)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -61,7 +61,8 @@ func newProject(ctx context.Context, env *cli.Env, p *scaffold.Project, source s
 	var steps []string
 	if library.Dir == "" {
 		if err := tidy(ctx, p.Name); err != nil {
-			env.Say("%v", err)
+			env.Say("%v\nIf Ringmaster %s cannot be downloaded, delete %s and create it with --ringmaster DIR, from a checkout.",
+				err, library.Version, p.Name)
 			steps = append(steps, "go mod tidy")
 		}
 	}

@@ -2,7 +2,7 @@
 package checkout
 
 import (
-	"errors"
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,9 +13,10 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/scaffold"
 )
 
-// Find finds the Ringmaster module for a new project: the given checkout, the one
-// that this program was built from, or its released version.
-func Find(checkout, version string) (scaffold.Library, error) {
+// Find finds the Ringmaster module for a new project: the given checkout, the one that this
+// program was built from, its released version, the checkout around the working directory, or else
+// the version that is closest to this program's. commit is that of this program, and may be empty.
+func Find(checkout, version, commit string) (scaffold.Library, error) {
 	if checkout != "" {
 		dir, err := filepath.Abs(checkout)
 		return scaffold.Library{Version: "v" + version, Dir: dir}, err
@@ -28,7 +29,22 @@ func Find(checkout, version string) (scaffold.Library, error) {
 	if v := linkedVersion(); v != "" {
 		return scaffold.Library{Version: v, GoVersion: languageVersion(runtime.Version())}, nil
 	}
-	return scaffold.Library{}, errors.New("cannot find the Ringmaster checkout that this program was built from; set --ringmaster DIR")
+	if here, err := filepath.Abs("project"); err == nil {
+		if dir := checkoutAbove(here); dir != "" {
+			return scaffold.Library{Version: "v" + version, Dir: dir}, nil
+		}
+	}
+	return scaffold.Library{Version: versionQuery(version, commit), GoVersion: languageVersion(runtime.Version())}, nil
+}
+
+var commitHash = regexp.MustCompile(`^[0-9a-f]{7,40}\b`)
+
+// versionQuery returns what 'go mod tidy' resolves to the version of this program, or else to the newest.
+func versionQuery(version, commit string) string {
+	if !strings.HasSuffix(version, "-dev") {
+		return "v" + version
+	}
+	return cmp.Or(commitHash.FindString(commit), "latest")
 }
 
 // sourceDir is the checkout that this program was built from, or "". It ignores the module

@@ -33,3 +33,18 @@ func TestSourceDir(t *testing.T) {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }
+
+// A program built with -trimpath, outside of any checkout, names a version that the go command resolves.
+func TestVersionWithoutACheckout(t *testing.T) {
+	for _, test := range []struct{ version, commit, want string }{
+		{"0.3.0-dev", "b8f22ad1c0de", "b8f22ad1c0de"},
+		{"0.3.0-dev", "b8f22ad1c0de+changes", "b8f22ad1c0de"},
+		{"0.3.0", "", "v0.3.0"},
+		{"0.3.0-dev", "unknown", "latest"},
+		{"0.3.0-dev", "", "latest"},
+	} {
+		if got := versionQuery(test.version, test.commit); got != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
