@@ -30,11 +30,24 @@ func memoryLimits(root fs.FS) (total, limit uint64, err error) {
 	}
 	for _, file := range limitFiles(root) {
 		text, _ := fs.ReadFile(root, file) // most of them don't exist, or contain "max"
-		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 && n < total && (limit == 0 || n < limit) {
+		if n := limitIn(path.Base(file), string(text)); n > 0 && n < total && (limit == 0 || n < limit) {
 			limit = n
 		}
 	}
 	return total, limit, nil
+}
+
+// v1Statistics is the only file in which a group of version 1 shows the limits of ancestors outside its mount.
+const v1Statistics = "memory.stat"
+
+// limitIn returns the limit in the text of a file; 0 if it has none.
+func limitIn(file, text string) uint64 {
+	if file == v1Statistics {
+		_, text, _ = strings.Cut("\n"+text, "\nhierarchical_memory_limit ")
+		text, _, _ = strings.Cut(text, "\n")
+	}
+	n, _ := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
+	return n
 }
 
 // limitFiles returns the files that may limit this process, for both versions of control groups. They
@@ -63,7 +76,7 @@ func limitFiles(root fs.FS) []string {
 		}
 	}
 	add("sys/fs/cgroup", v2, "memory.max", "memory.high")
-	add("sys/fs/cgroup/memory", v1, "memory.limit_in_bytes")
+	add("sys/fs/cgroup/memory", v1, "memory.limit_in_bytes", v1Statistics)
 	return files
 }
 

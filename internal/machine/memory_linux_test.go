@@ -22,6 +22,10 @@ func TestMemoryLimits(t *testing.T) {
 		},
 		"v1 unit":      {"5:cpu:/other\n4:memory:/a/b\n", map[string]string{"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": "700\n"}, 700},
 		"v1 container": {"4:memory:/docker/abc\n", map[string]string{"sys/fs/cgroup/memory/memory.limit_in_bytes": "600\n"}, 600},
+		"v1 parent outside the mount": {"4:memory:/pods/a/b\n", map[string]string{
+			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
+			"sys/fs/cgroup/memory/memory.stat":           "cache 5\nhierarchical_memory_limit 500\nhierarchical_memsw_limit 400\n",
+		}, 500},
 		"v1 unlimited": {"4:memory:/\n", map[string]string{"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n"}, 0},
 	} {
 		root := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal:       4 kB\n")}, "proc/self/cgroup": {Data: []byte(c.groups)}}
