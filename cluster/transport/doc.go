@@ -36,6 +36,6 @@
 // the peer's state: [Config.Notify] reports each change once.
 //
 // A peer is down when its connection breaks and an immediate second dial fails, or when it has
-// acknowledged nothing for [Config.Silence]. Messages to a peer that is down are dropped
-// immediately, because they would be outdated later.
+// acknowledged nothing for [Config.Silence], of which a stall of this process counts for two thirds at
+// most. Messages to a peer that is down are dropped immediately, because they would be outdated later.
 package transport

@@ -108,9 +108,8 @@ func (l *lane) writeBatch(conn net.Conn, b batch, buffers net.Buffers) error {
 func (l *lane) readAcks(conn net.Conn, ping *pinger) error {
 	defer conn.Close()
 	// An acknowledgement has at most 12 bytes.
-	r := newRecordReader(conn, 64, 64)
+	r := newRecordReader(patientReader{conn, l.t.config.Silence}, 64, 64)
 	for {
-		conn.SetReadDeadline(time.Now().Add(l.t.config.Silence))
 		kind, body, err := r.next()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("node %s: %w (%s)", l.peer.id, errSilent, l.t.config.Silence)
@@ -124,6 +123,26 @@ func (l *lane) readAcks(conn net.Conn, ping *pinger) error {
 			}
 		}
 	}
+}
+
+// patientReader fails once a connection has been silent for some time in which this process ran. A process that
+// was stopped or starved finds its deadline expired, although it has sent no ping and read no answer. So the last
+// part of the time starts only when the process has noticed the end of the first.
+type patientReader struct {
+	conn    net.Conn
+	silence time.Duration
+}
+
+// Read implements io.Reader.
+func (r patientReader) Read(b []byte) (int, error) {
+	last := r.silence / 3 // on a healthy link, an acknowledgement arrives before that part
+	r.conn.SetReadDeadline(time.Now().Add(r.silence - last))
+	n, err := r.conn.Read(b)
+	if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, err
+	}
+	r.conn.SetReadDeadline(time.Now().Add(last))
+	return r.conn.Read(b)
 }
 
 // pinger numbers pings and measures the round trip time.
