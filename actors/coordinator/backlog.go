@@ -51,6 +51,9 @@ func (b *backlog) add(r *call.Request) {
 	b.queue = slices.Insert(b.queue, b.head+i, r)
 }
 
+// first returns the first request. There must be one.
+func (b *backlog) first() *call.Request { return b.queue[b.head] }
+
 // take removes and returns the first request, or nil.
 func (b *backlog) take() *call.Request {
 	if b.len() == 0 {

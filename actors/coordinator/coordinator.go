@@ -44,6 +44,9 @@ type coordinator struct {
 	probeEnd uint64
 	// pausedUntil is the tick until which the backlog waits for an overloaded replica.
 	pausedUntil uint64
+	// waitsAt is the node for whose window it waits, or empty. hasTurn lets it pass others that wait.
+	waitsAt string
+	hasTurn bool
 	// current is the request being processed, in case of a panic.
 	current *call.Request
 }
@@ -58,6 +61,9 @@ type redirected struct {
 // sessions, so that no number is used twice.
 func Producer(cfg Config) actor.Producer {
 	cfg.Limits = cfg.Limits.withDefaults()
+	if cfg.Windows == nil {
+		cfg.Windows = &Windows{}
+	}
 	generations := new(uint64)
 	return func() actor.Actor {
 		c := &coordinator{
@@ -89,6 +95,8 @@ func (c *coordinator) Receive(ctx actor.Context) {
 		c.onReply(m)
 	case *redirected:
 		c.onRedirected(m.request, m.reply)
+	case *room:
+		c.onRoom(m)
 	case *call.Tick:
 		c.onTick(m)
 	case *call.MasterChanged:
@@ -148,7 +156,7 @@ func (c *coordinator) onRequest(r *call.Request) {
 
 // sendToMaster sends a request to the master, or queues it until there is one.
 func (c *coordinator) sendToMaster(r *call.Request) {
-	if c.backlog.len() == 0 && c.canSend() {
+	if c.backlog.len() == 0 && c.canSend() && c.fits(r) {
 		c.send(r, c.route.nextHop())
 		return
 	}
@@ -164,7 +172,7 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 		return c.refusePoll(r)
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
-	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes:
+	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes && !c.waitsForRoom():
 		return c.overloadedReply("too many requests are waiting for a master")
 	case c.route.open() && c.full(c.route.nextHop()):
 		return c.overloadedReply("too many requests are in flight")
@@ -209,6 +217,9 @@ func (c *coordinator) send(r *call.Request, node string) {
 		}
 		r.Trail.ResendAt = c.now + replyTimeout(r)
 		c.inFlight.addRemote(r)
+		if n := largeBytes(r); n > 0 {
+			c.cfg.Windows.of(node).bytes += n
+		}
 		forward := forwardedCall(r, c.now)
 		if !r.Trail.AtReplica && !r.Call.GetRelay() && c.route.relays(node) {
 			forward.Relay, forward.Elsewhere = true, true
@@ -257,7 +268,7 @@ func (c *coordinator) callsOf(node string) *actor.PID {
 // sendQueued sends queued requests in order, as far as possible. While there is no master, the
 // first one looks for it.
 func (c *coordinator) sendQueued() {
-	for c.backlog.len() > 0 && c.canSend() {
+	for c.backlog.len() > 0 && c.canSend() && c.fits(c.backlog.first()) {
 		if r := c.backlog.take(); !r.Answered() {
 			c.send(r, c.route.nextHop())
 		}

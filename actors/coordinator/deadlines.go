@@ -30,6 +30,9 @@ func (c *coordinator) onTick(m *call.Tick) {
 		c.backlog.expire(c.expireQueued)
 		c.sendQueued()
 	}
+	if c.waitsAt != "" {
+		c.offerRoom(c.waitsAt) // a coordinator that has stopped passes no room on
+	}
 	if c.cfg.Idle != nil {
 		*c.cfg.Idle = c.backlog.len()+len(c.inFlight.local)+len(c.inFlight.remote) == 0 && c.probe == 0
 	}
@@ -52,11 +55,13 @@ func (c *coordinator) expireQueued(r *call.Request) bool {
 	if r.Call.GetElsewhere() {
 		hold = c.cfg.Limits.HoldBriefly
 	}
-	long := c.now-r.Trail.QueuedAt >= int64(hold)
+	long := c.now-r.Trail.QueuedAt >= int64(hold) && !c.waitsForRoom()
 	switch {
 	case r.Answered():
 	case r.Trail.Unsure && (c.now >= r.Deadline || long && r.Call.GetElsewhere()):
 		c.fail(r, c.outcomeUnknownReply(r))
+	case c.now >= r.Deadline && c.waitsForRoom():
+		c.fail(r, c.overloadedReply("too many large requests are in flight"))
 	case !r.Trail.Unsure && (c.now >= r.Deadline || long):
 		c.fail(r, c.unavailableReply())
 	default:

@@ -25,6 +25,7 @@
 //  2. If a master is known, the request goes to this node's replica or to the master's node. If
 //     not, it joins a queue that keeps the order of arrival, and the first request of the queue
 //     probes the nodes that have a replica.
+//     A large request also waits in that queue while too many are in flight at the master's node; see [Windows].
 //  3. A refusal, a broken link, a new master or an overdue reply leads to another attempt.
 //  4. A final reply, the deadline or too long a wait for a master ends the request.
 //

@@ -98,6 +98,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing,
 			GroupOf: func(partition uint64) uint64 { return local.groupOf(partition).First() },
 			Tick:    clock.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
+			Windows: &coordinator.Windows{},
 		},
 	}
 
