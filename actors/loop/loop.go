@@ -28,8 +28,9 @@ type Loop struct {
 	user atomic.Uint64
 	// guest is the user code that entered last.
 	guest atomic.Pointer[Guest]
-	hooks []func()
-	pace  func(wakeups int)
+	// starts run before each pass, and hooks after it.
+	starts, hooks []func()
+	pace          func(wakeups int)
 }
 
 // job is a mailbox to run; user is set if its actor runs user code.
@@ -44,6 +45,9 @@ func New() *Loop {
 	l.wake = sync.NewCond(&l.mu)
 	return l
 }
+
+// AtPassStart adds a hook that runs on the loop at the start of each pass. Add hooks before the loop runs.
+func (l *Loop) AtPassStart(hook func()) { l.starts = append(l.starts, hook) }
 
 // AtPassEnd adds a hook that runs on the loop at the end of each pass. Add hooks before
 // the loop runs.
@@ -114,6 +118,14 @@ func (l *Loop) Drain(pick func(n int) int) {
 	}
 }
 
+// Step is Drain for one pass. It reports whether mailboxes are left.
+func (l *Loop) Step(pick func(n int) int) (more bool) {
+	if l.pending() > 0 {
+		_, _ = l.pass(l.owner.Load(), pick)
+	}
+	return l.pending() > 0
+}
+
 // Close ends Run after the current pass.
 func (l *Loop) Close() {
 	l.mu.Lock()
@@ -141,6 +153,9 @@ func (l *Loop) await(me uint64) bool {
 // pass runs mailboxes, then the hooks. It returns how many it ran, and false if the loop
 // was handed off in the meantime.
 func (l *Loop) pass(me uint64, pick func(n int) int) (wakeups int, mine bool) {
+	for _, hook := range l.starts {
+		hook()
+	}
 	for wakeups < wakeupsMax {
 		run := l.next(me, pick)
 		if run == nil {

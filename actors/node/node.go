@@ -57,6 +57,7 @@ func Start(cfg Config) (*Node, error) {
 	// Config.Seed.
 	r := newRoot(cfg, n.gateway, behaviors, rand.New(rand.NewPCG(cfg.Seed, 0x6e6f6465)))
 	n.idleTicks, n.costs, n.purges = r.host.RestTicks(), r.host.Costs(), r.purges
+	cfg.Loop.AtPassStart(r.host.StartOfPass)
 	cfg.Loop.AtPassEnd(r.host.EndOfPass)
 	pid, err := n.root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return r }, call.OnLoop(cfg.Loop)), ringowner.NodeName)
 	if err != nil {

@@ -37,7 +37,7 @@ type Host struct {
 }
 
 // NewHost returns the host of a node's replicas; the node then spawns Inbox under
-// InboxName and hooks EndOfPass to the loop.
+// InboxName and hooks StartOfPass and EndOfPass to the loop.
 func NewHost(cfg Config) *Host {
 	node := shared.NewNode(cfg)
 	h := &Host{
@@ -126,11 +126,15 @@ func (h *Host) toReplica(g group.ID, m any) {
 	}
 }
 
+// StartOfPass lets the host measure the pass. Without it, background work is limited as on a fast node.
+func (h *Host) StartOfPass() { h.node.Throttle.PassBegan(h.node.Cfg.Steady()) }
+
 // EndOfPass submits the pass's write and sends its frames.
 func (h *Host) EndOfPass() {
 	h.node.At("replica.endOfPass")
 	h.members.Disk.Submit()
 	h.members.Network.Flush()
+	h.node.Throttle.PassEnded(h.node.Cfg.Steady())
 }
 
 // Silence stops this node from making promises: no vote and no acknowledgement leaves it

@@ -260,6 +260,9 @@ func (r *Replica) work() {
 
 // ticked handles the ticks up to this one. There are several if the node was idle or its
 // loop was blocked.
+//
+// Raft counts no more of them than an idle node gets at once. The others passed while the node could
+// not read its messages, so they are no evidence that a master or a majority is silent.
 func (r *Replica) ticked(t *call.Tick) {
 	if r.env.Tick == 0 {
 		r.env.Tick = t.Number - 1
@@ -267,7 +270,9 @@ func (r *Replica) ticked(t *call.Tick) {
 	r.member.TicksArrived(t)
 	for r.env.Tick < t.Number && !r.env.Stopped {
 		r.env.Tick++
-		r.member.TickElection()
+		if t.Number-r.env.Tick < r.host.RestTicks() || r.env.Planted("backlog-unthrottled") {
+			r.member.TickElection()
+		}
 		if m := r.master(); m != nil {
 			m.Tick()
 			r.member.TickMove() // it may start a transfer, which forbids new work

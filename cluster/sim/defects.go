@@ -74,6 +74,7 @@ func Defects() []Defect { return slices.Clone(defects) }
 var defects = []Defect{
 	{"ack-before-fsync", "an acknowledged command is on the disks of a majority", NeedsCommands},
 	{"applied-before-rows", "the applied index changes atomically with its rows", NeedsCommands},
+	{"backlog-unthrottled", "a backlog causes no election, and delays no call", NeedsTimers},
 	{"backup-unconfirmed", "only the current master takes a backup", NeedsBackups},
 	{"backup-without-hold", "a backup is consistent across partitions", NeedsBackups},
 	{"buckets-left", "a deleted actor leaves nothing behind", NeedsBuckets},

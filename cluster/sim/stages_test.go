@@ -13,6 +13,7 @@ import (
 
 // stages are runs for defects that show only in states which random faults seldom reach.
 var stages = map[string]func(seed uint64) (Config, func(w *World)){
+	"backlog-unthrottled":       stageBacklog,
 	"crashing-work-repeated":    stageCrashingWork,
 	"dirty-read":                stageDirtyRead,
 	"events-by-flush":           stageEvents,

@@ -71,7 +71,7 @@ func NewRecord(partition uint64, offset uint32, w *messages.FailingWork, number 
 	digest := xxhash.Sum64String(fmt.Sprintf("%d\x00%s\x00%s\x00%s\x00%d",
 		w.GetType(), w.GetKind(), w.GetKey(), w.GetName(), number))
 	w.Id = fmt.Sprintf(idFormat, partition, digest>>16)
-	if len(w.GetPayload()) > listedPayloadMax {
+	if len(w.GetPayload()) > ListedPayloadMax {
 		w.Payload = nil
 	}
 	return &Record{Work: w, offset: offset}

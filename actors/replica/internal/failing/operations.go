@@ -16,9 +16,10 @@ const (
 	// operationTime is how long an operation waits for results. A coordinator would repeat a
 	// request that takes longer.
 	operationTime = time.Second
-	// listedMax limits the work in one answer, listedPayloadMax the bytes of each request in it.
-	listedMax        = 1000
-	listedPayloadMax = 4 << 10
+	// listedMax limits the work in one answer.
+	listedMax = 1000
+	// ListedPayloadMax limits the bytes of each request in it.
+	ListedPayloadMax = 4 << 10
 )
 
 // operation is a request of an operator.

@@ -17,8 +17,11 @@ import (
 func (m *Master) Request(req *call.Request) {
 	switch {
 	case !m.serves(req):
+	case readsForSubscription(req):
+		m.eventReads.waiting = append(m.eventReads.waiting, req)
+		m.admitEventReads()
 	case req.Call.GetQuestion() != nil:
-		m.admitQuestion(req)
+		m.admitQuestion(req, func() {})
 	case live.IsPoll(req.Call):
 		m.polls.Add(req)
 	default:
@@ -131,7 +134,8 @@ func (m *Master) admitCall(req *call.Request) {
 
 // admitQuestion answers a question once a majority has confirmed the master, and everything
 // committed by then is applied. So the answer shows every command that was answered before.
-func (m *Master) admitQuestion(req *call.Request) {
+// If the question gets that far, admitQuestion calls read.
+func (m *Master) admitQuestion(req *call.Request, read func()) {
 	m.ledger.started(req)
 	q := req.Call.GetQuestion()
 	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
@@ -148,6 +152,7 @@ func (m *Master) admitQuestion(req *call.Request) {
 		return
 	}
 	m.reads.arriveQuestion(req, func() {
+		read()
 		if q.GetFailing() != nil {
 			m.failing.Operate(req)
 			return
@@ -170,6 +175,9 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		return nil // package live limits its rounds; refusing thousands of them would only add load
 	}
 	if problem := m.runner.refuseForSpace(id, t); problem != nil {
+		return problem
+	}
+	if problem := m.refuseForMemory(t); problem != nil {
 		return problem
 	}
 	pending, limit := *m.ledger.counterOf(t.req), m.env.Cfg.Limits.QueuedRequests

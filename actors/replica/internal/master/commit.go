@@ -1,8 +1,6 @@
 package master
 
 import (
-	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
@@ -173,9 +171,7 @@ func (m *Master) sendReplies(b *batch) {
 func (m *Master) startEffects(b *batch) {
 	for _, t := range b.entry.GetTurns() {
 		if len(t.GetSends()) > 0 && !m.env.Planted("send-ungated") {
-			for _, s := range t.GetSends() {
-				m.outbox.Add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
-			}
+			m.outbox.Committed(t, b.index)
 		}
 		m.firing.queue.Committed(t)
 		m.tasks.Committed(m.ledger.parts[t.GetOffset()].Partition, t, b.index)
@@ -194,6 +190,7 @@ func (m *Master) RowsWritten(index uint64) {
 	m.active.written(index)
 	m.sets.Written(index)
 	m.tasks.Written()
+	m.outbox.Written(index)
 	m.sessions.erasuresWritten(index)
 	m.sessions.forget(index)
 }

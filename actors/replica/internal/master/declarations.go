@@ -129,7 +129,7 @@ func (ds *declarations) record(s *scheduledActor, stored, changes []*messages.Ti
 		}
 	}}
 	ds.ledger.started(req)
-	ds.sets.Change(s.id, stored, changes, &ds.pipeline.open.index)
+	ds.sets.Change(s.pt, s.id, stored, changes, &ds.pipeline.open.index)
 	e := &messages.Turn{Kind: s.id.Kind, Key: s.id.Key, Method: declared.Method, Timers: changes}
 	ds.recorder.appendTurn(ds.ledger.newTurn(req), e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
 	ds.env.Wake()

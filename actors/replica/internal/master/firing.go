@@ -6,6 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -26,6 +27,8 @@ type firing struct {
 	recorder *recorder
 	runner   *runner
 	queue    *timers.Queue
+	quota    *shared.Quota
+	outbox   *outbox.Outbox
 
 	declarations *declarations
 	// pausedAt is the newest tick at which timers were paused.
@@ -46,18 +49,26 @@ func (f *firing) ticked(now int64) {
 
 func (f *firing) paused() bool { return f.env.Paused(paused.Timers) }
 
-// fireReady fires the timers that have their slots.
+// fireReady fires the timers that have their slots, as far as the node's throttle allows.
 func (f *firing) fireReady() {
-	if f.paused() {
+	if !f.queue.HasReady() || f.paused() {
 		return
 	}
-	for _, d := range f.queue.TakeReady() {
-		f.fire(d)
+	take := f.quota.Take
+	if f.outbox.Congested() {
+		take = f.quota.TakeFew // or their sends would move the backlog from the disk into memory
+	}
+	for f.queue.HasReady() {
+		slot, ok := take()
+		if !ok {
+			return
+		}
+		f.fire(f.queue.TakeReady(), slot)
 	}
 }
 
 // fire puts a timer's turn into its actor's queue.
-func (f *firing) fire(d *timers.Due) {
+func (f *firing) fire(d *timers.Due, slot shared.Slot) {
 	f.env.At("replica.fire")
 	fired := &messages.Fired{Name: d.Name, Due: d.At, GiveUp: d.Failure.Discarding()}
 	pt := f.ledger.parts[d.Offset].Partition
@@ -67,7 +78,7 @@ func (f *firing) fire(d *timers.Due) {
 			Kind: d.Actor.Kind, Key: d.Actor.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}},
 		},
 		Done: func(reply *messages.Reply) {
-			f.env.Post(&timerEnded{firing: f, timer: d, discard: fired.GetGiveUp(), reply: reply})
+			f.env.Post(&timerEnded{firing: f, timer: d, slot: slot, discard: fired.GetGiveUp(), reply: reply})
 		},
 	}
 	f.ledger.started(req)
@@ -101,7 +112,7 @@ func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 		f.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_OK})
 	case t.Fired.GetGiveUp():
 		e := &messages.Turn{Kind: d.Actor.Kind, Key: d.Actor.Key, Timers: []*messages.TimerChange{{Name: d.Name, WasDue: d.At}}}
-		f.sets.Change(d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
+		f.sets.Change(t.pt, d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
 		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
 		f.env.Wake()
 	default:
@@ -138,6 +149,7 @@ func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
 type timerEnded struct {
 	firing  *firing
 	timer   *timers.Due
+	slot    shared.Slot
 	discard bool
 	reply   *messages.Reply
 }
@@ -151,10 +163,11 @@ func (e *timerEnded) Deliver() {
 		return
 	}
 	f.queue.Dequeue(d)
+	f.quota.Release(e.slot)
 	if failing.Ends(e.reply) {
 		f.failing.Ended(d.Failure, e.discard)
 		f.queue.Done(d)
-	} else {
+	} else if !f.queue.Skip(d) {
 		f.retry(d, e.reply)
 	}
 	if f.mode.Allows(mode.StartWork) {

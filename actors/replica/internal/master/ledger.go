@@ -17,8 +17,8 @@ type ledger struct {
 	env  *shared.Env
 	log  Log
 	term uint64
-	// pending counts the unanswered requests.
-	pending int
+	// pending counts the unanswered requests, and bytes is their size.
+	pending, bytes int
 	// parts are by offset, including partitions that were split off in this term.
 	parts []part
 }
@@ -62,6 +62,7 @@ func (l *ledger) partOf(req *call.Request) *part {
 // started counts a request as pending.
 func (l *ledger) started(req *call.Request) {
 	l.pending++
+	l.bytes += len(req.Call.GetPayload())
 	*l.counterOf(req)++
 	l.env.Trace(req)
 }
@@ -69,6 +70,7 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
+	l.bytes -= len(req.Call.GetPayload())
 	*l.counterOf(req)--
 }
 

@@ -65,7 +65,7 @@ func (m *Master) recall() (err error) {
 				err = m.recallTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
 			}
 		}
-		m.outbox.Recall(e)
+		m.outbox.Recall(e, index)
 	})
 	return err
 }

@@ -109,6 +109,7 @@ type Result interface{ Deliver() }
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
 	m.advanceTasks()
+	m.admitEventReads()
 	m.polls.Work()
 	m.runner.readStates()
 	m.Propose()

@@ -1,6 +1,9 @@
 package master
 
-import "github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
 
 // shrunkAtOnce limits the passivations of one call of shrink, which blocks the loop.
 const shrunkAtOnce = 256
@@ -49,4 +52,30 @@ func (rn *runner) mayActivate() bool {
 	// Only busy actors can exceed the limit for long. A group without any has no part in that.
 	as.shrink()
 	return host.activeBytes/2 <= rn.env.Within(limits.ActivationBytes) || len(as.pool.Running()) == 0
+}
+
+const (
+	// largeRequest is the size from which a request may be refused for memory.
+	largeRequest = 4 << 10
+	// The pending requests of a node's masters may take requestsShare times Limits.UnwrittenBytes, and at least
+	// requestBytesMin. That is more than the node's own clients and two other nodes send at a time.
+	requestsShare, requestBytesMin = 4, 32 << 20
+)
+
+// refuseForMemory refuses a large request while many nodes together have sent more than this one can hold.
+func (m *Master) refuseForMemory(t *turn) *messages.Reply {
+	if len(t.Payload) < largeRequest {
+		return nil
+	}
+	bytes := 0
+	for _, group := range m.host.active {
+		bytes += group.ledger.bytes
+	}
+	if bytes <= max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin) {
+		return nil
+	}
+	return &messages.Reply{
+		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
+		Message: "the node of the actor's master has no memory for more large requests (--memory); retry later",
+	}
 }

@@ -71,7 +71,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 			})
 		}
 		rc.plantScheduleDefects(t.Fired, e.GetTimers())
-		a.timers = rc.sets.Change(a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
+		a.timers = rc.sets.Change(a.pt, a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
 	if done.Erased {
@@ -165,7 +165,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
-			rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}})
+			rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64)
 		}
 	}
 	if t.req.Span != nil {

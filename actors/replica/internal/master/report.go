@@ -63,10 +63,10 @@ func (m *Master) backlog() *messages.Backlog {
 	}
 	m.tasks.Unlisted(func(kind string, count int) { b.FailingTasks, failed[kind] = b.FailingTasks+uint64(count), true })
 	old := m.env.Tick - min(m.env.Tick, uint64(overdueAfter/m.env.Cfg.Limits.Tick))
-	for d := range m.firing.queue.AllDue() {
-		if max(d.Since, m.firing.pausedAt) < old {
+	if m.firing.pausedAt < old {
+		for h := range m.firing.queue.DueBefore(old) {
 			b.OverdueTimers++
-			overdue[d.Actor.Kind] = true
+			overdue[h.Actor.Kind] = true
 		}
 	}
 	for s := range m.outbox.QueuedBefore(old) {
@@ -111,7 +111,7 @@ func (m *Master) Idle() bool {
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false
-	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed) > 0:
+	case len(rs.arrived)+len(rs.asked)+len(rs.confirmed)+len(m.eventReads.waiting) > 0:
 		return false
 	}
 	return (m.firing.paused() || m.firing.queue.IdleFor(idleWindow, m.clock.Now)) && m.outbox.Idle()

@@ -24,6 +24,8 @@ type speculation struct {
 	recorder *recorder
 	runner   *runner
 	firing   *firing
+
+	eventReads eventReads
 }
 
 // speculate creates those parts, empty.
@@ -56,9 +58,10 @@ func (m *Master) speculate() {
 		reads: &m.reads, kinds: &m.kinds, failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets,
 		tasks: s.tasks, recorder: s.recorder,
 	}
+	s.eventReads = eventReads{quota: env.NewQuota()}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
-		recorder: s.recorder, runner: s.runner, queue: timers.NewQueue(env, state),
+		recorder: s.recorder, runner: s.runner, queue: timers.NewQueue(env, state, s.sets), quota: env.NewQuota(), outbox: s.outbox,
 		declarations: &declarations{
 			env: env, state: state, mode: m.mode, clock: m.clock, ledger: ledger, kinds: &m.kinds, pipeline: s.pipeline, active: s.active,
 			sets: s.sets, recorder: s.recorder, watcher: m.host.schedules, actors: map[actors.ActorID]*scheduledActor{},
@@ -84,6 +87,7 @@ func (m *Master) reset() {
 		}
 	}
 	m.reads.reset()
+	m.redirectEventReads()
 	m.dedup.dropOutcomes()
 	m.failing.DropOperations(m.ledger.redirect)
 	live := m.active.live

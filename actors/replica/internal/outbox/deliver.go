@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -20,37 +21,73 @@ const (
 	busyTicks = 2
 	// lostTicks is the pause after an attempt that found no master. An election takes a few ticks.
 	lostTicks = 4
+	// bytesPerSlot of a request cost about as much as a small turn.
+	bytesPerSlot = 4 << 10
 )
 
-// Pump delivers the sends that are ready.
+// Pump delivers the sends that are ready, as far as the node's throttle allows.
 func (o *Outbox) Pump() {
-	limits := &o.env.Cfg.Limits
-	if o.env.Cfg.Submit == nil || len(o.ready) == 0 {
+	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled) == 0 {
 		return
 	}
-	ready := sortedStreams(o.ready)
-	clear(o.ready)
-	for _, p := range ready {
-		st := o.streams[p]
-		if st == nil || st.paused > o.env.Tick {
-			continue
-		}
-		inWindow := st.sends
-		if n := st.done + st.window(limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
-			o.env.Reached("the window of a stream was full")
-			inWindow = inWindow[:n-st.done]
-		}
-		first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int {
-			return cmp.Compare(s.send.GetSequence(), n)
-		})
-		for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
-			for _, s := range part {
-				if o.mayDeliver(st, s) {
-					o.deliver(st, s)
-				}
+	for _, p := range sortedStreams(o.ready) {
+		if st := o.streams[p]; st != nil && !st.throttled {
+			if st.throttled = len(o.throttled) > 0 && o.prepaid == 0 || !o.pump(st); st.throttled {
+				o.throttled = append(o.throttled, st)
 			}
 		}
 	}
+	clear(o.ready)
+	for len(o.throttled) > 0 {
+		st := o.throttled[0]
+		before := st.inFlight
+		st.throttled = !o.pump(st)
+		if st.throttled && st.inFlight == before {
+			break // it stays the first
+		}
+		o.throttled[0], o.throttled = nil, o.throttled[1:]
+		if st.throttled {
+			o.throttled = append(o.throttled, st)
+		}
+	}
+	o.prepaid = 0
+}
+
+// pump delivers the ready sends of a stream. It returns false if the quota ran out first.
+func (o *Outbox) pump(st *stream) bool {
+	if st.paused > o.env.Tick {
+		return true
+	}
+	inWindow := st.sends
+	if n := st.done + st.window(&o.env.Cfg.Limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
+		o.env.Reached("the window of a stream was full")
+		inWindow = inWindow[:n-st.done]
+	}
+	first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int {
+		return cmp.Compare(s.send.GetSequence(), n)
+	})
+	for _, part := range [][]*outgoingSend{inWindow[first:], inWindow[:first]} {
+		for _, s := range part {
+			if !o.mayDeliver(st, s) {
+				continue
+			}
+			slot, ok := o.takeSlot(s)
+			if !ok {
+				return false
+			}
+			o.deliver(st, s, slot)
+		}
+	}
+	return true
+}
+
+// takeSlot reports whether the throttle lets an attempt start.
+func (o *Outbox) takeSlot(s *outgoingSend) (shared.Slot, bool) {
+	if o.prepaid > 0 {
+		o.prepaid--
+		return shared.Slot{}, true
+	}
+	return o.quota.TakeMany(1 + s.bytes/bytesPerSlot)
 }
 
 // window is how far deliveries may run ahead of the oldest undelivered send.
@@ -70,30 +107,42 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 		return false // the receiver would refuse it
 	}
 	to, limits := s.pair().to, &o.env.Cfg.Limits
+	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
+		return false // a receiver that does not answer would bring its whole backlog into memory
+	}
 	return st.pausedReceivers[to] <= o.env.Tick && st.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
 }
 
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
 	for p, st := range o.streams {
-		if len(st.sends) > 0 {
+		if len(st.sends) > 0 && !st.throttled {
 			o.ready[p] = true
 		}
 	}
 }
 
 // deliver makes one attempt.
-func (o *Outbox) deliver(st *stream, s *outgoingSend) {
-	source := o.env.Group.Partition(st.id.from)
-	s.inFlight, st.lastTried = true, s.send.GetSequence()
+func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
+	source, attempt := o.env.Group.Partition(st.id.from), &Attempt{outbox: o, stream: st, send: s, slot: slot}
+	st.lastTried = s.send.GetSequence()
 	s.attempts++
+	send, err := o.whole(st, s)
+	if err != nil && !s.failure.Discarding() {
+		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
+		return
+	}
+	if s.inFlight = true; s.onDisk {
+		attempt.reread = s.bytes
+		o.reread += s.bytes
+	}
 	st.inFlight++
 	st.inFlightTo[s.pair().to]++
 	o.env.At("replica.deliver")
 	d := &messages.Delivery{
-		Source: source, Sequence: s.send.GetSequence(), LowWater: st.done + 1,
-		FromKind: s.send.GetFromKind(), FromKey: s.send.GetFromKey(), IfRejected: s.send.GetIfRejected(),
-		ReplyTo: s.send.GetReplyTo(), CorrelationId: s.send.GetCorrelationId(), Rejection: s.send.GetRejection(),
+		Source: source, Sequence: send.GetSequence(), LowWater: st.done + 1,
+		FromKind: send.GetFromKind(), FromKey: send.GetFromKey(), IfRejected: send.GetIfRejected(),
+		ReplyTo: send.GetReplyTo(), CorrelationId: send.GetCorrelationId(), Rejection: send.GetRejection(),
 	}
 	if s.after != nil && !s.after.delivered {
 		d.After = s.after.send.GetSequence()
@@ -104,17 +153,18 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend) {
 		d.GiveUp = s.failure.Reason()
 	}
 	c := &messages.Call{
-		Kind: s.send.GetKind(), Key: s.send.GetKey(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
-		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: s.send.GetSequence(), LowWater: st.done + 1},
+		Kind: send.GetKind(), Key: send.GetKey(), Method: send.GetMethod(), Payload: send.GetPayload(),
+		Request: &messages.RequestID{Client: rows.SendSession(source), Sequence: send.GetSequence(), LowWater: st.done + 1},
 		Cause:   &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: d}},
-		Trace:   s.send.GetTrace(),
+		Trace:   send.GetTrace(),
 	}
 	if o.env.Planted("outbox-dropped") {
 		o.markDelivered(st, s)
 		o.noteDelivered(st.id)
 	}
 	o.env.Cfg.Submit(c, func(reply *messages.Reply) {
-		o.env.Post(&Attempt{outbox: o, stream: st, send: s, reply: reply})
+		attempt.reply = reply
+		o.env.Post(attempt)
 	})
 }
 
@@ -123,6 +173,9 @@ type Attempt struct {
 	outbox *Outbox
 	stream *stream
 	send   *outgoingSend
+	slot   shared.Slot
+	// reread is its share of Outbox.reread.
+	reread int
 	reply  *messages.Reply
 }
 
@@ -133,6 +186,8 @@ func (a *Attempt) Deliver() {
 		o.env.Reached("a delivery ended after its mastership")
 		return
 	}
+	o.quota.Release(a.slot)
+	o.reread -= a.reread
 	o.attemptEnded(a.stream, a.send, a.reply)
 }
 

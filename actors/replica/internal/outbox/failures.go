@@ -26,7 +26,7 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 	f := o.failureOf(st, s)
 	o.failing.Failed(f, reply)
 	pause := f.Pause()
-	if s.send.GetIfRejected() != nil || s.unknown || reply.GetNeedsProgram() {
+	if s.compensated || s.unknown || reply.GetNeedsProgram() {
 		pause = min(pause, sendPauseMax)
 	}
 	s.retryAt = o.env.Tick + pause
@@ -37,9 +37,13 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 	if s.failure != nil {
 		return s.failure
 	}
+	listed := s.send
+	if s.bytes <= 2*failing.ListedPayloadMax {
+		listed, _ = o.whole(st, s) // the attempt reports an error
+	}
 	s.failure = failing.NewRecord(o.env.Group.Partition(st.id.from), st.id.from, &messages.FailingWork{
 		Type: messages.WorkType_WORK_TYPE_SEND, Kind: s.send.GetKind(), Key: s.send.GetKey(),
-		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: s.send.GetPayload(),
+		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: listed.GetPayload(),
 	}, s.send.GetSequence())
 	s.failure.RetryNow = func() { s.retryAt = 0 }
 	s.failure.Behind = func() []*failing.Record {
@@ -57,7 +61,7 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 // IfRejected does: its sender handles that. Any other would be lost.
 func (s *outgoingSend) givesUp(l *shared.Limits) bool {
 	switch {
-	case s.failure == nil || s.send.GetIfRejected() == nil:
+	case s.failure == nil || !s.compensated:
 		return false
 	case s.unknown:
 		return s.failure.Failures >= l.SendUnknown

@@ -13,8 +13,8 @@
 // # Order
 //
 //  1. [Outbox.Number] numbers the sends of a turn, which become part of its entry.
-//  2. [Outbox.Add] queues them once that entry is committed.
-//  3. [Outbox.Pump] submits them as calls, and an [Attempt] brings each reply back.
+//  2. [Outbox.Committed] queues them once that entry is committed.
+//  3. [Outbox.Pump] submits them as calls when the node's throttle allows, and an [Attempt] brings each reply back.
 //  4. [Outbox.ReportDelivered] adds the progress to a later entry, which deletes their rows.
 //
 // An Outbox lasts as long as its master's speculation. The next one loads the rows and delivers again
@@ -51,6 +51,17 @@ type Outbox struct {
 	unknown map[string]bool
 	// ready are the streams that may have something to send since the last pump.
 	ready map[streamID]bool
+	// throttled are the streams that wait for the quota, in order.
+	throttled []*stream
+	quota     *shared.Quota
+	// prepaid counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
+	// their calls, and would pile up if they had to yield to further calls.
+	prepaid int
+	// count is the number of undelivered sends.
+	count int
+	// unstored are in the order of their entries. reread is the size of the requests in flight that came from rows.
+	unstored []unstored
+	reread   int
 }
 
 // New returns an empty outbox.
@@ -58,7 +69,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	return &Outbox{
 		env: env, state: state, failing: failures,
 		next: map[streamID]uint64{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
-		delivered: map[streamID]bool{}, ready: map[streamID]bool{},
+		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
 	}
 }
 
@@ -86,13 +97,15 @@ func (o *Outbox) Load(pt *apply.Partition) error {
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
 		}
-		o.Add(pt.Offset, s)
+		if out := o.add(pt.Offset, s); out.bytes > payloadKept {
+			out.dropPayloads()
+		}
 		return nil
 	})
 }
 
 // Recall adds the effects of an entry that is committed and not in the rows.
-func (o *Outbox) Recall(e *messages.Entry) {
+func (o *Outbox) Recall(e *messages.Entry, index uint64) {
 	for _, t := range e.GetTurns() {
 		if !o.state.Serves(t.GetOffset()) {
 			continue
@@ -100,8 +113,8 @@ func (o *Outbox) Recall(e *messages.Entry) {
 		for _, s := range t.GetSends() {
 			id := streamID{t.GetOffset(), s.GetPartition()}
 			o.next[id] = max(o.next[id], s.GetSequence())
-			o.Add(id.from, apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s))
 		}
+		o.addTurn(t, index)
 	}
 	for _, d := range e.GetDelivered() {
 		st := o.streams[streamID{d.GetOffset(), d.GetPartition()}]
@@ -126,8 +139,23 @@ func (o *Outbox) logged(st *stream, sequence uint64) {
 	}
 }
 
-// Add queues a committed send.
-func (o *Outbox) Add(from uint32, s *messages.Send) {
+// Committed queues the sends of a turn whose entry was just committed.
+func (o *Outbox) Committed(t *messages.Turn, index uint64) {
+	if o.addTurn(t, index); t.GetCause() == nil {
+		o.prepaid += len(t.GetSends())
+	}
+}
+
+func (o *Outbox) addTurn(t *messages.Turn, index uint64) {
+	for _, s := range t.GetSends() {
+		if out := o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s)); out.bytes > payloadKept {
+			o.unstored = append(o.unstored, unstored{out, index})
+		}
+	}
+}
+
+// add queues a committed send.
+func (o *Outbox) add(from uint32, s *messages.Send) *outgoingSend {
 	id := streamID{from, s.GetPartition()}
 	st := o.streams[id]
 	if st == nil {
@@ -137,7 +165,7 @@ func (o *Outbox) Add(from uint32, s *messages.Send) {
 		}
 		o.streams[id] = st
 	}
-	out := &outgoingSend{send: s, queued: o.env.Tick}
+	out := &outgoingSend{send: s, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
 	p := out.pair()
 	out.after = st.last[p]
 	st.last[p] = out
@@ -145,6 +173,8 @@ func (o *Outbox) Add(from uint32, s *messages.Send) {
 	o.ready[st.id] = true
 	o.waiting[p.from]++
 	st.undelivered++
+	o.count++
+	return out
 }
 
 // Waiting is the number of an actor's undelivered sends.
@@ -171,13 +201,13 @@ func (o *Outbox) Idle() bool {
 }
 
 // Count is the number of undelivered sends.
-func (o *Outbox) Count() int {
-	n := 0
-	for _, waiting := range o.waiting {
-		n += waiting
-	}
-	return n
-}
+func (o *Outbox) Count() int { return o.count }
+
+// congestedFrom is the number of undelivered sends from which an outbox may be congested. It fills the throttle's largest window.
+const congestedFrom = 4096
+
+// Congested reports whether many sends wait, and the node's throttle delays some of them.
+func (o *Outbox) Congested() bool { return o.count > congestedFrom && len(o.throttled) > 0 }
 
 // markDelivered records that a send took effect.
 func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
@@ -186,6 +216,7 @@ func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
 	}
 	s.delivered, s.after = true, nil
 	st.undelivered--
+	o.count--
 	p := s.pair()
 	if st.last[p] == s {
 		delete(st.last, p)

@@ -46,6 +46,8 @@ type stream struct {
 	// lastTried is the number of the send that was tried last. The next one goes first, so that
 	// no send starves.
 	lastTried uint64
+	// throttled is set while it is in Outbox.throttled.
+	throttled bool
 }
 
 // pair is the sender and the receiver of a send.
@@ -53,7 +55,13 @@ type pair struct{ from, to actors.ActorID }
 
 // outgoingSend is one send on its way.
 type outgoingSend struct {
-	send  *messages.Send
+	// send has only its actors, method and numbers if onDisk is set; see Outbox.whole. bytes is the size of
+	// its requests, and compensated is set if it has IfRejected.
+	send        *messages.Send
+	bytes       int
+	onDisk      bool
+	compensated bool
+
 	after *outgoingSend // the previous send between the same actors
 	// queued is the tick at which this master got it.
 	queued    uint64

@@ -28,6 +28,8 @@ type Node struct {
 	Groups int
 	// Unwritten is the memory of their committed effects that the store does not have yet.
 	Unwritten int
+	// Throttle limits their background work.
+	Throttle Throttle
 }
 
 // defaultTaskHandover outlasts most calls to other systems, and still lets a deploy finish.
@@ -46,7 +48,7 @@ func NewNode(cfg Config) *Node {
 	if cfg.ClusterTime == nil {
 		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
 	}
-	return &Node{Cfg: cfg}
+	return &Node{Cfg: cfg, Throttle: Throttle{window: windowStart}}
 }
 
 // ToParent sends a message to the node's root actor.

@@ -5,6 +5,9 @@
 // hint, a crash, or a cancellation just before can't fire a timer twice.
 //
 // A hint passes through a [Queue]: it is loaded or committed, becomes due, waits for a slot of its
-// actor and one of its kind, and is then ready for the master to fire. It stays due until the
-// master reports that its turn is committed.
+// actor and one of its kind, and is then ready for the master to fire when the node's throttle allows.
+// It stays due until the master reports that its turn is committed.
+//
+// Every step has a limit, so a backlog of any size stays in the rows, even if all its timers are due at
+// the same instant or fail.
 package timers

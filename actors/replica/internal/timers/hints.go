@@ -5,6 +5,7 @@ import (
 	"container/heap"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -42,6 +43,13 @@ func (h *hintHeap) Pop() any {
 	return last
 }
 
+// pop removes the earliest hint.
+func (h *hintHeap) pop() Hint {
+	first, ok := heap.Pop(h).(Hint)
+	shared.Invariant(ok, "a heap of timers holds something else")
+	return first
+}
+
 func compareHints(a, b Hint) int {
 	return cmp.Or(cmp.Compare(a.At, b.At), rows.CompareActors(a.Actor, b.Actor), strings.Compare(a.Name, b.Name))
 }
@@ -49,16 +57,25 @@ func compareHints(a, b Hint) int {
 const (
 	// horizonSpan is how far ahead hints are loaded, in nanoseconds.
 	horizonSpan = int64(60e9)
-	// hintsMax limits the hints that are loaded at a time.
+	// hintsMax is about how many hints are loaded at a time.
 	hintsMax = 4096
+	// scanMin is the fewest rows that one load reads from a partition.
+	scanMin = 16
+	// passedWindows times the throttle's window is how many timers of busy actors and kinds a tick passes in search
+	// of others.
+	passedWindows = 8
+	// promptMax limits Queue.prompt.
+	promptMax = 1024
+	// sweepTicks is how long skipped timers wait at least before they are loaded again: half a minute by default.
+	sweepTicks = 600
 )
 
 // Committed adds hints for committed timers.
 func (q *Queue) Committed(t *messages.Turn) {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	for _, c := range t.GetTimers() {
-		if timer := c.GetTimer(); timer != nil && timer.GetDue() <= q.horizon {
-			heap.Push(&q.near, Hint{timer.GetDue(), id, c.GetName(), t.GetOffset()})
+		if timer := c.GetTimer(); timer != nil {
+			q.add(Hint{timer.GetDue(), id, c.GetName(), t.GetOffset()})
 		}
 		if d := q.due[Hint{c.GetWasDue(), id, c.GetName(), t.GetOffset()}]; d != nil {
 			d.Failure.Hurry() // it is canceled or replaced
@@ -66,75 +83,123 @@ func (q *Queue) Committed(t *messages.Turn) {
 	}
 }
 
-// Tick queues the timers that are due.
+// add keeps the hint of a new timer, unless a later load will find it in time.
+func (q *Queue) add(h Hint) {
+	switch {
+	case compareHints(h, q.horizon) < 0:
+		heap.Push(&q.near, h)
+		q.trim()
+	case q.behindSince != 0 && h.At >= q.now && h.At < q.now+horizonSpan && len(q.prompt) < promptMax && q.sets.isFirst(h):
+		heap.Push(&q.prompt, h)
+	}
+}
+
+// trim drops the later half of the hints if there are too many. A later load finds them again.
+func (q *Queue) trim() {
+	if len(q.near) <= max(q.limit(), 4*hintsMax) {
+		return
+	}
+	slices.SortFunc(q.near, compareHints) // a sorted slice is a heap
+	keep := len(q.near) / 2
+	q.horizon = q.near[keep]
+	clear(q.near[keep:])
+	q.near = q.near[:keep]
+}
+
+// Tick queues the timers that are due, but not many more than can fire until the next tick. Queuing a whole
+// backlog would itself block the loop.
 func (q *Queue) Tick(now int64) error {
 	if q.env.Planted("timer-early") {
 		now += int64(2e9)
 	}
-	for len(q.near) > 0 && q.near[0].At <= now && q.queued < dueMax {
-		h, ok := heap.Pop(&q.near).(Hint)
-		shared.Invariant(ok, "a heap of timers holds something else")
-		q.becameDue(h)
+	q.now = now
+	for len(q.prompt) > 0 && q.prompt[0].At <= now && q.queued < q.limit()+promptMax {
+		q.becameDue(q.prompt.pop())
 	}
-	if len(q.near) < hintsMax/2 && q.horizon < now+horizonSpan/2 {
-		return q.refill(now)
+	window := q.env.Throttle.Window()
+	want, limit := window+2*q.fired, min(q.limit(), q.queued+2*q.fired+passedWindows*window)
+	for q.ready.count < want && q.queued < limit && len(q.near) > 0 && q.near[0].At <= now {
+		q.becameDue(q.near.pop())
+	}
+	q.fired = 0
+	if q.skipped != nil && q.behindSince == 0 && q.env.Tick >= q.sweepAt {
+		if compareHints(*q.skipped, q.horizon) < 0 {
+			q.near = slices.DeleteFunc(q.near, func(h Hint) bool { return compareHints(h, *q.skipped) >= 0 })
+			heap.Init(&q.near)
+			q.horizon = *q.skipped
+		}
+		q.skipped = nil
+	}
+	if len(q.near) < min(2*want, hintsMax) && q.horizon.At <= now+horizonSpan/2 {
+		if err := q.refill(now); err != nil {
+			return err
+		}
+	}
+	if behind := q.horizon.At <= now || len(q.near) > 0 && q.near[0].At <= now; !behind {
+		q.behindSince = 0
+	} else if q.behindSince == 0 {
+		q.behindSince = q.env.Tick
 	}
 	return nil
 }
 
-// refill loads the hints after the horizon, from the rows and from committed entries that
-// are not in the rows yet.
+// refill loads hints from the horizon on, from the rows and from the sets that are newer than the rows.
 func (q *Queue) refill(now int64) error {
-	before := q.horizon
-	to := max(now+horizonSpan, before)
+	from, to := q.horizon, Hint{At: now + horizonSpan + 1}
 	var found []Hint
 	for _, pt := range q.state.Partitions() {
 		var err error
-		if found, to, err = q.appendHints(pt, found, before, to); err != nil {
+		if found, to, err = q.appendHints(pt, found, from, to); err != nil {
 			return err
 		}
 	}
+	found = q.sets.appendNewer(found, from, to)
+	before := len(q.near)
 	for _, h := range found {
-		if h.At <= to {
+		if compareHints(h, to) < 0 && q.state.Serves(h.Offset) {
 			heap.Push(&q.near, h)
 		}
 	}
 	q.horizon = to
-	q.state.EachWaiting(func(e *messages.Entry, _ uint64) {
-		for _, t := range e.GetTurns() {
-			for _, c := range t.GetTimers() {
-				if due := c.GetTimer().GetDue(); c.GetTimer() != nil && due > before && due <= to &&
-					q.state.Serves(t.GetOffset()) {
-					heap.Push(&q.near, Hint{due, actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, c.GetName(), t.GetOffset()})
-				}
-			}
-		}
-	})
-	q.env.ReachedIf(before < 0 && len(q.near) > 0, "a new master found timers")
+	// A backlog may be spread over all partitions or be in one of them.
+	if loaded := len(q.near) - before; loaded > 2*hintsMax {
+		q.scan = max(q.scan/2, scanMin)
+	} else if loaded < hintsMax/2 && to.Actor.Kind != "" {
+		q.scan = min(q.scan*2, hintsMax)
+	}
+	q.trim()
+	q.env.ReachedIf(from == Hint{} && len(q.near) > 0, "a new master found timers")
 	return nil
 }
 
-// appendHints appends the stored timers that are due after one time and up to another. If there
+// appendHints appends the stored timers from one position up to another, which is excluded. If there
 // are too many, it returns an earlier end.
-func (q *Queue) appendHints(pt *apply.Partition, list []Hint, after, to int64) ([]Hint, int64, error) {
-	left, last := max(hintsMax/q.state.Count(), PerKind), int64(-1)
-	err := q.env.Cfg.Store.Scan(rows.DuePrefix(pt.Space, after+1), rows.DuePrefix(pt.Space, to+1), func(key, _ []byte) error {
+func (q *Queue) appendHints(pt *apply.Partition, list []Hint, from, to Hint) ([]Hint, Hint, error) {
+	left, end := q.scan, to
+	err := q.env.Cfg.Store.Scan(from.key(pt), to.key(pt), func(key, _ []byte) error {
 		h, err := hintOf(key)
 		if err != nil {
 			return err
 		}
-		if left <= 0 && h.At != last {
+		if left == 0 {
+			end = h
 			return rows.ErrStop
 		}
 		h.Offset = pt.Offset
-		list, left, last = append(list, h), left-1, h.At
+		if !q.sets.hasNewer(h.Actor) {
+			list = append(list, h)
+		}
+		left--
 		return nil
 	})
 	if errors.Is(err, rows.ErrStop) {
-		return list, last, nil
+		err = nil
 	}
-	return list, to, err
+	return list, end, err
 }
+
+// key returns the key of the hint's row. Keys are in the order of compareHints.
+func (h Hint) key(pt *apply.Partition) []byte { return rows.DueKey(pt.Space, h.At, h.Actor, h.Name) }
 
 // hintOf reads the key of a due row.
 func hintOf(key []byte) (Hint, error) {

@@ -2,7 +2,6 @@ package timers
 
 import (
 	"iter"
-	"maps"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
@@ -15,8 +14,11 @@ const (
 	PerKind = 256
 	// PerActor limits those of one actor.
 	PerActor = 16
-	// dueMax limits the timers of a group that wait for a slot, about 16 MiB.
-	dueMax = 64 << 10
+	// dueMin and dueMax bound Queue.limit. dueMin is more than the timers of one actor.
+	dueMin, dueMax = 2 << 10, 64 << 10
+	// dueShare is the part of Limits.ActivationBytes that each due timer counts for. It takes a third
+	// of that, with its hint.
+	dueShare = 1 << 10
 )
 
 // Queue takes timers from their rows to the moment that their turn is committed. A timer needs
@@ -24,16 +26,31 @@ const (
 type Queue struct {
 	env   *shared.Env
 	state *apply.State
-	// near has the hints up to the horizon, which is -1 before the first ones are loaded.
+	sets  *Sets
+	// near has the hints before the horizon, which is the position from which the next load reads.
 	near    hintHeap
-	horizon int64
+	horizon Hint
+	// scan is the most rows that one load reads from a partition.
+	scan int
+	// now is the time of the newest tick. behindSince is the tick since which due timers have waited
+	// outside of due, or 0.
+	now         int64
+	behindSince uint64
+	// prompt has timers that were set meanwhile, so that they need not wait for that backlog.
+	prompt hintHeap
+	// skipped is the first timer that Skip has dropped, or nil. It is loaded again from the tick sweepAt.
+	skipped *Hint
+	sweepAt uint64
 	// due has the timers that are due; queued counts those that are not waiting for a retry.
 	due     map[Hint]*Due
 	queued  int
+	retried int // counts Due.retried
 	byActor slots[actors.ActorID]
 	byKind  slots[string]
 	// ready have both slots.
-	ready []*Due
+	ready readyTimers
+	// fired counts those that were taken since the newest tick.
+	fired int
 }
 
 // Due is a timer that is due.
@@ -43,15 +60,22 @@ type Due struct {
 	Failure *failing.Record // nil until its turn fails
 	// again is set if the timer was set for the same time while its turn was pending.
 	again bool
+	// retried is set once a turn of it has changed nothing.
+	retried bool
 }
 
 // NewQueue returns the queue of a new master. The first Tick loads the hints.
-func NewQueue(env *shared.Env, state *apply.State) *Queue {
+func NewQueue(env *shared.Env, state *apply.State, sets *Sets) *Queue {
 	return &Queue{
-		env: env, state: state, horizon: -1, due: map[Hint]*Due{},
+		env: env, state: state, sets: sets, scan: max(hintsMax/max(state.Count(), 1), scanMin), due: map[Hint]*Due{},
 		byActor: slots[actors.ActorID]{PerActor, map[actors.ActorID]*slotUsers{}},
 		byKind:  slots[string]{min(max(state.ForAll(PerKind), PerKind), hintsMax), map[string]*slotUsers{}},
 	}
+}
+
+// limit is the most timers that wait for a slot, and separately for a retry. Others stay in their rows.
+func (q *Queue) limit() int {
+	return min(max(q.env.PerGroup(q.env.Cfg.Limits.ActivationBytes)/dueShare, dueMin), dueMax)
 }
 
 // becameDue takes a hint whose time has come.
@@ -61,16 +85,24 @@ func (q *Queue) becameDue(h Hint) {
 		d.again = !q.env.Planted("timer-hint-dropped")
 		return
 	}
-	d := &Due{Hint: h, Since: q.env.Tick}
+	d := &Due{Hint: h, Since: q.waitsSince(h)}
 	q.due[h] = d
 	q.Enqueue(d)
+}
+
+// waitsSince returns the tick since which a hint that is due has waited at this master.
+func (q *Queue) waitsSince(h Hint) uint64 {
+	if q.behindSince == 0 {
+		return q.env.Tick
+	}
+	return q.env.Tick - min(q.env.Tick-q.behindSince, uint64(max(q.now-h.At, 0)/int64(q.env.Cfg.Limits.Tick)))
 }
 
 // Enqueue makes a timer wait for its slots.
 func (q *Queue) Enqueue(d *Due) {
 	q.queued++
 	if q.byActor.take(d.Actor, d) && q.byKind.take(d.Actor.Kind, d) {
-		q.ready = append(q.ready, d)
+		q.ready.add(d)
 	}
 }
 
@@ -78,34 +110,75 @@ func (q *Queue) Enqueue(d *Due) {
 func (q *Queue) Dequeue(d *Due) {
 	q.queued--
 	if next := q.byKind.free(d.Actor.Kind); next != nil {
-		q.ready = append(q.ready, next)
+		q.ready.add(next)
 	}
 	if next := q.byActor.free(d.Actor); next != nil && q.byKind.take(next.Actor.Kind, next) {
-		q.ready = append(q.ready, next)
+		q.ready.add(next)
 	}
 }
 
-// TakeReady returns the timers that have their slots. The caller fires them.
-func (q *Queue) TakeReady() []*Due {
-	ready := q.ready
-	q.ready = nil
-	for _, d := range ready {
-		d.again = false
+// HasReady reports whether a timer has its slots.
+func (q *Queue) HasReady() bool { return q.ready.count > 0 }
+
+// TakeReady returns the next of those timers. The caller fires it.
+func (q *Queue) TakeReady() *Due {
+	d := q.ready.take()
+	d.again = false
+	q.fired++
+	return d
+}
+
+// Skip forgets a dequeued timer whose first turn changed nothing, if too many are being retried. It reports
+// whether it did. The timer keeps its row, and is loaded again later.
+func (q *Queue) Skip(d *Due) bool {
+	if !d.retried && q.retried < q.limit() {
+		d.retried = true
+		q.retried++
 	}
-	return ready
+	if d.retried {
+		return false
+	}
+	delete(q.due, d.Hint)
+	if q.skipped == nil {
+		q.sweepAt = q.env.Tick + sweepTicks
+	}
+	if q.skipped == nil || compareHints(d.Hint, *q.skipped) < 0 {
+		q.skipped = new(d.Hint)
+	}
+	return true
 }
 
 // Done forgets a timer whose turn is committed.
 func (q *Queue) Done(d *Due) {
+	if d.retried {
+		q.retried--
+	}
 	if delete(q.due, d.Hint); d.again {
 		q.becameDue(d.Hint)
 	}
 }
 
-// AllDue yields the timers that are due.
-func (q *Queue) AllDue() iter.Seq[*Due] { return maps.Values(q.due) }
+// DueBefore yields the loaded timers that have been due since before a tick.
+func (q *Queue) DueBefore(tick uint64) iter.Seq[Hint] {
+	return func(yield func(Hint) bool) {
+		for _, d := range q.due {
+			if d.Since < tick && !yield(d.Hint) {
+				return
+			}
+		}
+		if q.behindSince == 0 || q.behindSince >= tick {
+			return
+		}
+		for _, h := range q.near {
+			if h.At <= q.now && q.waitsSince(h) < tick && !yield(h) {
+				return
+			}
+		}
+	}
+}
 
 // IdleFor reports whether no timer is ready, or due within the next window nanoseconds.
 func (q *Queue) IdleFor(window int64, now func() int64) bool {
-	return len(q.ready) == 0 && (len(q.near) == 0 || q.near[0].At >= now()+window)
+	soon := func(h hintHeap) bool { return len(h) > 0 && h[0].At < now()+window }
+	return !q.HasReady() && q.behindSince == 0 && !soon(q.near) && !soon(q.prompt)
 }

@@ -25,6 +25,8 @@ type Sets struct {
 // set is all timers of one actor.
 type set struct {
 	list []*messages.TimerChange // by name
+	// offset is that of the actor's partition.
+	offset uint32
 	// index is the newest entry with a change; 0 until it is proposed.
 	index *uint64
 }
@@ -71,17 +73,42 @@ func (s *Sets) Recall(pt *apply.Partition, t *messages.Turn, index uint64) error
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	list, err := s.Of(pt, id, true)
 	if err == nil {
-		s.Change(id, list, t.GetTimers(), new(index))
+		s.Change(pt, id, list, t.GetTimers(), new(index))
 	}
 	return err
 }
 
 // Change applies changes to the timers of an actor, and returns the result. index points to the
 // index of their entry.
-func (s *Sets) Change(id actors.ActorID, list, changes []*messages.TimerChange, index *uint64) []*messages.TimerChange {
+func (s *Sets) Change(
+	pt *apply.Partition, id actors.ActorID, list, changes []*messages.TimerChange, index *uint64,
+) []*messages.TimerChange {
 	list = applyTimers(list, changes)
-	s.kinds[id.Kind], s.newer[id] = true, &set{list: list, index: index}
+	s.kinds[id.Kind], s.newer[id] = true, &set{list: list, offset: pt.Offset, index: index}
 	return list
+}
+
+// hasNewer reports whether the rows of an actor's timers are outdated.
+func (s *Sets) hasNewer(id actors.ActorID) bool { return s.newer[id] != nil }
+
+// appendNewer appends the timers of all such actors from one position up to another, in no order.
+func (s *Sets) appendNewer(list []Hint, from, to Hint) []Hint {
+	for id, set := range s.newer {
+		for _, c := range set.list {
+			if h := (Hint{c.GetTimer().GetDue(), id, c.GetName(), set.offset}); compareHints(h, from) >= 0 && compareHints(h, to) < 0 {
+				list = append(list, h)
+			}
+		}
+	}
+	return list
+}
+
+// isFirst reports whether the actor of a timer that was just committed has no earlier one.
+func (s *Sets) isFirst(h Hint) bool {
+	set := s.newer[h.Actor]
+	return set != nil && !slices.ContainsFunc(set.list, func(c *messages.TimerChange) bool {
+		return compareHints(Hint{c.GetTimer().GetDue(), h.Actor, c.GetName(), h.Offset}, h) < 0
+	})
 }
 
 // Written forgets the sets that the store has now.

@@ -1,5 +1,7 @@
 package timers
 
+import "slices"
+
 // slots limits how many timers of one key fire at a time. The others wait in order.
 type slots[K comparable] struct {
 	limit int
@@ -38,4 +40,41 @@ func (s *slots[K]) free(key K) *Due {
 		delete(s.users, key)
 	}
 	return nil
+}
+
+// readyTimers has the timers that wait only for the node's throttle. Kinds take turns, so that the backlog of
+// one does not delay the others.
+type readyTimers struct {
+	byKind map[string][]*Due
+	// kinds are those with timers, the next one first.
+	kinds []string
+	count int
+}
+
+func (r *readyTimers) add(d *Due) {
+	kind := d.Actor.Kind
+	if r.byKind == nil {
+		r.byKind = map[string][]*Due{}
+	}
+	if len(r.byKind[kind]) == 0 {
+		r.kinds = append(r.kinds, kind)
+	}
+	r.byKind[kind] = append(r.byKind[kind], d)
+	r.count++
+}
+
+// take removes the next timer. There must be one.
+func (r *readyTimers) take() *Due {
+	kind := r.kinds[0]
+	list := r.byKind[kind]
+	d := list[0]
+	list[0] = nil
+	r.count--
+	r.kinds = slices.Delete(r.kinds, 0, 1)
+	if len(list) == 1 {
+		delete(r.byKind, kind)
+	} else {
+		r.byKind[kind], r.kinds = list[1:], append(r.kinds, kind)
+	}
+	return d
 }

@@ -60,7 +60,7 @@ func (h *Host) Steady() int64 {
 	if h.frozen != 0 {
 		return StartOfTime + h.env.Clocks.frozen
 	}
-	return StartOfTime + h.env.Scheduler.Now()
+	return StartOfTime + max(h.env.Scheduler.Now(), h.busyUntil)
 }
 
 // SettleClocks sets all clocks to the latest time of any clock or partition, so that a

@@ -93,6 +93,10 @@ type Host struct {
 	frozen int64
 	// Slowness multiplies the delay before activated actors run; 1 is healthy.
 	Slowness int64
+	// StepTime is the CPU time of each step of the engine; 0: none. busyUntil is when the steps so far end.
+	// See cpu.go.
+	StepTime  time.Duration
+	busyUntil int64
 	// Silent: the machine failed with the process, so no connection was closed.
 	Silent bool
 	// PointFault crashes or stalls the node at a fault point, Failing makes steps fail;
@@ -102,6 +106,8 @@ type Host struct {
 	// stalledUntil is when the output of a stalled node leaves it, stalledOutput counts that
 	// output; see stallFor.
 	stalledUntil, stalledOutput int64
+	// leaving is set while delayed output leaves.
+	leaving bool
 }
 
 // Running reports whether the program runs.
@@ -119,7 +125,7 @@ func (h *Host) Start() {
 	}
 	h.lives++
 	h.Boot = h.lives
-	h.due, h.held, h.Draining = false, nil, false
+	h.due, h.held, h.Draining, h.busyUntil = false, nil, false, 0
 	h.Life = &Life{Boot: h.Boot, Loop: loop.New(), Points: &points{host: h, boot: h.Boot}, witnesses: map[string]bool{}}
 	h.Masters = map[uint64]bool{}
 	h.Silent = false
@@ -171,18 +177,20 @@ func (h *Host) WakeUp() {
 		h.runActors()
 		return
 	}
+	h.runActorsAt(h.env.Scheduler.Now() + h.Slowness*random.Between(r, int64(2*time.Microsecond), int64(150*time.Microsecond)))
+}
+
+// runActorsAt schedules the next pass. Until then, messages collect in the mailboxes.
+func (h *Host) runActorsAt(at int64) {
 	h.due = true
 	h.env.Scheduler.Schedule(virtual.Event{
-		At:   h.env.Scheduler.Now() + h.Slowness*random.Between(r, int64(2*time.Microsecond), int64(150*time.Microsecond)),
-		Kind: virtual.KindRun, Node: h.Index, Boot: h.Boot,
+		At: at, Kind: virtual.KindRun, Node: h.Index, Boot: h.Boot,
 		Run: func() {
 			h.due = false
 			h.runActors()
 		},
 	})
 }
-
-func (h *Host) runActors() { h.Life.Loop.Drain(h.env.Random.Schedule.IntN) }
 
 // Crash stops the node at this instant. Its disk keeps what was synced and a random part of
 // the rest.

@@ -56,6 +56,7 @@ func (p *points) Here(point string) {
 	if h.Boot != p.boot {
 		return
 	}
+	h.step()
 	if h.env.Points.Passed[point]++; h.env.Points.Passed[point] == 1 && isMovePoint(point) {
 		h.env.Points.moves[point] = true
 	}
@@ -98,7 +99,7 @@ func (h *Host) stallFor(d time.Duration) {
 	if h.Paused {
 		return
 	}
-	h.stalledUntil, h.stalledOutput = h.env.Scheduler.Now()+int64(d), 0
+	h.stalledUntil, h.stalledOutput = max(h.env.Scheduler.Now()+int64(d), h.busyUntil), 0
 	h.Pause()
 	boot := h.Boot
 	h.env.Scheduler.After(d, func() {
@@ -111,13 +112,15 @@ func (h *Host) stallFor(d time.Duration) {
 // Late delays the output of a stalled node. A crash in the meantime discards it. It returns
 // false if the node is not stalled.
 func (h *Host) Late(f func()) bool {
-	if h.stalledUntil <= h.env.Scheduler.Now() {
+	if h.stalledUntil <= h.env.Scheduler.Now() || h.leaving {
 		return false
 	}
 	boot := h.Boot
 	h.env.Scheduler.After(time.Duration(h.stalledUntil-h.env.Scheduler.Now()+h.stalledOutput), func() {
 		if h.Boot == boot {
+			h.leaving = h.StepTime > 0 // the steps after an output don't delay it
 			f()
+			h.leaving = false
 		}
 	})
 	h.stalledOutput++ // it leaves in order

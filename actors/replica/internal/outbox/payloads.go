@@ -1,0 +1,65 @@
+package outbox
+
+import (
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// payloadKept is the size up to which a waiting send keeps its requests in memory. They then cost less than
+// the rest of the send.
+const payloadKept = 256
+
+// unstored is a large send whose row the store may not have yet, with the entry that brings the row.
+type unstored struct {
+	send  *outgoingSend
+	index uint64
+}
+
+// payloadBytes is the size of the requests in a send.
+func payloadBytes(s *messages.Send) int {
+	return len(s.GetPayload()) + len(s.GetIfRejected().GetPayload())
+}
+
+// Written drops the requests of the large sends that the store has now, which is everything up to an entry.
+func (o *Outbox) Written(index uint64) {
+	n := 0
+	for ; n < len(o.unstored) && o.unstored[n].index <= index; n++ {
+		o.unstored[n].send.dropPayloads()
+	}
+	clear(o.unstored[:n])
+	o.unstored = o.unstored[n:]
+}
+
+// dropPayloads leaves the requests of a send to its row. It changes a copy, because an attempt may share the original.
+func (s *outgoingSend) dropPayloads() {
+	whole := s.send
+	s.send, s.onDisk = &messages.Send{
+		Partition: whole.GetPartition(), Sequence: whole.GetSequence(), Kind: whole.GetKind(), Key: whole.GetKey(),
+		Method: whole.GetMethod(), FromKind: whole.GetFromKind(), FromKey: whole.GetFromKey(),
+	}, true
+}
+
+// whole returns a send with its requests. After an error, it returns the send without them.
+func (o *Outbox) whole(st *stream, s *outgoingSend) (*messages.Send, error) {
+	if !s.onDisk {
+		return s.send, nil
+	}
+	key := rows.SendKey(o.state.Partitions()[st.id.from].Space, st.id.to, s.send.GetSequence())
+	value, found, err := o.env.Cfg.Store.Get(key)
+	if err != nil {
+		return s.send, fmt.Errorf("read a send of %s: %w", s.pair().from, err)
+	}
+	if !found {
+		return s.send, rows.Corrupt("send", key, errors.New("it is missing"))
+	}
+	stored := &messages.Send{}
+	if err := proto.Unmarshal(value, stored); err != nil {
+		return s.send, rows.Corrupt("send", key, err)
+	}
+	return stored, nil
+}

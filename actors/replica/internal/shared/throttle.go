@@ -1,0 +1,142 @@
+package shared
+
+import "time"
+
+// Throttle limits the background work that a node has in progress: timers that fire, sends on their way,
+// steps of tasks and reads of subscriptions. Heartbeats and clients' calls share the loop with that work, so
+// they wait for no more than one window of it, however large the backlog is.
+//
+// The window adapts like that of TCP. It grows while work waits and the loop's passes are short, and shrinks
+// after a long pass. A pass is long when the work is expensive or the node is short of CPU time. Slow handlers,
+// disks and links don't shrink the window, because they don't occupy the loop.
+type Throttle struct {
+	window int
+	// period numbers the intervals after which the window is adjusted. The current one began at periodBegan.
+	period      uint64
+	periodBegan int64
+	// passBegan is when the current pass began, and longest the duration of this period's longest pass.
+	passBegan, longest int64
+	// full counts the quotas that ran out of slots in this period, and fullBefore those of the previous one.
+	full, fullBefore int
+}
+
+const (
+	// windowMin keeps a backlog draining on a saturated node. It costs a few milliseconds of CPU time.
+	windowMin = 64
+	// windowStart is the window of a node without a backlog. A starved node survives one such burst.
+	windowStart = 256
+	// windowMax fills the largest passes and entries. More would only add latency.
+	windowMax = 4096
+	// quotaMin is the least that each quota gets, however many share the window.
+	quotaMin = 8
+	// passTarget is the longest pass that does not shrink the window. A call takes about four passes, and an
+	// election starts after more than twenty.
+	passTarget = int64(25 * time.Millisecond)
+	// throttlePeriod is long enough for a changed window to show in the passes.
+	throttlePeriod = 2 * passTarget
+	// slotTicks is how long work keeps its slot at most. Work that takes longer waits for something other
+	// than the loop, and must not delay the rest.
+	slotTicks = 5
+)
+
+// Window is how much background work the node may have in progress now.
+func (t *Throttle) Window() int { return t.window }
+
+// PassBegan is called before each pass of the loop, with the steady clock's time.
+func (t *Throttle) PassBegan(now int64) { t.passBegan = now }
+
+// PassEnded is called after each pass.
+func (t *Throttle) PassEnded(now int64) {
+	if t.passBegan != 0 {
+		t.longest = max(t.longest, now-t.passBegan)
+	}
+	if now-t.periodBegan < throttlePeriod {
+		return
+	}
+	t.window = min(max(t.nextWindow(), windowMin), windowMax)
+	t.period, t.periodBegan, t.longest = t.period+1, now, 0
+	t.full, t.fullBefore = 0, t.full
+}
+
+func (t *Throttle) nextWindow() int {
+	switch w := t.window; {
+	case t.longest > 2*passTarget:
+		return w / 2
+	case t.longest > passTarget:
+		return w - w/4
+	case t.full == 0 && w >= windowStart:
+		return max(w-w/8, windowStart) // the next backlog may cost more than the last one
+	case t.longest > passTarget/2:
+		return w + w/8
+	default:
+		return w + w/2
+	}
+}
+
+// Quota is the share of the node's window for one class of a master's work. The quotas that run out divide
+// the window equally, so no group or class starves another one.
+//
+// A Quota wakes nobody. Slots become free when work ends and at ticks, and the master works after both.
+type Quota struct {
+	env *Env
+	// taken counts the slots in use by the tick of their Take, up to tick. used is their sum.
+	taken [slotTicks]int
+	tick  uint64
+	used  int
+	// fullUntil is the period after the newest one in which it ran out.
+	fullUntil uint64
+}
+
+// Slot is what one piece of work has taken from a Quota. The zero value is nothing.
+type Slot struct {
+	tick  uint64
+	count int
+}
+
+// NewQuota returns a Quota for work of this replica.
+func (e *Env) NewQuota() *Quota { return &Quota{env: e, tick: e.Tick} }
+
+// Take reports whether one piece of work may start now.
+func (q *Quota) Take() (Slot, bool) { return q.TakeMany(1) }
+
+// TakeMany is Take for work that costs as much as count turns. One free slot is enough to start it.
+func (q *Quota) TakeMany(count int) (Slot, bool) {
+	q.expire()
+	t := &q.env.Throttle
+	if q.used >= max(t.window/max(t.full, t.fullBefore, 1), quotaMin) && !q.env.Planted("backlog-unthrottled") {
+		if q.fullUntil <= t.period {
+			q.fullUntil = t.period + 1
+			t.full++
+		}
+		return Slot{}, false
+	}
+	q.taken[q.tick%slotTicks] += count
+	q.used += count
+	return Slot{q.tick, count}, true
+}
+
+// TakeFew is Take for work that yields to another backlog: it gets only the smallest quota.
+func (q *Quota) TakeFew() (Slot, bool) {
+	if q.expire(); q.used >= quotaMin {
+		return Slot{}, false
+	}
+	return q.Take()
+}
+
+// Release frees the slot of work that has ended, unless it has expired. Call it at most once for a slot.
+func (q *Quota) Release(s Slot) {
+	if q.tick-s.tick < slotTicks {
+		q.taken[s.tick%slotTicks] -= s.count
+		q.used -= s.count
+	}
+}
+
+// expire frees the slots that were taken slotTicks ago.
+func (q *Quota) expire() {
+	for q.tick < q.env.Tick && q.used > 0 {
+		q.tick++
+		q.used -= q.taken[q.tick%slotTicks]
+		q.taken[q.tick%slotTicks] = 0
+	}
+	q.tick = q.env.Tick
+}

@@ -1,0 +1,27 @@
+package machine
+
+// A loop takes no virtual time unless Host.StepTime is set. Each fault point that it passes then counts as a step:
+// a request, a timer, a turn, an entry or a frame. The node's steady clock advances with the steps, its output
+// leaves after them, and its next pass starts when they end. Ticks, messages and finished writes still arrive
+// meanwhile, as they do from the other goroutines of a real node.
+
+// step spends the CPU time of one step.
+func (h *Host) step() {
+	if h.StepTime == 0 {
+		return
+	}
+	h.busyUntil = max(h.busyUntil, h.env.Scheduler.Now()) + int64(h.StepTime)
+	h.stalledUntil = max(h.stalledUntil, h.busyUntil)
+}
+
+// runActors runs the node's actors until none has a message, or for one pass if that takes time.
+func (h *Host) runActors() {
+	pick := h.env.Random.Schedule.IntN
+	if h.StepTime == 0 {
+		h.Life.Loop.Drain(pick)
+		return
+	}
+	if more := h.Life.Loop.Step(pick); h.Running() && (more || h.busyUntil > h.env.Scheduler.Now()) {
+		h.runActorsAt(h.busyUntil)
+	}
+}
