@@ -168,6 +168,31 @@ func TestDamagedLog(t *testing.T) {
 	}
 }
 
+// One replica has the rows of its damaged entry. The other one needs the entries around that to start, and the
+// third one is gone.
+func TestDamagedLogKeepsEntriesForOtherReplica(t *testing.T) {
+	for _, offset := range []uint64{0, 2} {
+		g := newDocGroup(t, 3, 3, Limits{FlushTicks: 2})
+		next := g.master().member.LastIndex() + 1
+		g.fails = func(point string) bool { return point == "replica.postponeRows" }
+		g.write("a", "b", "c")
+		g.ticks(5)
+		g.kill("B")
+		g.fails = nil
+		g.settle()
+		g.kill("C")
+		g.damageState("A", "b")
+		g.nodes["A"].disk.Corrupt(rows.LogKey(groupPartition, next+1))
+		g.nodes["B"].disk.Corrupt(rows.LogKey(groupPartition, next+offset))
+		g.restart("A")
+		g.ticks(250)
+		g.start("B")
+		g.wantRepaired()
+		g.restart("A", "B")
+		g.wantRepaired()
+	}
+}
+
 // loseDoc damages all copies of the state of doc a, and waits until the master knows that.
 func (g *docGroup) loseDoc() {
 	for _, id := range g.order {

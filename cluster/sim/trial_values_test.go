@@ -207,7 +207,8 @@ func stageHiddenDamage(seed uint64) (Config, func(w *World)) {
 }
 
 func TestHiddenDamageAndALostDisk(t *testing.T) {
-	for _, seed := range seeds(t, 4) {
+	// With the seeds 6 and 8, one replica needs log entries of which the other one already has the rows.
+	for _, seed := range append(seeds(t, 4), 6, 8) {
 		cfg, body := stageHiddenDamage(seed)
 		Test(t, cfg, body)
 	}

@@ -129,12 +129,9 @@ func (mb *Member) Load(reader Reader, newMaster func(*mode.Mode) Master) error {
 		return err
 	}
 	mb.roster.configureFrom(meta.Applied, raftlog.ConfStateOf(meta.Applied))
-	log, entries, repair, err := raftlog.LoadAround(mb.env, meta)
+	log, entries, err := raftlog.LoadAround(mb.env, meta)
 	if err != nil {
 		return err
-	}
-	if len(repair) > 0 {
-		mb.host.Disk.Add(repair, true, nil)
 	}
 	commit, applied := meta.Commit(), meta.Applied.GetIndex()
 	if mb.env.Planted("commit-not-raised") {

@@ -88,13 +88,18 @@ func (rp *repairer) endRound() {
 	rp.state.Replace(nil)
 }
 
+// repairLog drops old entries only while the group commits. Until then, a replica that a majority needs may
+// depend on the undamaged ones.
 func (rp *repairer) repairLog(all []rows.Damage) {
 	from, to := rows.LogSpan(rp.env.Group.First())
+	if rp.raft.lead == 0 || rp.raft.log.TermOf(rp.state.Applied) != rp.env.Term {
+		from = rows.LogKey(rp.env.Group.First(), rp.raft.log.Start()+1)
+	}
 	damage := rows.DamageIn(all, from, to)
 	if len(damage) == 0 || !rp.host.Disk.IsDone(rp.logWrite) {
 		return
 	}
-	rp.env.Logger.Warn("repairing a damaged log from memory", "count", len(damage), "data", damage[0].Subject(), "cause", damage[0].Cause)
+	rp.env.Logger.Warn("rewriting or dropping damaged log entries", "count", len(damage), "data", damage[0].Subject(), "cause", damage[0].Cause)
 	for _, d := range damage {
 		rp.host.Disk.Add(rp.raft.log.Repair(d), true, nil)
 	}

@@ -12,32 +12,23 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// LoadAround is Load for a log that may be damaged. If the rows have the effects of the damaged entries,
-// the log starts after the rows, and the caller must write the operations. Other damage is an error.
-func LoadAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, []rows.Op, error) {
+// LoadAround is Load for a log that may be damaged. If the rows have the effects of the damaged entries, the log
+// in memory starts after the rows. The entries before stay in the store until Repair. Other damage is an error.
+func LoadAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	l, entries, err := Load(env, meta)
-	g := env.Group.First()
-	from, _ := rows.LogSpan(g)
-	to := rows.LogKey(g, meta.Applied.GetIndex()+1)
-	d, damaged := rows.AsDamage(err)
-	if !damaged || !d.Overlaps(from, to) {
-		return l, entries, nil, err
+	g, applied := env.Group.First(), meta.Applied.GetIndex()
+	if d, damaged := rows.AsDamage(err); !damaged || !d.Overlaps(rows.LogKey(g, 0), rows.LogKey(g, applied+1)) {
+		return l, entries, err
 	}
-	meta.Truncated = &messages.TruncatedRow{Index: meta.Applied.GetIndex(), Term: meta.Applied.GetTerm()}
-	if l, entries, err = Load(env, meta); err != nil {
-		return nil, nil, nil, err
-	}
-	env.Logger.Warn("dropped damaged log entries, whose effects are in the rows", "data", d.Subject(), "cause", d.Cause)
-	return l, entries, []rows.Op{
-		rows.PutMessage(rows.MetaKey(g, rows.MetaTruncated), meta.Truncated), {Kind: rows.DeleteRange, Key: from, Value: to},
-	}, nil
+	meta.Truncated = &messages.TruncatedRow{Index: applied, Term: meta.Applied.GetTerm(), Kept: []*messages.KeptLog{{To: applied}}}
+	return Load(env, meta)
 }
 
 // Repair returns the operations that end damage within the log. It writes the entries in memory again. If
 // older ones are damaged it drops all of those, and a slave that lacks them gets a snapshot.
 func (l *Log) Repair(d rows.Damage) (ops []rows.Op) {
 	g, first := l.env.Group, l.Start()+1
-	if len(l.Kept) > 0 && d.Overlaps(rows.LogKey(g.First(), l.floor.index), rows.LogKey(g.First(), first)) {
+	if start, _ := rows.LogSpan(g.First()); len(l.Kept) > 0 && d.Overlaps(start, rows.LogKey(g.First(), first)) {
 		ops = l.Purge(0)
 	}
 	ops = append(ops, d.Deletion())

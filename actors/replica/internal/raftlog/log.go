@@ -70,19 +70,24 @@ func Load(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	return l, entries, l.findFloor(entryID{truncated.GetIndex(), truncated.GetTerm()})
 }
 
-// findFloor finds the start of a log that was loaded. The oldest kept entry is not served,
+// findFloor finds the start of a log that was loaded. The oldest readable kept entry is not served,
 // because the term of the one before it is unknown.
 func (l *Log) findFloor(truncated entryID) error {
 	l.floor = truncated
 	if len(l.Kept) == 0 {
 		return nil
 	}
-	err := EachEntry(l.env.Cfg.Store, l.env.Group, 0, func(e *pb.Entry) error {
+	from, to := rows.LogSpan(l.env.Group.First())
+	err := rows.ScanAround(l.env.Cfg.Store.Scan, from, to, false, func(key, value []byte) error {
+		e, err := decodeEntry(rows.LogIndex(key), value)
+		if err != nil {
+			return rows.Corrupt("log entry", key, err)
+		}
 		if e.GetIndex() < truncated.index {
 			l.floor = entryID{e.GetIndex(), e.GetTerm()}
 		}
 		return rows.ErrStop
-	})
+	}, rows.Skip)
 	if errors.Is(err, rows.ErrStop) {
 		return nil
 	}
