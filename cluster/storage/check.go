@@ -26,6 +26,8 @@ const (
 	passPause = 15 * time.Second
 	// logsPause is the time between two checks of the logs within a long pass.
 	logsPause = time.Minute
+	// lastCheckMax limits how long a stop waits for the replacement of damaged files.
+	lastCheckMax = 10 * time.Second
 	// progressBytes are checked between two writes of rowProgress. So a small idle store writes nothing.
 	progressBytes = 64 << 20
 )
@@ -176,7 +178,8 @@ func (e *Engine) checkAlways() (stop func()) {
 	return sync.OnceFunc(func() {
 		cancel()
 		running.Wait()
-		last := context.Background()
+		last, cancel := context.WithTimeout(context.Background(), lastCheckMax)
+		defer cancel()
 		_ = e.checking(last, func() error { return e.checkLogs(last, last.Err) }) // Close returns the store's failure
 	})
 }

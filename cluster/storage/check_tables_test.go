@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 	"github.com/ringmaster/ringmaster/messages"
@@ -142,6 +144,40 @@ func TestParityFilesFollowTheirTables(t *testing.T) {
 	must(t, errors.Join(s.engine.db.Compact(t.Context(), []byte{0}, []byte("l"), false), s.Close()))
 	if tables, parities := count(); tables != parities {
 		t.Errorf("%d tables have %d parity files", tables, parities)
+	}
+}
+
+// flippingDisk flips a bit in the first block of each table that is written under a temporary name.
+type flippingDisk struct{ FS }
+
+func (d flippingDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := d.FS.Create(name, category)
+	if err != nil || !strings.HasSuffix(name, ".dbtmp") {
+		return f, err
+	}
+	return &flippingFile{File: f}, nil
+}
+
+type flippingFile struct {
+	vfs.File
+	started bool
+}
+
+func (f *flippingFile) Write(p []byte) (int, error) {
+	if !f.started && len(p) > 16<<10 { // Pebble's options are shorter
+		p = flipped(p, 100)
+	}
+	f.started = true
+	return f.File.Write(p)
+}
+
+func TestTablesAreRepairedBeforeTheyAreIngested(t *testing.T) {
+	s := openAt(t, flippingDisk{Memory()}, repairFormat)
+	ingestRows(t, s, 1)
+	wantRows(t, s, 1)
+	must(t, s.engine.replaceManifest(t.Context(), t.Context().Err))
+	if got := s.Metrics().RepairedFiles; got < 1+fillerTables {
+		t.Errorf("%d files were repaired, want the bulk and the tables that fill the manifest", got)
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 )
 
 // fillerTables are added to the manifest at a time.
@@ -70,7 +71,7 @@ func (e *Engine) fillManifest(ctx context.Context, keyBytes int) error {
 	}()
 	for i := range byte(fillerTables) {
 		path := e.temporaryPath()
-		f, err := e.opts.FS.Create(path, vfs.WriteCategoryUnspecified)
+		f, err := e.opts.FS.Create(path, parity.Ingested)
 		if err != nil {
 			return err
 		}

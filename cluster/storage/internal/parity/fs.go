@@ -169,7 +169,7 @@ func (w *writer) Close() error {
 
 // Open implements vfs.FS.
 func (p *FS) Open(path string, opts ...vfs.OpenOption) (vfs.File, error) {
-	if !isTable(path) {
+	if !isTable(path) && !p.hasParity(path) {
 		return p.FS.Open(path, opts...)
 	}
 	if !p.endsIntact(path) {
@@ -184,6 +184,14 @@ func (p *FS) Open(path string, opts ...vfs.OpenOption) (vfs.File, error) {
 	defer p.mu.Unlock()
 	p.readers[r] = struct{}{}
 	return r, nil
+}
+
+// hasParity also recognizes a table under its temporary name.
+func (p *FS) hasParity(path string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_, ok := p.sizes[path]
+	return ok
 }
 
 // size returns the size of a file; 0 if it is missing.
