@@ -47,7 +47,7 @@ func (p *planner) advice() []string {
 // whyTooLarge returns why a group stays above Limits.SplitBytes; empty: none does, or it splits soon.
 func (p *planner) whyTooLarge() string {
 	if p.sizes.lasted(2) {
-		return "it splits once all replicas are complete, no group moves, and no member is dead or leaving"
+		return "it splits once all replicas on running nodes are complete, no group moves, and no member is dead or leaving"
 	}
 	return p.sizes.obstacle
 }

@@ -93,33 +93,38 @@ func (c *clusterState) allReport() bool {
 	return true
 }
 
-// canReconfigure reports whether all members are steady.
-func (c *clusterState) canReconfigure() bool { return c.steady(func(string) bool { return false }) }
-
-// steady reports whether every member that is not ignored reports, has the newest table and is
-// not shutting down, and no replica failed. Dead members and silent ones without replicas do
-// not matter, nor do members that are drained or leaving.
-func (c *clusterState) steady(ignored func(id string) bool) bool {
+// unsteady returns why the members are not steady; empty: each one reports, has the newest table
+// and is not shutting down, and no replica failed. Members that are dead or away do not matter, nor
+// do silent ones without replicas, or those that are drained or leaving.
+func (c *clusterState) unsteady() string {
 	for _, m := range c.table.GetMembers() {
-		state := c.memberState(m.GetNodeId())
-		if ignored(m.GetNodeId()) || state == messages.StandingState_STANDING_STATE_DEAD ||
-			!c.reporting(m.GetNodeId()) && replicasOn(c.table, m.GetNodeId()) == 0 {
+		id := m.GetNodeId()
+		state := c.memberState(id)
+		if c.away(id) || state == messages.StandingState_STANDING_STATE_DEAD || !c.reporting(id) && replicasOn(c.table, id) == 0 {
 			continue
 		}
-		r := c.reports[m.GetNodeId()]
-		if r == nil || c.now-r.at > int64(c.cfg.Limits.ReportAge) || r.GetEpoch() != c.table.GetEpoch() {
-			return false
-		}
-		if r.GetDraining() && mayMaster(state) {
-			return false
-		}
-		for _, replica := range r.GetReplicas() {
-			if replica.GetFailure() != "" {
-				return false
-			}
+		switch r := c.reports[id]; {
+		case r == nil || c.now-r.at > int64(c.cfg.Limits.ReportAge):
+			return m.GetName() + " is not reporting"
+		case r.GetEpoch() != c.table.GetEpoch():
+			return m.GetName() + " does not have the newest table"
+		case r.GetDraining() && mayMaster(state):
+			return m.GetName() + " is shutting down"
+		case slices.ContainsFunc(r.GetReplicas(), func(r *messages.ReplicaReport) bool { return r.GetFailure() != "" }):
+			return "a replica on " + m.GetName() + " has failed"
 		}
 	}
-	return true
+	return ""
+}
+
+// silentAmong returns the nodes that do not report.
+func (c *clusterState) silentAmong(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), c.reporting)
+}
+
+// hasMajority reports whether most nodes with a replica of a group report.
+func (c *clusterState) hasMajority(a *messages.Assignment) bool {
+	return 2*len(c.silentAmong(nodesOf(a.GetReplicas()))) < len(a.GetReplicas())
 }
 
 // stableIn is how long a member has to keep reporting before it receives replicas.
@@ -195,11 +200,6 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 	have := slices.Clone(m.GetVoters())
 	slices.Sort(have)
 	return slices.Equal(want, have)
-}
-
-// complete reports whether a group has exactly the replicas of its assignment, and none of them lags.
-func (m master) complete(a *messages.Assignment) bool {
-	return m.has(a.GetReplicas()) && len(m.GetCurrent()) >= len(m.GetVoters())
 }
 
 // masters returns each group's master by the reports. If several replicas claim it,

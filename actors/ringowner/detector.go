@@ -29,6 +29,8 @@ type contact struct {
 	// of reports started.
 	reportedAt, since int64
 	boot              uint64
+	// firstAt is when the first report arrived.
+	firstAt int64
 	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each
 	// JoinStableMax without another.
 	interruptions int
@@ -48,6 +50,9 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 	c := d.contactOf(id)
 	gap := c.reportedAt == 0 || d.now-c.reportedAt > int64(d.cfg.Limits.ReportAge)
 	restarted := c.boot != 0 && c.boot != m.GetMember().GetBoot()
+	if c.reportedAt == 0 {
+		c.firstAt = d.now
+	}
 	if gap || restarted {
 		if c.reportedAt != 0 {
 			c.interruptions++
@@ -101,8 +106,8 @@ func (d *detector) silentFor(id string) time.Duration {
 	return time.Duration(d.now - d.activeSince)
 }
 
-// awayAfter is how long masterships wait for a silent member before they are balanced without
-// it. Most restarts take less.
+// awayAfter is how long masterships and splits wait for a silent member before they continue
+// without it. Most restarts take less.
 const awayAfter = 10 * time.Second
 
 // away reports whether a member has been silent for longer than a restart takes.

@@ -57,22 +57,27 @@ const (
 // exchangeMasters lets the busiest and the least busy node exchange two masterships, if that
 // reduces the higher load considerably. Both keep the same number of masterships.
 func (l *loads) exchangeMasters() *command {
-	if l.cfg.Manual || l.planner.movesBlocked() != "" || !l.cluster.canReconfigure() ||
+	if l.cfg.Manual || l.planner.movesBlocked() != "" || l.cluster.unsteady() != "" ||
 		l.now-l.exchanged < int64(l.cfg.Limits.LoadInterval) {
 		return nil
 	}
 	node := map[string]float64{}
 	for _, m := range l.cluster.table.GetMembers() {
-		if l.cluster.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED {
+		if l.cluster.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED && l.cluster.reporting(m.GetNodeId()) {
 			node[m.GetNodeId()] = 0
 		}
 	}
+	masters := l.cluster.masters()
 	for _, a := range l.cluster.groups {
 		if len(a.GetTarget()) > 0 {
 			return nil
 		}
-		if _, counts := node[a.GetReplicas()[0].GetNodeId()]; counts {
-			node[a.GetReplicas()[0].GetNodeId()] += l.rate[group.Of(a)]
+		id := a.GetReplicas()[0].GetNodeId()
+		if !l.cluster.reporting(id) {
+			id = masters[group.Of(a)].node
+		}
+		if _, counts := node[id]; counts {
+			node[id] += l.rate[group.Of(a)]
 		}
 	}
 	high, low := l.extremes(node)

@@ -72,7 +72,7 @@ func (ms *masterships) expire() {
 // the owner moves with it.
 func (ms *masterships) balance(ctx actor.Context) {
 	ms.expire()
-	if !ms.cluster.steady(ms.cluster.away) {
+	if ms.cluster.unsteady() != "" {
 		return
 	}
 	masters, wanted := ms.cluster.masters(), ms.wantedMasters()

@@ -19,6 +19,8 @@ type membership struct {
 	cluster *clusterState
 	// attempts has the newest attempt to register each node, by its ID.
 	attempts map[string]attempt
+	// rejections has the table's reason for each node whose newest entry it rejected.
+	rejections map[string]string
 }
 
 // attempt is an attempt to register a node.
@@ -62,9 +64,11 @@ func (ms *membership) replaced(member *messages.Member) string {
 func (ms *membership) onRegistered(member *messages.Member, reply *messages.Reply) {
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK:
+		delete(ms.rejections, member.GetNodeId())
 		ms.observe(Event{Kind: Registered, Node: member.GetNodeId()})
 		ms.cfg.Logger.Info("member registered", "peer", member.GetNodeId(), "name", member.GetName(), "boot", member.GetBoot())
 	case messages.Code_CODE_REJECTED:
+		ms.rejections[member.GetNodeId()] = reply.GetRejection().GetMessage()
 		ms.attempts[member.GetNodeId()] = attempt{ms.attempts[member.GetNodeId()].replaces, member}
 		ms.observe(Event{Kind: RegisterRefused, Node: member.GetNodeId(), Detail: reply.GetRejection().GetCode()})
 		ms.cfg.Logger.Warn("member registration rejected", "peer", member.GetNodeId(), "name", member.GetName(),

@@ -120,6 +120,9 @@ func (mv *mover) startMoves() *command {
 		if !s.repair && waits != "" {
 			break
 		}
+		if mv.planner.waitsFor(s) != "" {
+			continue
+		}
 		a := mv.cluster.table.GetAssignments()[s.group]
 		if !s.reorder && (masters[s.group].ReplicaReport == nil || !traffic.admit(a, s, moveCost(masters[s.group]), mv.cfg.Limits)) {
 			continue // a group cannot change without a master

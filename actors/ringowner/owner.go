@@ -57,7 +57,7 @@ func newParts(e *env, client *tableClient) *parts {
 	p := &planner{env: e, cluster: c, sizes: &sizes{env: e, cluster: c}}
 	return &parts{
 		client: client, cluster: c, planner: p,
-		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}},
+		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}, rejections: map[string]string{}},
 		mover:       &mover{env: e, cluster: c, planner: p, knownTargets: map[group.ID]knownTarget{}},
 		loads:       &loads{env: e, cluster: c, planner: p, rate: map[group.ID]float64{}, seen: map[group.ID]count{}},
 		masterships: &masterships{env: e, cluster: c, transfers: map[group.ID]*masterTransfer{}},
@@ -140,7 +140,7 @@ func (o *owner) onTick(ctx actor.Context, now int64) {
 		o.client.load()
 	}
 	if o.hasTable() {
-		o.planner.updateSizes()
+		o.planner.update()
 		o.sendNextCommand()
 		o.masterships.balance(ctx)
 	}
@@ -219,7 +219,7 @@ func (o *owner) useTable(ctx actor.Context, table *messages.Table) {
 	}
 	o.observe(Event{Kind: TableLoaded, Epoch: table.GetEpoch()})
 	o.membership.onNewTable()
-	o.planner.updateSizes()
+	o.planner.update()
 	if ring.SharesLogs(table) {
 		// Moves and splits take several steps, each with a new table. Shared logs mean few
 		// groups, so checking more often is cheap.

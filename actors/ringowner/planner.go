@@ -17,6 +17,10 @@ type planner struct {
 	sizes   *sizes
 	// goal is nil until the first plan.
 	goal *goal
+	// splitBlockedSince is since when something has prevented the splits of the goal; 0: nothing does.
+	splitBlockedSince int64
+	// changedAt is when a group last moved or split; 0: none has under this owner.
+	changedAt int64
 }
 
 // goal is the final placement of all groups. It is computed once per set of members
@@ -117,7 +121,19 @@ func (p *planner) keep(a *messages.Assignment) {
 	}
 }
 
-func (p *planner) updateSizes() { p.sizes.update(len(p.replicaHolders())) }
+// update follows the newest table and reports.
+func (p *planner) update() {
+	p.sizes.update(len(p.replicaHolders()))
+	if slices.ContainsFunc(p.cluster.groups, changing) {
+		p.changedAt = p.now
+	}
+	switch {
+	case p.goal == nil || len(p.goal.splits) == 0 || p.cluster.splitObstacle() == "":
+		p.splitBlockedSince = 0
+	case p.splitBlockedSince == 0:
+		p.splitBlockedSince = max(p.now, 1)
+	}
+}
 
 // maySplit reports whether groups may split. An approved plan is applied first, and members that
 // are dead or leaving are removed first: others may take their place.
@@ -139,14 +155,24 @@ func (p *planner) dueSplits() (starts []uint64, reason string) {
 	return nil, ""
 }
 
+// splitPatience is how long balancing moves wait for a split that something prevents. Then whole
+// groups move: a coarse balance is better than none.
+const splitPatience = 30 * time.Second
+
 // awaitedSplit describes the split that balancing moves wait for; empty: there is none. They would
 // copy partitions that are to stay, or too much at once.
 func (p *planner) awaitedSplit() string {
 	const first = "the groups of partitions split first"
 	switch {
-	case slices.ContainsFunc(p.cluster.groups, (*messages.Assignment).GetSplitting), p.maySplit() && len(p.plan().splits) > 0:
+	case slices.ContainsFunc(p.cluster.groups, func(a *messages.Assignment) bool { return a.GetSplitting() && p.cluster.hasMajority(a) }):
 		return first
-	case p.maySplit() && p.sizes.delaysMoves():
+	case !p.maySplit() || slices.ContainsFunc(p.cluster.groups, (*messages.Assignment).GetSplitting):
+	case len(p.plan().splits) > 0 && (p.splitBlockedSince == 0 || p.now-p.splitBlockedSince < int64(splitPatience)):
+		if obstacle := p.cluster.splitObstacle(); obstacle != "" {
+			return first + ", but " + obstacle
+		}
+		return first
+	case p.sizes.delaysMoves():
 		return first + ": " + p.sizes.excess()
 	}
 	return ""
@@ -156,7 +182,8 @@ func (p *planner) awaitedSplit() string {
 // and remove replicas.
 const movesLevel = 1
 
-// movesBlocked returns the reason why no balancing moves start; empty: there is none.
+// movesBlocked returns the reason why no balancing moves start; empty: there is none. Single moves
+// may still wait; see waitsFor.
 func (p *planner) movesBlocked() string {
 	if p.cluster.table.GetLevel() < movesLevel {
 		return fmt.Sprintf("moves need feature level %[2]d, and the cluster is at level %[1]d; upgrade all nodes",
@@ -167,13 +194,6 @@ func (p *planner) movesBlocked() string {
 	}
 	if !p.cluster.majorityReports() {
 		return "no majority of members is reporting to the ring owner"
-	}
-	for _, m := range p.cluster.table.GetMembers() {
-		id := m.GetNodeId()
-		if !p.cluster.reporting(id) && p.cluster.memberState(id) != messages.StandingState_STANDING_STATE_DEAD &&
-			replicasOn(p.cluster.table, id) > 0 {
-			return fmt.Sprintf("%s has not reported for %v", m.GetName(), p.cluster.silentFor(id).Round(time.Second))
-		}
 	}
 	if split := p.awaitedSplit(); split != "" {
 		return split

@@ -2,12 +2,10 @@ package ringowner
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // sizes decides when groups split because they are too large, by their masters' reports.
@@ -119,10 +117,7 @@ func (s *sizes) delaysMoves() bool {
 	if !s.lasted(2) {
 		return len(s.starts) > 0
 	}
-	masters := s.cluster.masters()
-	return s.cluster.canReconfigure() && !slices.ContainsFunc(s.cluster.groups, func(a *messages.Assignment) bool {
-		return len(a.GetTarget()) == 0 && !masters[group.Of(a)].complete(a)
-	})
+	return s.cluster.splitObstacle() == ""
 }
 
 // excess describes the group that is too large.

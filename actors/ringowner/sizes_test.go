@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,8 @@ type sizedCluster struct {
 	partitionBytes func(partition uint64) uint64
 	// lagging makes one replica of each group incomplete.
 	lagging bool
+	// silent has the letters of the members that do not report.
+	silent string
 }
 
 func newSizedCluster(partitions uint32, partitionBytes func(uint64) uint64) *sizedCluster {
@@ -31,12 +34,18 @@ func newSizedCluster(partitions uint32, partitionBytes func(uint64) uint64) *siz
 
 func each(bytes uint64) func(uint64) uint64 { return func(uint64) uint64 { return bytes } }
 
+func (c *sizedCluster) isSilent(id string) bool { return strings.Contains(c.silent, id) }
+
 func (c *sizedCluster) report() {
 	table := c.cluster.table
 	for _, m := range table.GetMembers() {
+		if c.isSilent(m.GetNodeId()) {
+			continue
+		}
 		report := &messages.NodeReport{Member: m, Epoch: table.GetEpoch()}
 		for _, a := range c.cluster.groups {
-			first, group := a.GetReplicas()[0], ring.Group(table, a.GetPartition())
+			up := slices.DeleteFunc(slices.Clone(a.GetReplicas()), func(r *messages.ReplicaAddress) bool { return c.isSilent(r.GetNodeId()) })
+			first, group := up[0], ring.Group(table, a.GetPartition())
 			if first.GetNodeId() != m.GetNodeId() {
 				continue
 			}
@@ -46,7 +55,10 @@ func (c *sizedCluster) report() {
 			for _, replica := range a.GetReplicas() {
 				r.Voters = append(r.Voters, replica.GetReplicaId())
 			}
-			if r.Current = r.GetVoters(); c.lagging {
+			for _, replica := range up {
+				r.Current = append(r.Current, replica.GetReplicaId())
+			}
+			if c.lagging {
 				r.Current = r.GetVoters()[:2]
 			}
 			for _, part := range group {
@@ -65,7 +77,7 @@ func (c *sizedCluster) seconds(n int) (splits int) {
 		c.now += int64(time.Second)
 		c.cluster.onTick()
 		c.report()
-		c.updateSizes()
+		c.update()
 		if mv.startSplits() == nil {
 			continue
 		}
@@ -74,7 +86,7 @@ func (c *sizedCluster) seconds(n int) (splits int) {
 			c.cluster.table.Assignments[p].Shared = false
 		}
 		c.cluster.setTable(c.cluster.table)
-		c.updateSizes() // with the reports from before the split
+		c.update() // with the reports from before the split
 		splits++
 	}
 	return splits
@@ -144,7 +156,7 @@ func TestSplitsBySizeWait(t *testing.T) {
 			c.cluster.table.Level = map[bool]uint32{true: ring.Level2, false: ring.Level3}[on]
 		}, "after the upgrade is finalized"},
 		{"restore", func(c *sizedCluster, on bool) { c.cluster.table.Restoring = map[bool]int64{true: 1}[on] }, ""},
-		{"lagging replica", func(c *sizedCluster, on bool) { c.lagging = on }, "once all replicas are complete"},
+		{"lagging replica", func(c *sizedCluster, on bool) { c.lagging = on }, "once all replicas on running nodes are complete"},
 	}
 	for _, test := range tests {
 		c := newSizedCluster(256, each(20*mebibyte))

@@ -139,6 +139,37 @@ func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, boo
 	return s, true
 }
 
+// waitsFor returns the silent member that makes a step unsafe; empty: there is none. A move that
+// only balances must not take a working replica from a group that can't lose one. It may replace the
+// silent member's replica.
+func (p *planner) waitsFor(s step) string {
+	a := p.cluster.table.GetAssignments()[s.group]
+	from := nodesOf(a.GetReplicas())
+	silent, kept := p.cluster.silentAmong(from), p.cluster.silentAmong(s.nodes)
+	removesWorking := slices.ContainsFunc(from, func(id string) bool { return p.cluster.reporting(id) && !slices.Contains(s.nodes, id) })
+	switch {
+	case s.repair || s.reorder:
+	case !p.cluster.hasMajority(a):
+		return silent[0]
+	case len(kept) > 0 && removesWorking && 2*(len(kept)+1) >= len(s.nodes):
+		return kept[0]
+	}
+	return ""
+}
+
+// allWaitFor returns a silent member if each of the moves waits for one; otherwise nothing.
+func (p *planner) allWaitFor(steps []step) (silent string) {
+	for _, s := range steps {
+		if s.reorder {
+			continue
+		}
+		if silent = p.waitsFor(s); silent == "" {
+			break
+		}
+	}
+	return silent
+}
+
 // replaceFailed returns the step that replaces a permanently failed replica: on the node
 // with the fewest replicas, or on the same node under a new ID.
 func (p *planner) replaceFailed(a *messages.Assignment) (step, bool) {

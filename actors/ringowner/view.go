@@ -1,6 +1,9 @@
 package ringowner
 
 import (
+	"fmt"
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/group"
@@ -16,6 +19,9 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 	}
 	if m.GetHealth() {
 		v.Epoch, v.Health = o.cluster.table.GetEpoch(), verdict(o.cluster, o.planner)
+		if v.GetHealth() != nil {
+			v.Health.Joining = joining(o.planner, o.membership)
+		}
 		return v
 	}
 	if o.cluster.awaitsReports() {
@@ -29,16 +35,24 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 			addMove(o.cluster.table, v, o.mover.viewMove(a, masters[group.Of(a)]))
 		}
 	}
-	for _, s := range o.planner.dueSteps() {
+	steps := o.planner.dueSteps()
+	if id := o.planner.allWaitFor(steps); id != "" && v.GetWaits() == "" {
+		v.Waits = fmt.Sprintf("%s has not reported for %v", o.cluster.name(id), o.cluster.silentFor(id).Round(time.Second))
+	}
+	for _, s := range steps {
 		if s.reorder || len(v.GetMoves()) >= movesShown {
 			continue
 		}
-		wait := assignmentFor(o.cluster.table, s, &messages.MoveRequest{})
+		wait, state := assignmentFor(o.cluster.table, s, &messages.MoveRequest{}), "queued"
+		if id := o.planner.waitsFor(s); id != "" {
+			state = "waiting for " + o.cluster.name(id) + " to report"
+		}
 		addMove(o.cluster.table, v, &messages.OwnerMove{
-			Partition: s.group.First(), From: wait.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: "queued",
+			Partition: s.group.First(), From: wait.GetReplicas(), To: wait.GetTarget(), Reason: s.reason, Step: state,
 		})
 	}
 	viewMembers(o.cluster, v, masters)
+	v.Joining = joining(o.planner, o.membership)
 	if m.GetPlan() {
 		v.PlanId, v.Plan = o.planner.planned()
 	}
