@@ -44,8 +44,8 @@ type Config struct {
 	// Clock returns this node's wall clock, nanoseconds since 1970, which others compare
 	// with theirs. It is called from any goroutine. Default: the machine's clock.
 	Clock func() int64
-	// Probed, if set, receives the other member's clock at each answered probe. It is
-	// called from any goroutine and must not block.
+	// Probed, if set, receives the other member's clock at a join and at each answered probe.
+	// It is called from any goroutine and must not block.
 	Probed func(nodeID string, clock int64)
 
 	// Intercept injects faults. It is called, from any goroutine, before each packet and

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // delegate receives memberlist's callbacks. Every method copies its data and returns;
@@ -31,15 +34,27 @@ func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
 	return d.g.goodbyes.GetBroadcasts(overhead, limit)
 }
 
-// LocalState returns the known departures, for a full synchronization.
-func (d delegate) LocalState(bool) []byte {
+// LocalState returns the known departures, for a full synchronization. A join also exchanges the
+// clocks, because either node may become a master before its first probe.
+func (d delegate) LocalState(join bool) []byte {
 	d.g.mu.Lock()
-	defer d.g.mu.Unlock()
-	return encodeDepartures(d.g.directory.departures())
+	b := encodeDepartures(d.g.directory.departures())
+	d.g.mu.Unlock()
+	if join {
+		// Appended fields merge into the message. The ID is UTF-8, so this cannot fail.
+		b, _ = proto.MarshalOptions{}.MarshalAppend(b, &messages.GossipDepartures{Sender: d.g.config.NodeID, Clock: d.g.config.Clock()})
+	}
+	return b
 }
 
-// MergeRemoteState receives another node's known departures.
-func (d delegate) MergeRemoteState(b []byte, _ bool) { d.hearDepartures(b) }
+// MergeRemoteState receives another node's LocalState.
+func (d delegate) MergeRemoteState(b []byte, _ bool) {
+	d.hearDepartures(b)
+	m := &messages.GossipDepartures{}
+	if d.g.config.Probed != nil && proto.Unmarshal(b, m) == nil && m.GetSender() != "" && m.GetSender() != d.g.config.NodeID {
+		d.g.config.Probed(m.GetSender(), m.GetClock())
+	}
+}
 
 func (d delegate) hearDepartures(b []byte) {
 	all, err := decodeDepartures(b)

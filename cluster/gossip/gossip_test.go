@@ -365,3 +365,26 @@ func TestClocksAreCompared(t *testing.T) {
 	until(t, "n1 knows the clock of n2", func() bool { return near(n1.alive()["n2"], time.Hour) })
 	until(t, "n2 knows the clock of n1", func() bool { return near(n2.alive()["n1"], -time.Hour) })
 }
+
+func TestJoinExchangesClocks(t *testing.T) {
+	probed := make(chan string, 100)
+	start := func(name string, join ...string) *testNode {
+		c, n := newConfig(name, join...)
+		c.ProbeInterval, c.Clock = time.Hour, func() int64 { return 7 }
+		c.Probed = func(nodeID string, clock int64) {
+			if clock == 7 {
+				probed <- nodeID
+			}
+		}
+		return n.start(t, c)
+	}
+	start("n2", start("n1").Address())
+	for known := map[string]bool{}; !known["id-of-n1"] || !known["id-of-n2"]; {
+		select {
+		case id := <-probed:
+			known[id] = true
+		case <-time.After(deadline):
+			t.Fatalf("only the clocks %v are known without a probe", known)
+		}
+	}
+}

@@ -32,6 +32,9 @@ type Checked struct {
 	members int
 	// alone means that no live member has a known clock.
 	alone bool
+	// trusted is how far the time that the last comparison chose was ahead of the monotonic clock;
+	// nil: there was none.
+	trusted *int64
 }
 
 // bounds limits how far the node's clock may be ahead of the monotonic clock.
@@ -108,12 +111,12 @@ func (c *Checked) update(members []gossip.Member, inTable int) {
 	c.compare()
 }
 
-// compare computes the range that the others' clocks allow. The reference is the median of
-// all clocks. If present are two middle ones, this node's clock is the reference while it
-// lies between them, so it always is in a cluster of two. A failed member's clock counts
-// as long as another member is alive.
+// compare computes the range that the others' clocks allow: the times near the median of all clocks.
+// A failed member's clock counts as long as another member is alive.
 func (c *Checked) compare() {
-	var all []int64
+	steady := c.steady()
+	own := c.own() - steady
+	all := []int64{own}
 	if !c.alone {
 		for _, s := range c.others {
 			all = append(all, s.ahead())
@@ -122,14 +125,27 @@ func (c *Checked) compare() {
 	slices.Sort(all)
 	n, tolerance := len(all), int64(api.ClockTolerance)
 	var allowed *bounds
-	if n >= 2 {
-		// With this node's clock added, the median lies between these two.
-		allowed = &bounds{all[n/2-1] - tolerance, all[(n+1)/2] + tolerance}
+	if n > 1 {
+		reference := c.median(all[(n-1)/2], all[n/2], own)
+		allowed, c.trusted = &bounds{reference - tolerance, reference + tolerance}, &reference
 	}
 	c.allowed.Store(allowed)
-	steady := c.steady()
-	agrees := n == 1 && time.Duration(c.own()-steady-all[0]).Abs() <= api.ClockTolerance
-	if c.members <= 2 || n >= 2 || agrees || steady-c.began >= int64(unknownFor) {
+	agrees := n == 2 && all[1]-all[0] <= tolerance
+	if c.members <= 1 || n >= min(c.members, 3) || agrees || steady-c.began >= int64(unknownFor) {
 		c.known.Store(true)
 	}
+}
+
+// median chooses a time between the two middle clocks. If they disagree, no majority shows which is
+// right. The node then continues the time that it has trusted so far, which rejects a clock that
+// jumped. A node that has just started takes the earlier one: the time of partitions can catch up, but
+// it never goes back.
+func (c *Checked) median(earlier, later, own int64) int64 {
+	switch {
+	case later-earlier <= int64(api.ClockTolerance):
+		return min(max(own, earlier), later)
+	case c.trusted == nil:
+		return earlier
+	}
+	return min(max(*c.trusted, earlier), later)
 }

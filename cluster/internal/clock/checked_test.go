@@ -75,7 +75,7 @@ func TestClockThatIsWrongAtTheStart(t *testing.T) {
 	w := newClockWorld(map[string]time.Duration{"self": farOff, "a": 0, "b": 0})
 	w.want(t, "before any probe", farOff, false)
 	w.probe("a")
-	w.want(t, "one clock against another", farOff, false)
+	w.want(t, "one clock against another", tolerated, false)
 	w.probe("b")
 	w.want(t, "two against one", tolerated, true)
 }
@@ -87,16 +87,39 @@ func TestClockThatNobodyAnswersFor(t *testing.T) {
 	w.want(t, "nobody answered for ten seconds", farOff, true)
 }
 
-// With one or two clocks there is no way to tell which is right.
+// Without a majority of clocks, one that is ahead does not win.
 func TestClockWithoutAMajority(t *testing.T) {
 	w := newClockWorld(map[string]time.Duration{"self": farOff})
 	w.want(t, "alone", farOff, true)
 	w = newClockWorld(map[string]time.Duration{"self": farOff, "a": 0})
+	w.want(t, "one of two, before any probe", farOff, false)
 	w.probe("a")
-	w.want(t, "one of two", farOff, true)
+	w.want(t, "one of two", tolerated, true)
 	w = newClockWorld(map[string]time.Duration{"self": farOff, "a": 0, "b": 0, "c": farOff})
 	w.probe("a", "b", "c")
-	w.want(t, "two against two", farOff, true)
+	w.want(t, "two against two", tolerated, true)
+	w = newClockWorld(map[string]time.Duration{"self": farOff, "a": 0, "b": 0})
+	w.passed += unknownFor
+	w.probe("a")
+	w.want(t, "one of three is down", tolerated, true)
+}
+
+func TestOneOfTwoClocksJumps(t *testing.T) {
+	for _, by := range []time.Duration{farOff, -farOff} {
+		for node, want := range map[string]time.Duration{"self": tolerated * (by / farOff), "a": 0} {
+			w := newClockWorld(map[string]time.Duration{"self": 0, "a": 0})
+			w.probe("a")
+			w.off[node] = by
+			for range 3 {
+				w.want(t, "the clock of "+node+" jumped by "+by.String(), want, true)
+				w.probe("a")
+			}
+			w.off = map[string]time.Duration{"self": by, "a": by}
+			w.probe("a")
+			w.probe("a")
+			w.want(t, "the other clock followed", by, true)
+		}
+	}
 }
 
 // TestAllClocksMove lets the machine sleep, alone or with the others, and sets all clocks at

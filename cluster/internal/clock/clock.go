@@ -2,8 +2,8 @@
 //
 // Times are nanoseconds since 1970. Clocks set dates and timers, never who is master. A wrong clock
 // would still fire timers early or late, so the engine takes the time of partitions from a [Checked]
-// clock, which stays near the median of all members. This assumes that most clocks are right, and
-// cannot work with fewer than three members.
+// clock, which stays near the median of all members. This assumes that most clocks are right. A
+// single node has nothing to compare its clock with.
 package clock
 
 import (
