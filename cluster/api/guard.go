@@ -40,7 +40,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, a
 		m.Handler.ServeHTTP(w, r)
 		return
 	case g.callers.Policy == nil:
-		g.recorded(w, r, "", rule.Action, on, m.Handler)
+		action, target := actionOf(r, rule, on, nil)
+		g.recorded(w, r, "", action, target, m.Handler)
 		return
 	}
 	c, err := g.authenticate(r)
@@ -83,7 +84,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, a
 	defer g.callers.Limits.Return(c.Identity, auth.Requests, 1)
 	admitted(c.Identity)
 	c.Needs, c.Kind, c.Key, c.Method = rule.Needs, on.Kind, on.Key, on.Method
-	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, rule.Action, on, m.Handler)
+	action, target := actionOf(r, rule, on, c.Identity)
+	g.recorded(w, r.WithContext(auth.WithCaller(r.Context(), c)), c.Name, action, target, m.Handler)
 }
 
 // admits reports whether a request may reach its handler. RPCs and batches name their actor, or

@@ -128,7 +128,8 @@ func TestRolesOverHTTP(t *testing.T) {
 		t.Errorf("a viewer reads the audit log: %+v", got)
 	}
 	actions := decode[api.AuditView](t, g.do("GET", "/v1/audit?since=1h", "", "Authorization", "Bearer operator"))
-	if len(actions.Entries) != 4 || actions.Entries[0].Identity != "operator" || actions.Entries[0].Action != "drain" {
+	if len(actions.Entries) != 5 || actions.Entries[0].Identity != "admin" || actions.Entries[0].Target != "counter/b" ||
+		actions.Entries[1].Identity != "operator" || actions.Entries[1].Action != "drain" {
 		t.Errorf("actions: %+v", actions)
 	}
 }

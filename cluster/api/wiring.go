@@ -274,7 +274,7 @@ func (s *Server) wireLinks(p *parts) {
 	s.links = links.NewServer(links.Config{
 		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded, TrustCallers: s.cfg.TrustCallers && p.callers.Policy == nil,
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
-		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
+		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger, Audit: s.cfg.Audit,
 		Limits: links.Limits{
 			Links: limits.Links, Calls: limits.LinkCalls, Bytes: limits.LinkBytes, PayloadBytes: limits.BodyBytes,
 			FrameBytes: limits.LinkFrameBytes, Unread: limits.LinkUnread, Idle: limits.LinkIdle,

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 
@@ -117,6 +118,8 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 type snapshot struct {
 	id       string
 	topology *topology
+	// exported is the only kind that is read; empty: all are.
+	exported string
 	// kinds are those of the cluster's program.
 	kinds []api.KindView
 	// programs describe the programs of all nodes.
@@ -170,12 +173,16 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	for _, partitions := range s.masters {
 		wanted += len(partitions)
 	}
+	path := api.BackupHoldPath
+	if s.exported != "" {
+		path += "?" + url.Values{"kind": {s.exported}}.Encode()
+	}
 	// One failure is enough to fail the attempt: the others need not stay paused.
 	pausing, cancelPause := context.WithCancel(ctx)
 	defer cancelPause()
 	paused, err := o.eachMaster(pausing, cancelPause, s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
 		response := &messages.BackupHeld{}
-		return response, o.call(ctx, http.MethodPost, address, api.BackupHoldPath, &messages.BackupHold{
+		return response, o.call(ctx, http.MethodPost, address, path, &messages.BackupHold{
 			Id: s.id, Partitions: partitions, HoldMs: uint32(cfg.HoldMax.Milliseconds()),
 		}, response)
 	})

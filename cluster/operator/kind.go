@@ -56,7 +56,7 @@ func (o *Operator) readKindOnce(ctx context.Context, kind string, cfg BackupConf
 	if err != nil {
 		return time.Time{}, err
 	}
-	s := &snapshot{id: randomID(), topology: t}
+	s := &snapshot{id: randomID(), topology: t, exported: kind}
 	if s.masters, err = t.byMaster(); err != nil {
 		return time.Time{}, err
 	}

@@ -171,7 +171,7 @@ var table = []Route{
 	{"POST /v1/members/{name}/recommission", Operate, "recommission", "Returns a leaving, dead or quarantined member to service."},
 	{"POST /v1/rebalance/apply", Operate, "apply moves", "Applies a plan."},
 	{"POST /v1/rebalance/cancel", Operate, "cancel moves", "Cancels the applied plan; running moves continue."},
-	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup."},
+	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup. With `kind`, for an export."},
 	{"POST /v1/backup/release", Operate, "", "Ends the pause of a backup."},
 	{"GET /v1/backup/program", Operate | ReadState, "", "Describes this node's kinds, methods, tasks and messages for the manifest of a backup."},
 	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs; with `skip_damaged=true`, leaves out damaged actors."},

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -87,7 +88,7 @@ func (b *Backup) Endpoints() routing.Endpoints {
 		return nil
 	}
 	return routing.Endpoints{
-		BackupHoldPath:          operation(b, b.holdAll),
+		BackupHoldPath:          routing.Post(b.serveHold),
 		BackupReleasePath:       operation(b, b.releaseAll),
 		BackupRowsPath:          routing.GetOnly(b.serveRows),
 		descriptors.ProgramPath: routing.GetOnly(b.serveProgram),
@@ -178,14 +179,24 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 	respond.Body(w, http.StatusOK, contentType, body)
 }
 
+// ExportedKind returns the kind to which a request for a hold limits its views; empty: it is for a
+// backup. The audit log relies on that limit.
+func ExportedKind(r *http.Request) string { return r.URL.Query().Get("kind") }
+
+func (b *Backup) serveHold(w http.ResponseWriter, r *http.Request) {
+	operation(b, func(ctx context.Context, m *messages.BackupHold) (*messages.BackupHeld, error) {
+		return b.holdAll(ctx, m, ExportedKind(r))
+	}).Handler.ServeHTTP(w, r)
+}
+
 // holdAll pauses masters of this node, all at the same time.
-func (b *Backup) holdAll(ctx context.Context, m *messages.BackupHold) (*messages.BackupHeld, error) {
+func (b *Backup) holdAll(ctx context.Context, m *messages.BackupHold, kind string) (*messages.BackupHeld, error) {
 	if m.GetId() == "" || len(m.GetPartitions()) == 0 {
 		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: "a hold needs the ID of its attempt and at least one partition"}
 	}
 	return forAllPartitions(m.GetPartitions(), func(p uint64) *messages.HeldPartition {
 		held, view := b.Operations.Hold(ctx, p, m.GetId(), time.Duration(m.GetHoldMs())*time.Millisecond)
-		if view != nil && !b.Views.put(m.GetId(), p, view) {
+		if view != nil && !b.Views.put(m.GetId(), p, view, kind) {
 			_ = view.Close() // nobody reads it; the store reports its own failures
 			held.Problem = "the attempt already has a view of this partition"
 		}
@@ -258,7 +269,7 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer b.Views.close(view)
-	if kind := q.Get("kind"); kind != "" {
+	if kind := cmp.Or(view.kind, q.Get("kind")); kind != "" {
 		view.limitToKind(kind)
 	}
 	if q.Get("skip_damaged") == "true" {

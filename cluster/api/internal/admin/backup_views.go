@@ -29,6 +29,8 @@ type viewName struct {
 type openView struct {
 	name  viewName
 	timer *time.Timer
+	// kind is set if the view is for the export of a kind.
+	kind string
 
 	mu   sync.Mutex
 	view BackupView // nil once it is closed
@@ -40,7 +42,7 @@ type openView struct {
 func NewBackupViews(idle time.Duration) *BackupViews { return &BackupViews{idle: idle} }
 
 // put adds a view. It returns false if the attempt has one for the partition already.
-func (b *BackupViews) put(id string, partition uint64, v BackupView) bool {
+func (b *BackupViews) put(id string, partition uint64, v BackupView, kind string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := viewName{id, partition}
@@ -50,7 +52,7 @@ func (b *BackupViews) put(id string, partition uint64, v BackupView) bool {
 	if b.open == nil {
 		b.open = map[viewName]*openView{}
 	}
-	kept := &openView{name: name, view: v}
+	kept := &openView{name: name, view: v, kind: kind}
 	kept.timer = time.AfterFunc(b.idle, func() { b.close(kept) })
 	b.open[name] = kept
 	return true

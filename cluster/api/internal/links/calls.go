@@ -83,6 +83,9 @@ func (l *link) submit(c *messages.Call) {
 		problem = l.reserve(size)
 	}
 	if problem != nil {
+		if problem.GetCode() == messages.Code_CODE_FORBIDDEN {
+			l.audit.rejected(l, caller, c, problem.GetMessage())
+		}
 		problem.Id = id
 		l.reply(problem, 0, nil)
 		return
@@ -100,10 +103,13 @@ func (l *link) submit(c *messages.Call) {
 		return
 	}
 	c.Trace = checkTrace(c.GetTrace())
-	running := l.cfg.Dispatcher.Begin(m, c)
+	running, record := l.cfg.Dispatcher.Begin(m, c), l.audit.begin(l, caller, c)
 	l.cfg.Dispatcher.Submit(caller, c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
+		if record != nil {
+			record(r)
+		}
 		l.answer(withID(auth.Redact(caller, r), id), size)
 	})
 }

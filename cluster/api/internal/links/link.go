@@ -18,6 +18,7 @@ import (
 // engine queues their replies, and another goroutine writes the whole queue at once.
 type link struct {
 	cfg    *Config
+	audit  *auditor
 	conn   net.Conn
 	frames *wire.FrameReader
 	// caller is the client. A change of the access rules replaces it.

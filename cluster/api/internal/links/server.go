@@ -29,6 +29,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
@@ -66,6 +67,8 @@ type Config struct {
 	// Open counts the links.
 	Open   prometheus.Gauge
 	Logger *slog.Logger
+	// Audit is nil without an audit log.
+	Audit *access.AuditLog
 }
 
 // Limits are those of api.Limits that apply to links.
@@ -81,7 +84,8 @@ type Limits struct {
 
 // Server serves the links of one node. Its methods are safe for concurrent use.
 type Server struct {
-	cfg Config
+	cfg   Config
+	audit auditor
 	// watching is the goroutine that sends new routes to links. stopWatch ends it, and linked wakes
 	// it for a new link.
 	watching  sync.WaitGroup
@@ -99,6 +103,7 @@ type Server struct {
 // NewServer starts a server, which the caller closes.
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg, links: make(map[*link]struct{}), ended: make(chan struct{}), linked: make(chan struct{}, 1)}
+	s.audit.log = cfg.Audit
 	ctx, stop := context.WithCancel(context.Background())
 	s.stopWatch = stop
 	s.watching.Go(func() { s.watchRoute(ctx) })
@@ -116,7 +121,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l := &link{
-		cfg: &s.cfg, polls: make(map[*longPoll]struct{}), live: make(map[*livePoll]struct{}),
+		cfg: &s.cfg, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*livePoll]struct{}),
 		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1),
 	}
 	c := s.cfg.Callers.Of(r.Context())
@@ -201,6 +206,7 @@ func (s *Server) Close() {
 	s.stopWatch()
 	s.watching.Wait()
 	<-ended
+	s.audit.flush()
 }
 
 // watchRoute wakes all links when masters have moved. It is idle while there are none.

@@ -1,0 +1,32 @@
+package api
+
+import (
+	"net/http"
+
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+)
+
+// nodeActions names the routes that nodes send to each other as part of a recorded action, or
+// periodically. They are actions of their own if an admin sends them.
+var nodeActions = map[string]string{
+	"POST " + admin.AccessFilePath: "merge access file",
+	"POST /v1/keyring/node":        "change gossip keys",
+	"POST /v1/backups/node/sweep":  "delete expired backups",
+}
+
+// actionOf returns the name and the target of a request in the audit log; an empty name: it is not
+// recorded. Some actions depend on more than the route. The client is nil without access rules.
+func actionOf(r *http.Request, rule access.Rule, on routing.Target, client *access.Identity) (string, routing.Target) {
+	switch {
+	case rule.Route == "POST "+admin.BackupHoldPath && admin.ExportedKind(r) != "":
+		return "export", routing.Target{Name: admin.ExportedKind(r)}
+	case rule.Action != "" || client == nil:
+	case rule.Route == routing.Delete && client.Has(access.Operate):
+		return "delete actor", routing.Target{Name: on.Kind + "/" + on.Key}
+	case rule.Needs == access.Admin && !client.Node:
+		return nodeActions[rule.Route], on
+	}
+	return rule.Action, on
+}
