@@ -57,7 +57,7 @@ func (f Found) Open(ctx context.Context) (*backup.Reader, error) {
 }
 
 // Find returns the backup at a location. If the location has backups below it, Find takes the newest
-// complete one and tells the user.
+// complete one and tells the user. It does not choose between the backups of different clusters.
 func (s *Source) Find(ctx context.Context, env *cli.Env, location string) (Found, error) {
 	if err := Check(location); err != nil {
 		return Found{}, err
@@ -96,15 +96,30 @@ func newestComplete(env *cli.Env, location string, entries []backupstore.Entry) 
 	if i < 0 {
 		return backupstore.Entry{}, fmt.Errorf("%s has no complete backup; see 'ringmaster backup list %[1]s'", location)
 	}
+	if choices := newestOfEachCluster(entries); len(choices) > 1 {
+		return backupstore.Entry{}, exit.Errorf(exit.Usage, "%s has backups of %d clusters; name one backup. The newest of each cluster:\n%s",
+			location, len(choices), strings.Join(choices, "\n"))
+	}
 	newest := entries[i]
 	env.Say("using the newest complete backup: %s of %s", term.Printable(newest.Location), newest.Time.Format(time.RFC3339))
 	for _, e := range entries[:i] {
 		env.Say("skipped %s, which is %s", term.Printable(e.Name), e.State)
 	}
-	if slices.ContainsFunc(entries, func(e backupstore.Entry) bool { return e.Cluster != "" && e.Cluster != newest.Cluster }) {
-		env.Say("warning: it is of cluster %s, and %s also has backups of other clusters", term.Printable(newest.Cluster), location)
-	}
 	return newest, nil
+}
+
+// newestOfEachCluster describes the first of the entries of each cluster.
+func newestOfEachCluster(entries []backupstore.Entry) []string {
+	var lines []string
+	seen := map[string]bool{"": true} // the cluster of an incomplete or damaged backup is unknown
+	for _, e := range entries {
+		if !seen[e.Cluster] {
+			seen[e.Cluster] = true
+			lines = append(lines, fmt.Sprintf("  %s of %s, cluster %s, %s",
+				term.Printable(e.Location), e.Time.Format(time.RFC3339), term.Printable(e.Cluster), e.State))
+		}
+	}
+	return lines
 }
 
 // Check returns a usage error if a location is malformed.
