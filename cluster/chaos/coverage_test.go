@@ -32,3 +32,18 @@ func TestRunWithoutWorkloadsIsRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestVerdictNamesTheMistakeOfAHandler(t *testing.T) {
+	const random, lost = "handlers are deterministic: Add of counter/a: ...", "counter/a: an acknowledged command is missing"
+	for want, violations := range map[string][]string{
+		"1 violation: a handler is not deterministic":          {random},
+		"1 violation: the data contradicts acknowledged calls": {lost},
+		"2 violations: a handler is not deterministic; fix that first, because it may be why the data contradicts acknowledged calls": {
+			lost, random,
+		},
+	} {
+		if got := (&Result{Violations: violations}).Verdict(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	_ "embed" // the page
 	"fmt"
 	"html/template"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/committed"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
@@ -84,10 +86,8 @@ func (r *Result) Verdict() string {
 	switch {
 	case len(r.Failures) > 0:
 		return fmt.Sprintf("%s: %s of scenario %s failed", english.Count(len(r.Violations), "violation"), r.Failures[0].Rule, r.Failures[0].Scenario)
-	case len(r.Violations) == 1:
-		return "1 violation: the data contradicts acknowledged calls"
 	case len(r.Violations) > 0:
-		return fmt.Sprintf("%d violations: the data contradicts acknowledged calls", len(r.Violations))
+		return english.Count(len(r.Violations), "violation") + ": " + causeOf(r.Violations)
 	case r.NoVerdict != "":
 		return "no verdict: " + r.NoVerdict
 	case len(r.Undecided) > 0:
@@ -97,6 +97,29 @@ func (r *Result) Verdict() string {
 	default:
 		return "sound: every acknowledged command took effect once, and all answers are consistent" + r.scope()
 	}
+}
+
+// mistakes describes the violations that a program's handlers cause, by the guarantee that starts
+// their text.
+var mistakes = map[string]string{
+	committed.HandlersAreDeterministic: "a handler is not deterministic",
+	committed.ReplaysHaveSameEffects:   "a handler has other effects when it runs again",
+	committed.HandlersStartNoGoroutine: "a handler starts a goroutine",
+	committed.NumbersDoNotOverflow:     "a number overflows in a handler",
+}
+
+// causeOf sums up violations. It names the first mistake of a handler, which may explain the others.
+func causeOf(violations []string) string {
+	const wrongData = "the data contradicts acknowledged calls"
+	first, others := "", false
+	for _, text := range violations {
+		guarantee, _, _ := strings.Cut(text, ": ")
+		first, others = cmp.Or(first, mistakes[guarantee]), others || mistakes[guarantee] == ""
+	}
+	if first != "" && others {
+		return first + "; fix that first, because it may be why " + wrongData
+	}
+	return cmp.Or(first, wrongData)
 }
 
 // scope says how many rules of the application the verdict covers.

@@ -69,8 +69,8 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 	}
 	path, err := small.Write(cfg.Dir)
 	if small != r {
-		t.Logf("smallest failing run, with %d of %d faults and %d of %d requests: %s\nrepeat with: %s",
-			len(small.faultNames()), len(r.faultNames()), small.Requests, r.Requests, small.Violations[0], again(small))
+		t.Logf("smallest failing run, with %s faults and %s requests: %s\nrepeat with: %s", reduced(len(small.faultNames()), len(r.faultNames())),
+			reduced(small.Requests, r.Requests), small.Violations[0], again(small))
 	}
 	if names := small.Involved(); len(names) > 0 {
 		if more := len(names) - actorsLogged; more > 1 {
@@ -88,6 +88,15 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 	}
 	t.Logf("more in %s", filepath.Join(path, small.Picture()))
 	return r
+}
+
+// reduced counts what a smaller run has left. It may also have more: without faults, clients get
+// through more requests.
+func reduced(now, before int) string {
+	if now > before {
+		return fmt.Sprint(now)
+	}
+	return fmt.Sprintf("%d of %d", now, before)
 }
 
 // smallest shrinks a failed run if it can be repeated.

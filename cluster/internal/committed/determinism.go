@@ -19,6 +19,14 @@ import (
 
 const readsMore = "The handler reads something else: a variable, the machine's clock, the order of a map (docs/guides/turn-rules.md)"
 
+// Guarantees that a program's handlers can violate in a cluster without any fault.
+const (
+	HandlersAreDeterministic = "handlers are deterministic"
+	HandlersStartNoGoroutine = "handlers start no goroutines"
+	ReplaysHaveSameEffects   = "replayed turns have the same effects"
+	NumbersDoNotOverflow     = "numbers do not overflow"
+)
+
 // Mistake reports a mistake of a handler at a moment, once for each method and guarantee.
 func (l *Log) Mistake(guarantee string, actor actors.ActorID, method string, at int64, format string, args ...any) {
 	if key := [3]string{guarantee, actor.Kind, method}; !slices.Contains(l.mistakes, key) {
@@ -75,7 +83,7 @@ func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *
 		default:
 			continue
 		}
-		l.Mistake("handlers are deterministic", r.Actor, r.Method, r.At,
+		l.Mistake(HandlersAreDeterministic, r.Actor, r.Method, r.At,
 			"%s: run twice with the same state, request, time and random numbers, it has different effects. %s%s", r.Place(), readsMore, difference)
 		return false
 	}
@@ -83,7 +91,7 @@ func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *
 }
 
 func (l *Log) startsGoroutine(actor actors.ActorID, method string, at int64, handler func()) bool {
-	const guarantee = "handlers start no goroutines"
+	const guarantee = HandlersStartNoGoroutine
 	if slices.Contains(l.mistakes, [3]string{guarantee, actor.Kind, method}) {
 		return true
 	}
@@ -109,7 +117,7 @@ func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
 			second := first
 			l.startsGoroutine(op.Actor, op.Method.Name, op.ReturnTime, func() { second = answer(b, op.Actor, state, op.Input()) })
 			if !bytes.Equal(first.Reply, second.Reply) || first.Rejected != second.Rejected {
-				l.Mistake("handlers are deterministic", op.Actor, op.Method.Name, op.ReturnTime,
+				l.Mistake(HandlersAreDeterministic, op.Actor, op.Method.Name, op.ReturnTime,
 					"%s of %s: run twice with the same state, request and time, it answers differently. %s%s",
 					op.Method.Name, op.Actor, readsMore, answerDifferences(op.Method, first, second))
 				break

@@ -95,7 +95,7 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 			break
 		}
 	}
-	const guarantee = "replayed turns have the same effects"
+	const guarantee = ReplaysHaveSameEffects
 	if ran == nil {
 		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: no handler had the effects that the log has for this request%s", r.Place(),
 			l.differences(r, before.State, result{}, result{effects: want}))
