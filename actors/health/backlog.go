@@ -28,6 +28,8 @@ func backlogOf(table *messages.Table, masters map[uint64]Master) *messages.Backl
 		sum.FailingKinds = union(sum.GetFailingKinds(), b.GetFailingKinds())
 		sum.OverdueKinds = union(sum.GetOverdueKinds(), b.GetOverdueKinds())
 		sum.StalledKinds = union(sum.GetStalledKinds(), b.GetStalledKinds())
+		sum.RefusedKinds = union(sum.GetRefusedKinds(), b.GetRefusedKinds())
+		sum.TimeAhead = max(sum.GetTimeAhead(), b.GetTimeAhead())
 		for _, n := range b.GetNewer() {
 			addNewer(sum, n)
 		}

@@ -65,6 +65,9 @@ func TestClockThatWasAhead(t *testing.T) {
 			for _, when := range []string{"on the same master", "after a failover"} {
 				g.checkLock(when)
 				g.checkLimiter(when)
+				if lead := time.Duration(g.master().report(true).GetBacklog().GetTimeAhead()); lead > ahead || lead < ahead-time.Minute {
+					t.Errorf("%s: the master reports that its time is %v ahead", when, lead)
+				}
 				if now := timeOf(g); now < newest {
 					t.Errorf("%s: time went back by %v", when, time.Duration(newest-now))
 				} else {
@@ -90,6 +93,9 @@ func TestClockThatWasAhead(t *testing.T) {
 			}
 			if off := newest - g.now; off != 0 {
 				t.Errorf("the partition's time is still %v ahead", time.Duration(off))
+			}
+			if b := g.master().report(true).GetBacklog(); b != nil {
+				t.Errorf("the master still reports %v", b)
 			}
 		})
 	}

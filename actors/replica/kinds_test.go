@@ -110,9 +110,17 @@ func TestKindOfOtherNodes(t *testing.T) {
 	if want := "nD has it"; got.GetCode() != messages.Code_CODE_NOT_FOUND || !strings.Contains(got.GetMessage(), want) {
 		t.Errorf("got %v, want a refusal with %q", got, want)
 	}
+	refused := func() []string { return g.master().report(true).GetBacklog().GetRefusedKinds() }
+	if !slices.Equal(refused(), []string{"coupon"}) {
+		t.Errorf("the master reports the refused kinds %q, want coupon", refused())
+	}
 	call.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: 1, LowWater: 1}
 	call.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{Source: 2, Sequence: 1, LowWater: 1, FromKind: "counter", FromKey: "y"}}}
 	if got := askMaster(g, call); got.GetCode() != messages.Code_CODE_OVERLOADED || got.GetRetryAfterMs() == 0 {
 		t.Errorf("a send got %v, and has to wait", got)
+	}
+	delete(g.nodes["D"].host.node.Cfg.Behaviors, "coupon")
+	if len(refused()) > 0 {
+		t.Errorf("the master reports the refused kinds %q after the rollback", refused())
 	}
 }

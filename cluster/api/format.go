@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,3 +25,11 @@ func FormatDuration(d time.Duration) string {
 
 // EventJSON returns an event's message as watches show it; nil if this program cannot convert it.
 func EventJSON(e *messages.EventRow) json.RawMessage { return new(dispatch.Kind).EventView(e).Event }
+
+// JoiningOf combines the ring owner's list of joining nodes with the members that this node sees.
+func JoiningOf(reported []*messages.JoiningNode, members []MemberStatus, table *messages.Table, now time.Time) []JoiningNode {
+	return views.JoiningOf(reported, members, table, now)
+}
+
+// DescribeJoining returns one sentence for the nodes that wait for the same reason.
+func DescribeJoining(nodes []JoiningNode) []string { return views.DescribeJoining(nodes) }

@@ -287,6 +287,9 @@ type OutcomeView = views.OutcomeView
 // RejectionProblem is the rejection of a command by its behavior.
 type RejectionProblem = views.RejectionProblem
 
+// JoiningNode is a running node that waits to be registered as a member, or for its first replicas.
+type JoiningNode = views.JoiningNode
+
 // RebalanceView is the response of GET /v1/rebalance: the moves of the ring owner.
 type RebalanceView = views.RebalanceView
 

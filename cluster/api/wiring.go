@@ -241,7 +241,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
 		status, s.access, s.events, s.router.chaos,
 		&admin.Tickets{Callers: p.callers, Kinds: p.kinds},
-		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Names: p.names, Timeout: callTimeout},
+		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Status: status, Names: p.names, Timeout: callTimeout},
 		&admin.Upgrade{Engine: cfg.Engine, Finalize: cfg.Finalize, Names: p.names, Timeout: callTimeout},
 		&admin.Pause{Engine: cfg.Engine, Change: cfg.PauseWork, Names: p.names, Timeout: callTimeout},
 		&admin.Failing{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Timeouts: p.timeouts},

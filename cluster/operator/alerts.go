@@ -16,8 +16,9 @@ import (
 func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
 	alerts := c.blockedAlerts()
 	if c.health != nil && c.health.Backlog != nil {
-		alerts = append(alerts, backlogAlerts(c.health.Backlog)...)
+		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
 	}
+	alerts = append(alerts, joinAlerts(c.Joining)...)
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		alerts = append(alerts, views[id].Alerts...)
 	}

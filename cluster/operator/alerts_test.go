@@ -48,6 +48,14 @@ func TestVerdictSaysWhetherCallsSucceed(t *testing.T) {
 		"newer actors": {func(s *api.Status) {
 			s.Health.Backlog = &api.Backlog{Newer: []api.NewerActors{{Kind: "cart", WrittenVersion: 2, RunningVersion: 1, Count: 5}}}
 		}, api.Degraded, "kind cart: version 2 wrote 5 actors, but nodes run version 1"},
+		"different programs": {func(s *api.Status) {
+			s.Kinds, s.Health.Backlog = []string{"blue"}, &api.Backlog{RefusedKinds: []string{"red"}}
+		}, api.Degraded, "masters refuse calls to kind red: the nodes run different programs, and the kind is missing on n1"},
+		"time far ahead": {func(s *api.Status) { s.Health.Backlog = &api.Backlog{TimeAheadMillis: 48 * 3600_000} }, api.Degraded, "2d ahead"},
+		"time ahead":     {func(s *api.Status) { s.Health.Backlog = &api.Backlog{TimeAheadMillis: 8000} }, api.Healthy, "8s ahead"},
+		"stalled joins": {func(s *api.Status) {
+			s.Joining = []api.JoiningNode{{Name: "n2", Reason: "why", Stalled: true}, {Name: "n3"}, {Name: "n4", Reason: "why", Stalled: true}}
+		}, api.Degraded, "n2 and n4 wait to be registered: why"},
 		"overdue timers": {func(s *api.Status) {
 			s.Health.Backlog = &api.Backlog{OverdueTimers: 2, OverdueKinds: []string{"cart"}}
 		}, api.Healthy, "2 timers overdue by more than 30 s (cart)"},

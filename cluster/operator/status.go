@@ -57,6 +57,8 @@ type ClusterStatus struct {
 	// MovesProposed counts the moves of a plan that waits to be applied.
 	MovesProposed int    `json:"moves_proposed"`
 	Waits         string `json:"waits,omitempty"`
+	// Joining are the nodes that wait to be registered or for their first replicas.
+	Joining []api.JoiningNode `json:"joining,omitempty"`
 	// Problems are requests of operators that the members make impossible.
 	Problems []string `json:"problems"`
 	// Alerts are the conditions that need an operator, from all nodes.
@@ -121,7 +123,7 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 		Verdict: api.Verdict{Reasons: []string{}, Fixes: []string{}},
 		Level:   newest.Level, Rebalance: newest.Rebalance, ReplaceAfterMillis: newest.ReplaceAfterMillis,
 		Missing: []Missing{}, Problems: []string{}, Hot: []HotPartition{}, StillRun: []string{}, Former: newest.Former, Approved: newest.Approved,
-		OpenStates: openStates(newest, views),
+		OpenStates: openStates(newest, views), Joining: newest.Joining,
 	}
 	c.health = newestHealth(views)
 	up := c.mergeMembers(first, newest, views)
@@ -139,6 +141,7 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 	}
 	if v := byName[c.RingOwner]; v != nil {
 		c.Rebalance, c.ReplaceAfterMillis, c.Backup = v.Rebalance, v.ReplaceAfterMillis, v.Backup
+		c.Joining = v.Joining
 	}
 	c.Alerts = c.alerts(views)
 	c.setVerdict(first)

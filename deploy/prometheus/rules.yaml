@@ -124,6 +124,20 @@ groups:
         annotations:
           summary: 'Actors that a newer behavior version wrote: {{ $value }}'
           description: Run 'ringmaster status' for their kind, and deploy the version that it names.
+      - alert: RingmasterKindsRefused
+        expr: max by (job) (ringmaster_kinds_refused) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Kinds whose calls fail because the nodes run different programs: {{ $value }}'
+          description: Run 'ringmaster status' for the kinds and nodes, and run the same program on all nodes.
+      - alert: RingmasterTimeAhead
+        expr: max by (job) (ringmaster_actor_time_ahead_seconds) >= 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The time of actors is {{ $value | humanizeDuration }} ahead of the clocks'
+          description: Check the clocks of the nodes, then run 'ringmaster status' for the fix.
       - alert: RingmasterWorkFailing
         expr: max by (job, type) (ringmaster_failing_work) > 0
         for: 5m

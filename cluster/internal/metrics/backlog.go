@@ -19,10 +19,16 @@ var (
 		"Actors that are refused because a newer behavior version wrote them; the same on every node.", nil, nil)
 	blockedPartitionsDesc = prometheus.NewDesc("ringmaster_partitions_blocked",
 		"Partitions whose master does not serve calls; the same on every node.", nil, nil)
+	refusedKindsDesc = prometheus.NewDesc("ringmaster_kinds_refused",
+		"Kinds whose calls masters refuse because the nodes run different programs; the same on every node.", nil, nil)
+	timeAheadDesc = prometheus.NewDesc("ringmaster_actor_time_ahead_seconds",
+		"How far the time that actors see is ahead of the nodes' clocks, if by 5 s or more; the same on every node.", nil, nil)
 )
 
 func describeBacklog(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{failingDesc, overdueTimersDesc, stalledSendsDesc, newerActorsDesc, blockedPartitionsDesc} {
+	for _, d := range []*prometheus.Desc{
+		failingDesc, overdueTimersDesc, stalledSendsDesc, newerActorsDesc, blockedPartitionsDesc, refusedKindsDesc, timeAheadDesc,
+	} {
 		ch <- d
 	}
 }
@@ -48,4 +54,6 @@ func collectBacklog(ch chan<- prometheus.Metric, h *api.HealthStatus) {
 	ch <- gaugeOf(stalledSendsDesc, float64(b.StalledSends))
 	ch <- gaugeOf(newerActorsDesc, float64(refused))
 	ch <- gaugeOf(blockedPartitionsDesc, float64(blocked))
+	ch <- gaugeOf(refusedKindsDesc, float64(len(b.RefusedKinds)))
+	ch <- gaugeOf(timeAheadDesc, float64(b.TimeAheadMillis)/1000)
 }

@@ -160,6 +160,7 @@ func (r *Reader) combine(s *node.Status) *api.Status {
 	backup, backupAlerts := r.cfg.Backups()
 	status.Backup, status.Alerts = backup, append(status.Alerts, backupAlerts...)
 	status.Members = r.memberList(s, table, status.Partitions)
+	status.Joining = api.JoiningOf(s.Health.GetJoining(), status.Members, table, time.Now())
 	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), r.leftoverKinds(s)
 	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
 		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()))

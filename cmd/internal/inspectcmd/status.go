@@ -26,8 +26,9 @@ func Status(env *cli.Env) *cobra.Command {
 		Use:   "status",
 		Short: "Show cluster health",
 		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
-name problems and fixes. Exits with 4 if a partition has no master, its master
-is blocked, or full disks make it reject commands.`,
+name problems and fixes. Exits with 4 if calls fail: a partition has no master,
+its master is blocked, full disks make it reject commands, or it refuses actors
+that its program can't serve.`,
 		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -55,7 +56,7 @@ is blocked, or full disks make it reject commands.`,
 	return c
 }
 
-// unavailable returns the error of a cluster that does not serve all partitions, or nil.
+// unavailable returns the error of a cluster that does not serve all calls, or nil.
 func (o *overview) unavailable() error {
 	blocked := 0
 	for i := range o.Partitions {
@@ -72,6 +73,10 @@ func (o *overview) unavailable() error {
 		return fmt.Errorf("%s can't serve calls", term.Quantity(blocked, "partition"))
 	case o.hasAlert("writes_rejected"):
 		return errors.New("commands are rejected because disks are nearly full")
+	}
+	// Only the system partition can still be blocked, and calls to actors don't need it.
+	if i := slices.IndexFunc(o.Alerts, func(a api.Alert) bool { return a.FailsCalls && a.Name != "partitions_blocked" }); i >= 0 {
+		return errors.New("some calls fail: " + o.Alerts[i].Message)
 	}
 	return nil
 }
@@ -290,6 +295,10 @@ func (o *overview) movesText(p *term.Page) {
 		warn(term.Quantity(o.MovesProposed, "move") + " would balance the cluster; review with: ringmaster rebalance plan")
 	} else if o.Waits != "" {
 		warn("moves blocked: " + o.Waits)
+	}
+	// Alerts name the stalled ones.
+	for _, line := range api.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining), func(n api.JoiningNode) bool { return n.Stalled })) {
+		p.Wrapped("  ", "    ", line)
 	}
 	for _, problem := range o.Problems {
 		warn("problem: " + problem)

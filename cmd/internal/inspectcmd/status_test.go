@@ -27,6 +27,9 @@ func TestStatusFailsIfAPartitionCannotServe(t *testing.T) {
 		"full disks": {func(v map[string]*api.Status) {
 			v["id-n2"].Alerts = []api.Alert{{Name: "writes_rejected", FailsCalls: true}}
 		}, "commands are rejected because disks are nearly full"},
+		"different programs": {func(v map[string]*api.Status) {
+			v["id-n2"].Alerts = []api.Alert{{Name: "kind_refused", Message: "why", FailsCalls: true}}
+		}, "some calls fail: why"},
 		"one full disk": {func(v map[string]*api.Status) { v["id-n2"].Alerts = []api.Alert{{Name: "disk_full"}} }, ""},
 	} {
 		views := threeNodes()

@@ -344,6 +344,9 @@ func rebalanceText(p *term.Page, r *api.RebalanceView) {
 	for _, problem := range r.Problems {
 		p.Linef("  %s", p.Paint(term.Yellow, "problem: "+problem))
 	}
+	for _, line := range api.DescribeJoining(r.Joining) {
+		p.Wrapped("  ", "    ", line)
+	}
 	for i := range r.Members {
 		if text := memberProblem(&r.Members[i]); text != "" {
 			p.Linef("  %s", text)

@@ -38,6 +38,20 @@ func (c *Clock) Now() int64 {
 	return max(c.last, c.partition.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
 }
 
+// aheadMin is the lead from which Ahead reports. A group makes up a smaller one within a minute.
+const aheadMin = int64(5e9)
+
+// Ahead returns how far the group's time is ahead of the cluster's clocks; 0: not much, or the
+// clocks are unknown.
+func (c *Clock) Ahead() int64 {
+	now, known := c.env.Cfg.ClusterTime()
+	shown := c.partition
+	if lead := max(c.last, shown.Read(now, c.env.Cfg.Steady())) - now; known && lead >= aheadMin {
+		return lead
+	}
+	return 0
+}
+
 // SessionTime is the time by which sessions age.
 func (c *Clock) SessionTime() int64 { return c.last - c.sessions.leaps }
 

@@ -28,7 +28,9 @@ type kinds struct {
 	reads    *reads
 	// wanted are the kinds that were called or have schedules here, and that this node does not serve.
 	wanted map[string]bool
-	newer  newerActors
+	// refused are those of them whose calls failed, because no other voter could take over.
+	refused []string
+	newer   newerActors
 }
 
 // want notes that the group needs a kind that this node does not serve.
@@ -75,14 +77,14 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 	if !successor && len(nodes) == 0 {
 		return false
 	}
-	first := !ks.wanted[kind]
 	ks.want(kind)
 	if successor {
 		ks.transferForKind()
 		ks.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}) // the next master gets it
 		return true
 	}
-	if first {
+	if !slices.Contains(ks.refused, kind) {
+		ks.refused = append(ks.refused, kind)
 		ks.env.Logger.Warn("no node with a replica of the group serves a kind; its calls fail and sends to it wait; upgrade this node",
 			"kind", kind, "served_by", nodes)
 	}
@@ -95,6 +97,13 @@ func (ks *kinds) serveElsewhere(t *turn) bool {
 	}
 	ks.reads.answerError(t, reply)
 	return true
+}
+
+// stillRefused returns the kinds whose calls have failed here and would fail again, sorted.
+func (ks *kinds) stillRefused() []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(ks.refused)), func(kind string) bool {
+		return len(ks.programs.nodesWith(kind)) == 0 || ks.hasSuccessor(kind)
+	})
 }
 
 // behaviorOf returns the behavior of an actor, or the reply that makes its task wait for another program.

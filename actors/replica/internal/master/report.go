@@ -50,7 +50,10 @@ func (m *Master) blocked() string {
 
 // backlog counts what needs an operator; nil if nothing does.
 func (m *Master) backlog() *messages.Backlog {
-	b := &messages.Backlog{Newer: m.kinds.newer.report()}
+	b := &messages.Backlog{Newer: m.kinds.newer.report(), RefusedKinds: m.kinds.stillRefused()}
+	if !m.mode.Is(mode.Loading) {
+		b.TimeAhead = m.clock.Ahead()
+	}
 	failed, overdue, stalled := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	counts := map[messages.WorkType]*uint64{
 		messages.WorkType_WORK_TYPE_TIMER: &b.FailingTimers,
@@ -73,7 +76,7 @@ func (m *Master) backlog() *messages.Backlog {
 		b.StalledSends++
 		stalled[s.GetKind()] = true
 	}
-	if len(failed)+len(overdue)+len(stalled)+len(b.GetNewer()) == 0 {
+	if len(failed)+len(overdue)+len(stalled)+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {
 		return nil
 	}
 	b.FailingKinds, b.OverdueKinds = slices.Sorted(maps.Keys(failed)), slices.Sorted(maps.Keys(overdue))

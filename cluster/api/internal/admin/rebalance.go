@@ -20,6 +20,7 @@ const rebalancePath = "/v1/rebalance"
 type Rebalance struct {
 	Engine Ring
 	Events *Events
+	Status *Status
 	Names  *respond.Names
 	// Timeout limits each wait for the ring owner.
 	Timeout time.Duration
@@ -56,7 +57,13 @@ func (rb *Rebalance) serveMoves(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.RebalanceOf(rb.Names.Self(), table, view))
+	out := views.RebalanceOf(rb.Names.Self(), table, view)
+	var members []views.MemberStatus
+	if status, err := rb.Status.read(r.Context()); err == nil { // the ring owner's list is enough otherwise
+		members = status.Members
+	}
+	out.Joining = views.JoiningOf(view.GetJoining(), members, table, time.Now())
+	respond.JSON(w, http.StatusOK, out)
 }
 
 func (rb *Rebalance) servePlan(w http.ResponseWriter, r *http.Request) {

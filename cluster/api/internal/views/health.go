@@ -25,7 +25,7 @@ type Verdict struct {
 const (
 	// Healthy: every partition serves all its actors, and has all its replicas.
 	Healthy = "HEALTHY"
-	// Degraded: the cluster serves, but lacks nodes, links or replicas, or some calls fail.
+	// Degraded: the cluster serves, but lacks nodes, links or replicas, or an alert lowers the verdict.
 	Degraded = "DEGRADED"
 	// Unavailable: no partition has a master that serves.
 	Unavailable = "UNAVAILABLE"
@@ -126,6 +126,11 @@ type Backlog struct {
 	OverdueKinds  []string      `json:"overdue_kinds,omitempty"`
 	StalledKinds  []string      `json:"stalled_kinds,omitempty"`
 	Newer         []NewerActors `json:"newer_actors,omitempty"`
+	// RefusedKinds are the kinds whose calls masters refuse, because only other nodes serve them.
+	RefusedKinds []string `json:"refused_kinds,omitempty"`
+	// TimeAheadMillis is how far the time that actors see is ahead of the nodes' clocks, in the group
+	// with the largest lead; 0: by less than 5 s.
+	TimeAheadMillis int64 `json:"time_ahead_ms,omitempty"`
 }
 
 // NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
@@ -143,6 +148,7 @@ func backlogOf(b *messages.Backlog) *Backlog {
 	view := &Backlog{
 		FailingTimers: b.GetFailingTimers(), FailingSends: b.GetFailingSends(), FailingTasks: b.GetFailingTasks(), FailingKinds: b.GetFailingKinds(),
 		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(), OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
+		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6,
 	}
 	for _, n := range b.GetNewer() {
 		view.Newer = append(view.Newer, NewerActors{Kind: n.GetKind(), WrittenVersion: n.GetWritten(), RunningVersion: n.GetRunning(), Count: n.GetCount()})

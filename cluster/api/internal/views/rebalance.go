@@ -27,6 +27,8 @@ type RebalanceView struct {
 	Problems []string `json:"problems"`
 	// Members are the members as the ring owner sees them.
 	Members []OwnerMemberView `json:"members"`
+	// Joining are the nodes that wait to be registered or for their first replicas.
+	Joining []JoiningNode `json:"joining,omitempty"`
 }
 
 // Values of RebalanceView.Mode.

@@ -77,6 +77,8 @@ type Status struct {
 	Memory MemoryStatus `json:"memory"`
 	// Tasks counts the tasks of this node.
 	Tasks TaskStates `json:"tasks"`
+	// Joining are the nodes that wait to be registered or for their first replicas.
+	Joining []JoiningNode `json:"joining,omitempty"`
 	// Former are the nodes that were removed from the cluster.
 	Former []FormerStatus `json:"former"`
 	// Approved is the plan that an operator applied, until its moves are done.
