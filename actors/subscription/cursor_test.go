@@ -146,3 +146,12 @@ func TestCursorsLiveInTheirPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestErasureSparesOnlyEventsOfANewActor(t *testing.T) {
+	const erasedAt, now = 10, 20
+	for at, want := range map[int64]bool{9: true, erasedAt: true, 11: false, now: false, 21: true} {
+		if got := precedesErasure(at, erasedAt, now); got != want {
+			t.Errorf("an event of the time %d is erased: %v, want %v", at, got, want)
+		}
+	}
+}

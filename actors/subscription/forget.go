@@ -24,7 +24,7 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 		return &emptypb.Empty{}, nil
 	}
 	erased := func(e *messages.OutboundEvent) bool {
-		return e.GetEvent().GetKey() == id.Key && e.GetEvent().GetTime() <= erasedAt.GetValue()
+		return e.GetEvent().GetKey() == id.Key && precedesErasure(e.GetEvent().GetTime(), erasedAt.GetValue(), tx.Now().UnixNano())
 	}
 	if q := queueOf(c, id.Key); q != nil {
 		var later []*messages.OutboundEvent // of a new actor with the same key
@@ -49,6 +49,10 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 	}
 	return &emptypb.Empty{}, nil
 }
+
+// precedesErasure reports whether an event was emitted before an erasure, by their times. An event of
+// the future is from before a restore that has reset the time.
+func precedesErasure(event, erasure, now int64) bool { return event <= erasure || event > now }
 
 // mayQueueErased reports whether a round queues events that it may have read before they were erased.
 func mayQueueErased(c *messages.SubscriptionCursor, m *messages.DeliveryRound) bool {

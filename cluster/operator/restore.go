@@ -40,6 +40,9 @@ type RestoreConfig struct {
 	// Paused pauses all timers, tasks and subscriptions before the first row is restored, until an
 	// operator resumes them. It needs feature level 3.
 	Paused bool
+	// ResetTime sets the time of actors back to the date of the backup, if a wrong clock has moved it
+	// ahead. Periodic timers and retries of tasks continue from that date. Other timers keep theirs.
+	ResetTime bool
 }
 
 // Defaults of RestoreConfig.
@@ -63,6 +66,11 @@ type Restored struct {
 	Paused []string
 	// Repartitioned is nil if the cluster has as many partitions as the backup.
 	Repartitioned *Repartitioned
+	// TimeAhead is how far the time of actors in the backup is ahead of its date. With ResetTime,
+	// TimersRestarted counts the periodic timers that continue from that date, and TimersKept the
+	// timers that may fire later by up to TimeAhead.
+	TimeAhead                   time.Duration
+	TimersRestarted, TimersKept uint64
 }
 
 // Repartitioned says what a restore into another number of partitions carries over, and what it can't.
@@ -143,11 +151,14 @@ func (r *restore) check(ctx context.Context) error {
 	if err := r.planPartitions(ctx, survey); err != nil {
 		return err
 	}
-	return r.checkEmpty(ctx, m)
+	if err := r.planTime(survey); err != nil {
+		return err
+	}
+	return r.checkEmpty(ctx)
 }
 
 // checkEmpty returns an error if the cluster has data or had a backup restored.
-func (r *restore) checkEmpty(ctx context.Context, m *messages.BackupManifest) error {
+func (r *restore) checkEmpty(ctx context.Context) error {
 	table, err := r.o.table(ctx)
 	if err != nil {
 		return err
@@ -156,7 +167,7 @@ func (r *restore) checkEmpty(ctx context.Context, m *messages.BackupManifest) er
 		r.out.Paused = paused.Classes()
 	}
 	closed := table.GetRestoring() != 0
-	switch other := table.GetRestoredBackup() != m.GetId(); {
+	switch other := table.GetRestoredBackup() != r.id(); {
 	case closed && table.GetRestoreAborted():
 		return errors.New("another restore is being aborted; finish that with 'ringmaster restore --abort' first")
 	case closed && other:
@@ -233,7 +244,7 @@ func neededVersion(m *messages.BackupManifest, written *messages.KindVersion) ui
 func (r *restore) run(ctx context.Context) error {
 	m := r.in.Manifest()
 	change := &messages.RingChange{}
-	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: m.GetId(), Paused: r.cfg.Paused}, change); err != nil {
+	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: r.id(), Paused: r.cfg.Paused}, change); err != nil {
 		return err
 	}
 	r.epoch, r.age = change.GetEpoch(), max(0, time.Now().UnixNano()-m.GetTime())
@@ -241,7 +252,7 @@ func (r *restore) run(ctx context.Context) error {
 	if err := r.sendAll(ctx); err != nil {
 		return r.failed(ctx, err)
 	}
-	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: m.GetId(), Done: true}, change); err != nil {
+	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: r.id(), Done: true}, change); err != nil {
 		return err
 	}
 	return r.awaitService(ctx, r.count)

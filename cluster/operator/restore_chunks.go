@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -27,37 +28,77 @@ func (r *restore) planPartitions(ctx context.Context, survey *repartition.Survey
 	return nil
 }
 
-// rehearse converts the backup without sending it, to report what would not carry over.
-func (r *restore) rehearse(ctx context.Context) error {
-	if r.plan == nil {
+// planTime prepares the reset of the time.
+func (r *restore) planTime(survey *repartition.Survey) error {
+	r.out.TimeAhead = survey.Lead()
+	if !r.cfg.ResetTime {
 		return nil
 	}
-	err := r.eachPartition(ctx, r.plan.Parts(), func(ctx context.Context, part uint64) error {
-		return r.plan.Convert(part, func(*messages.BackupChunk) error { return ctx.Err() })
-	})
-	r.out.Repartitioned = r.plan.Report()
-	return err
+	if date := time.Unix(0, r.in.Manifest().GetTime()); time.Until(date) > time.Minute {
+		return fmt.Errorf("cannot reset the time to the date of the backup, %s: that is in the future too; "+
+			"correct the clocks, then make another backup", date.UTC().Format(time.RFC3339))
+	}
+	r.rewind = survey.Rewind()
+	return nil
+}
+
+// id names the restore in the cluster. An interrupted restore can't continue with the other choice
+// of time, which would leave some partitions ahead.
+func (r *restore) id() string {
+	if r.cfg.ResetTime {
+		return r.in.Manifest().GetId() + " with --reset-time"
+	}
+	return r.in.Manifest().GetId()
+}
+
+// rehearse converts the backup without sending it, to report what would not carry over.
+func (r *restore) rehearse(ctx context.Context) error {
+	if r.plan == nil && r.rewind == nil {
+		return nil
+	}
+	return r.eachChunk(ctx, func(ctx context.Context, _ progressOf, _ []byte, _ *messages.BackupChunk) error { return ctx.Err() })
 }
 
 // sendAll sends the chunks of all partitions, from where an earlier restore stopped.
-func (r *restore) sendAll(ctx context.Context) error {
-	if r.plan == nil {
-		return r.eachPartition(ctx, r.count, func(ctx context.Context, p uint64) error {
-			known := progressOf{}
-			return r.in.RawChunks(p, func(raw []byte, c *messages.BackupChunk) error { return r.sendChunk(ctx, known, raw, c) })
-		})
+func (r *restore) sendAll(ctx context.Context) error { return r.eachChunk(ctx, r.sendChunk) }
+
+// eachChunk visits the chunks for the cluster's partitions, each with its encoding.
+func (r *restore) eachChunk(ctx context.Context, visit func(context.Context, progressOf, []byte, *messages.BackupChunk) error) error {
+	parts := r.count
+	if r.plan != nil {
+		parts = r.plan.Parts()
 	}
-	err := r.eachPartition(ctx, r.plan.Parts(), func(ctx context.Context, part uint64) error {
+	err := r.eachPartition(ctx, parts, func(ctx context.Context, part uint64) error {
 		known := progressOf{}
-		return r.plan.Convert(part, func(c *messages.BackupChunk) error {
+		convert := func(c *messages.BackupChunk) (*messages.BackupChunk, error) { return c, nil }
+		if r.rewind != nil {
+			convert = r.rewind.Converter()
+		}
+		encode := func(c *messages.BackupChunk) error {
+			c, err := convert(c)
+			if err != nil {
+				return err
+			}
 			raw, err := proto.Marshal(c)
 			if err != nil {
 				return fmt.Errorf("encode a chunk of partition %d: %w", c.GetPartition(), err)
 			}
-			return r.sendChunk(ctx, known, raw, c)
-		})
+			return visit(ctx, known, raw, c)
+		}
+		switch {
+		case r.plan != nil:
+			return r.plan.Convert(part, encode)
+		case r.rewind != nil:
+			return r.in.Chunks(part, encode)
+		}
+		return r.in.RawChunks(part, func(raw []byte, c *messages.BackupChunk) error { return visit(ctx, known, raw, c) })
 	})
-	r.out.Repartitioned = r.plan.Report()
+	if r.plan != nil {
+		r.out.Repartitioned = r.plan.Report()
+	}
+	if r.rewind != nil {
+		r.out.TimersRestarted, r.out.TimersKept = r.rewind.Timers()
+	}
 	return err
 }
 
@@ -85,7 +126,7 @@ func (r *restore) sendChunk(ctx context.Context, known progressOf, raw []byte, c
 	}
 	if c.GetNumber() >= known[p].GetNext() {
 		err := send(&messages.RestoreStep{
-			Backup: r.in.Manifest().GetId(), Epoch: r.epoch, Number: c.GetNumber(), Chunk: raw, Last: c.GetLast(), Later: r.age, Partition: p,
+			Backup: r.id(), Epoch: r.epoch, Number: c.GetNumber(), Chunk: raw, Last: c.GetLast(), Later: r.age, Partition: p,
 		})
 		if err != nil {
 			return err

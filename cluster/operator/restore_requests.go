@@ -25,6 +25,8 @@ type restore struct {
 	// count is the number of the cluster's partitions. plan is nil if the backup has as many.
 	count int
 	plan  *repartition.Plan
+	// rewind is nil unless the time is reset.
+	rewind *repartition.Rewind
 	// epoch is that of the table with the restore, age that of the backup in nanoseconds.
 	epoch uint64
 	age   int64

@@ -22,6 +22,8 @@
 // A [Survey] reads the backup once, together with its verification, and [Plan.Convert] once more.
 // Where partitions merge, those with undelivered events are read again up to their last event.
 //
+// A [Rewind] converts chunks in another way: it sets back the time of partitions that is ahead.
+//
 // The rows of the new chunks are not sorted, and a session can occur twice. The partitions that
 // receive them accept both.
 package repartition

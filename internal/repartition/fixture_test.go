@@ -22,6 +22,8 @@ type memory struct {
 	count   uint32
 	rows    map[uint64][]*messages.Row
 	applied map[uint64]*messages.AppliedRow
+	// date is that of the manifest.
+	date int64
 	// reads counts the calls of Chunks.
 	reads int
 }
@@ -35,7 +37,7 @@ func newMemory(count uint32) *memory {
 }
 
 func (m *memory) Manifest() *messages.BackupManifest {
-	return &messages.BackupManifest{ClusterId: "old", Table: &messages.Table{PartitionCount: m.count}}
+	return &messages.BackupManifest{ClusterId: "old", Time: m.date, Table: &messages.Table{PartitionCount: m.count}}
 }
 
 func (m *memory) Chunks(p uint64, visit func(*messages.BackupChunk) error) error {

@@ -96,7 +96,7 @@ var importRules = []importRule{
 	{"internal/s3/s3test", nil},
 	// It reaches nodes through their API, as any client does.
 	{"cluster/operator", []string{"internal/descriptors", "messages", "actors", "actors/replica/rows", "actors/ring", "cluster/access", "cluster/api", "cluster/backup", "internal/backupstore", "cluster/hostport", "internal/english", "internal/sleep", "internal/paused", "internal/repartition"}},
-	{"internal/repartition", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "actors/subscription", "internal/taskid"}},
+	{"internal/repartition", []string{"messages", "actors", "actors/cron", "actors/replica/rows", "actors/ring", "actors/subscription", "internal/taskid"}},
 	// Merges the reports of all nodes for the dashboard, with the verdict of cluster/operator.
 	{"cluster/overview", []string{"cluster/api", "cluster/operator"}},
 	// Records and merges what nodes see of each other, for the history.

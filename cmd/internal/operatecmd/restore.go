@@ -32,6 +32,10 @@ The backup's timers and tasks run as soon as the restore is complete. For a
 copy of production, pass --paused: no timer fires, no task starts and no
 subscription posts until 'ringmaster resume'.
 
+If a wrong clock has moved the time of actors ahead, --reset-time sets it back
+to the date of the backup. Periodic timers continue from that date. All other
+timers, and the times in states, keep their dates.
+
 The cluster serves no clients until the restore is complete. If the command is
 interrupted, run it again to finish, or run it with --abort to delete the
 restored data and reopen the cluster.`,
@@ -62,6 +66,8 @@ restored data and reopen the cluster.`,
 	f.BoolVar(&cfg.Partial, "partial", false, "accept a backup that lacks damaged actors, or lost partitions, which start empty")
 	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
 	f.BoolVar(&cfg.Paused, "paused", false, "pause timers, tasks and subscriptions until 'ringmaster resume'")
+	f.BoolVar(&cfg.ResetTime, "reset-time", false, "set the time of actors back to the date of the backup, if it is ahead")
+	settings.OnlyGiven(f, "reset-time")
 	settings.OnlyGiven(f, "paused")
 	settings.OnlyGiven(f, "abort")
 	settings.OnlyGiven(f, "partial")
@@ -95,6 +101,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	}
 	skippedText(p, m.GetSkipped())
 	repartitionedText(p, done.Repartitioned)
+	restoredTimeText(p, done, cfg.ResetTime)
 	restoredWorkText(p, done, cfg.Check)
 	return env.Write(p)
 }

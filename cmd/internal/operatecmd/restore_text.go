@@ -2,7 +2,9 @@ package operatecmd
 
 import (
 	"slices"
+	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/english"
@@ -33,6 +35,21 @@ func repartitionedText(p *term.Page, r *operator.Repartitioned) {
 	}
 	if exact {
 		p.Linef("  nothing is lost or repeated")
+	}
+}
+
+// restoredTimeText says what happens to a time of actors that is ahead.
+func restoredTimeText(p *term.Page, done *operator.Restored, reset bool) {
+	lead := api.FormatDuration(done.TimeAhead)
+	switch {
+	case reset && done.TimeAhead < time.Second:
+		p.Linef("the time of actors is not ahead of the backup's date")
+	case reset:
+		p.Linef("the time of actors goes back by up to %s, to the date of the backup", lead)
+		p.Linef("  periodic timers that continue from that date: %s", term.Thousands(int64(done.TimersRestarted)))
+		p.Linef("  timers that keep their date, and fire up to %s later: %s", lead, term.Thousands(int64(done.TimersKept)))
+	case done.TimeAhead >= time.Minute:
+		p.Linef("the time of actors is up to %s ahead of the backup's date; to set it back, restore with --reset-time", lead)
 	}
 }
 

@@ -1,0 +1,127 @@
+package repartition
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/cron"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Lead returns how far the newest time of a partition is ahead of the clock that dated the backup.
+func (s *Survey) Lead() time.Duration {
+	var lead int64
+	for _, notes := range s.sources[1:] {
+		lead = max(lead, notes.applied.GetTime()-s.Manifest().GetTime())
+	}
+	return time.Duration(lead)
+}
+
+// Rewind sets the time of partitions back to the date of their backup. A wrong clock may have moved it
+// ahead, and a log can't undo that.
+//
+//	periodic timer   continues at its first time after that date, if it was running
+//	task             waits no longer for its next attempt
+//	session          ages from that date
+//
+// All other times stay, so that no timer fires before the time that its actor has stored. The same
+// backup always gives the same chunks.
+type Rewind struct {
+	survey *Survey
+	to     int64
+	// restarted counts the periodic timers that continue earlier, and kept the other timers of
+	// partitions that were ahead.
+	restarted, kept atomic.Uint64
+}
+
+// Rewind returns the rewind of a backup whose partitions were all read.
+func (s *Survey) Rewind() *Rewind { return &Rewind{survey: s, to: s.Manifest().GetTime()} }
+
+// Timers counts the timers that were converted: those that continue earlier, and those that keep their
+// date although their partition's time goes back.
+func (r *Rewind) Timers() (restarted, kept uint64) { return r.restarted.Load(), r.kept.Load() }
+
+// Converter returns a function that converts chunks, also those of a [Plan]. It must get all chunks of
+// a partition, in order. Different functions may run concurrently.
+func (r *Rewind) Converter() func(*messages.BackupChunk) (*messages.BackupChunk, error) {
+	targets := map[uint64]*target{}
+	return func(c *messages.BackupChunk) (*messages.BackupChunk, error) {
+		if targets[c.GetPartition()] == nil {
+			targets[c.GetPartition()] = &target{partition: c.GetPartition()}
+		}
+		t := targets[c.GetPartition()]
+		for _, row := range c.GetRows() {
+			converted, err := r.convert(row)
+			if err != nil {
+				return nil, fmt.Errorf("reset the time of partition %d: %w", c.GetPartition(), err)
+			}
+			t.buffer = append(t.buffer, converted...)
+		}
+		out := t.nextChunk()
+		if c.GetLast() {
+			out.Last, out.Applied, out.TotalRows, out.TotalChecksum = true, proto.CloneOf(c.GetApplied()), t.rows, t.checksum
+			out.Applied.Time = min(out.GetApplied().GetTime(), r.to)
+		}
+		return out, nil
+	}
+}
+
+// convert returns the rows that replace a row.
+func (r *Rewind) convert(row *messages.Row) ([]*messages.Row, error) {
+	p, err := rows.Parse(row)
+	if err != nil || p.Sort == "due" { // it is written again with its timer
+		return nil, err
+	}
+	var due []*messages.Row
+	switch v := p.Value.(type) {
+	case *messages.TimerChange:
+		id := actors.ActorID{Kind: p.Kind, Key: p.Key}
+		if err := r.restart(id, v.GetTimer()); err != nil {
+			return nil, fmt.Errorf("timer %q of %s: %w", p.Name, id, err)
+		}
+		due = append(due, &messages.Row{Key: rows.RelativeKey(rows.DueKey(0, v.GetTimer().GetDue(), id, p.Name))})
+	case *messages.Work:
+		if v.GetState().GetRetryAt() > r.to {
+			v.State.RetryAt = r.to
+		}
+	case *messages.SessionRow:
+		v.Touched = min(v.GetTouched(), r.to)
+	default:
+		return []*messages.Row{row}, nil
+	}
+	value, err := encode(p.Value)
+	return append(due, &messages.Row{Key: row.GetKey(), Value: value}), err
+}
+
+// restart moves a periodic timer back, unless it waits for a start that is more than a period away.
+func (r *Rewind) restart(id actors.ActorID, t *messages.Timer) error {
+	was := r.survey.sources[ring.Partition(id.Kind, id.Key, uint32(len(r.survey.sources)-1))].applied.GetTime()
+	due := t.GetDue()
+	if was <= r.to || due <= r.to {
+		return nil
+	}
+	switch every := t.GetEvery(); {
+	case t.GetCron() != "":
+		schedule, err := cron.ParseStored(t.GetCron(), t.GetZone())
+		if err != nil {
+			return err
+		}
+		if next := schedule.Next(time.Unix(0, r.to)); !next.IsZero() && !time.Unix(0, due).After(schedule.Next(time.Unix(0, was))) {
+			t.Due = min(due, next.UnixNano())
+		}
+	case every > 0 && due-every <= was:
+		t.Due -= (due - r.to - 1) / every * every
+	}
+	if t.GetDue() < due {
+		r.restarted.Add(1)
+	} else {
+		r.kept.Add(1)
+	}
+	return nil
+}
