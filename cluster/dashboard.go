@@ -21,6 +21,7 @@ func (p *parts) openFeed(o *opening) {
 		Revision: func() uint64 { return p.history.Revision() + p.audit.Revision() },
 		Usage:    func() (api.Histogram, uint64) { return metrics.Usage(p.store) },
 		Calls:    func() []api.CallStats { return p.server.CallStats() },
+		Tasks:    p.attempts.Stats,
 		Events: func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error {
 			return p.server.FollowRingEvents(ctx, from, emit)
 		},

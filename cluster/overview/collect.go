@@ -79,8 +79,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	c.markSilent(own, reports)
 	merged := operator.Merge(own, views)
 
-	fsync, memory := c.cfg.Usage()
-	reports[own.NodeID] = &api.NodeReport{Status: own, Calls: c.cfg.Calls(), Fsync: fsync, MemoryBytes: memory, Revision: c.cfg.Revision()}
+	reports[own.NodeID] = c.cfg.report(own)
 	c.revisions = map[string]uint64{}
 	for id, r := range reports {
 		c.revisions[id] = r.Revision

@@ -23,6 +23,8 @@ type Config struct {
 	Usage func() (fsync api.Histogram, memoryBytes uint64)
 	// Calls returns the calls of clients at this node.
 	Calls func() []api.CallStats
+	// Tasks returns the attempts of tasks that ended at this node; it may be nil.
+	Tasks func() []api.CallStats
 	// Masterships returns the changes of masters that this node saw, oldest first. Nil: the
 	// times of failovers are those of the updates.
 	Masterships func() []api.MastershipChange
@@ -54,8 +56,7 @@ const (
 	resumable = backlog / 2
 	// lingerTime is how long the feed runs without viewers.
 	lingerTime = 10 * time.Second
-	// loadsMax and eventsMax limit the history in a snapshot.
-	loadsMax  = 300
+	// eventsMax limits the history in a snapshot.
 	eventsMax = 50
 )
 
@@ -87,7 +88,7 @@ type Feed struct {
 	current *Snapshot
 	recent  []message
 	encoded []byte
-	loads   []Load
+	loads   loads
 	// ringEvents are the newest ones, oldest first. history includes them.
 	ringEvents []api.TimelineEvent
 	history    *History
@@ -280,7 +281,7 @@ func (f *Feed) update(ctx context.Context, now time.Time) {
 	f.seq++
 	next.Seq = f.seq
 	if next.Load != nil {
-		f.loads = append(f.loads[max(0, len(f.loads)+1-loadsMax):], *next.Load)
+		f.loads.add(*next.Load)
 	}
 	if f.current != nil {
 		delta := message{f.seq, Message(f.id, f.current, next)}
@@ -304,7 +305,7 @@ func (f *Feed) update(ctx context.Context, now time.Time) {
 func (f *Feed) encodedSnapshot() []byte {
 	if f.encoded == nil {
 		p := *f.current
-		p.LoadHistory = append([]Load{}, f.loads...)
+		p.LoadHistory = f.loads.all()
 		f.encoded = Message(f.id, nil, &p)
 	}
 	return f.encoded
@@ -348,8 +349,15 @@ func (f *Feed) Report(ctx context.Context) (*api.NodeReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	fsync, memory := f.cfg.Usage()
-	return &api.NodeReport{Status: ownPart(status), Calls: f.cfg.Calls(), Fsync: fsync, MemoryBytes: memory, Revision: f.cfg.Revision()}, nil
+	return f.cfg.report(ownPart(status)), nil
+}
+
+func (cfg *Config) report(status *api.Status) *api.NodeReport {
+	r := &api.NodeReport{Status: status, Calls: cfg.Calls(), Revision: cfg.Revision()}
+	if r.Fsync, r.MemoryBytes = cfg.Usage(); cfg.Tasks != nil {
+		r.Tasks = cfg.Tasks()
+	}
+	return r
 }
 
 // ownPart reduces a node's status to what other nodes do not know.

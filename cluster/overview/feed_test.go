@@ -73,7 +73,7 @@ func (w *world) callStats(node string) []api.CallStats {
 	defer w.mu.Unlock()
 	n := w.calls[node]
 	return []api.CallStats{{
-		Kind: "counter", Method: "Add", Results: map[string]uint64{"ok": n, "unavailable": n / 10},
+		Kind: "counter", Method: "Add", Results: map[string]uint64{"ok": n, "failed": n / 10},
 		Seconds: api.Histogram{Bounds: []float64{0.001, 0.002}, Counts: []uint64{n / 2, n}, Count: n, Sum: float64(n) / 1000},
 	}}
 }

@@ -21,7 +21,7 @@ type Snapshot struct {
 	RemovedMembers []string    `json:"removed_members,omitzero"`
 	Partitions     []Partition `json:"partitions,omitzero"`
 	Load           *Load       `json:"load,omitzero"`
-	// LoadHistory is only in a snapshot: one value per second while somebody watched.
+	// LoadHistory is only in a snapshot. It covers up to an hour, with one value per second for the last two minutes.
 	LoadHistory []Load `json:"load_history,omitzero"`
 	// Rates are the calls per second of the partitions, by their IDs.
 	Rates    []float64 `json:"rates,omitzero"`
@@ -122,6 +122,8 @@ type Load struct {
 	CallsPerSec    float64   `json:"calls_per_s"`
 	FailedPerSec   float64   `json:"failed_per_s"`
 	RejectedPerSec float64   `json:"rejected_per_s"`
+	// RetryablePerSec counts the answers that ask the caller to try again. They are not in FailedPerSec.
+	RetryablePerSec float64 `json:"retryable_per_s"`
 	// Waiting counts the calls in flight.
 	Waiting   int64   `json:"waiting"`
 	P50Millis float64 `json:"p50_ms"`
@@ -136,9 +138,12 @@ type Method struct {
 	Kind   string `json:"kind"`
 	Method string `json:"method"`
 	Query  bool   `json:"query"`
+	// Source is empty for the calls of clients. With "cluster", only sends, timers and tasks have run the method,
+	// and it has no results and no latency. With "task", the figures are those of a task's attempts.
+	Source string `json:"source,omitempty"`
 	Calls  uint64 `json:"calls"`
-	// Failed counts the calls with another result than "ok" and "rejected"; Errors has all
-	// results but "ok".
+	// Failed counts the calls of clients that neither succeeded, nor were rejected, nor can be retried. Errors has all
+	// results but success.
 	Failed       uint64            `json:"failed"`
 	Errors       map[string]uint64 `json:"errors"`
 	CallsPerSec  float64           `json:"calls_per_s"`

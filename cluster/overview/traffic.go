@@ -20,7 +20,7 @@ type traffic struct {
 	listedAt time.Time
 }
 
-// nodeTraffic is what a node's clients called between its last two reports.
+// nodeTraffic is what a node ran between its last two reports.
 type nodeTraffic struct {
 	report *api.NodeReport
 	at     time.Time
@@ -31,16 +31,49 @@ type nodeTraffic struct {
 	fsync   api.Histogram
 }
 
-type methodName struct{ kind, method string }
+// methodName identifies a row of the methods; see Method.Source.
+type methodName struct{ kind, method, source string }
 
 type callRate struct {
-	ok, rejected, failed uint64
-	seconds              api.Histogram
+	ok, rejected, retryable, failed uint64
+	seconds                         api.Histogram
+}
+
+func (c *callRate) add(result string, count uint64) {
+	switch result {
+	case resultOK, attemptOK:
+		c.ok += count
+	case resultRejected:
+		c.rejected += count
+	case "unavailable", "overloaded", "not_master", "outcome_unknown": // the Go client retries these
+		c.retryable += count
+	default:
+		c.failed += count
+	}
+}
+
+func (c *callRate) total() uint64 { return c.ok + c.rejected + c.retryable + c.failed }
+
+// statsOf returns the figures of a node's methods and tasks.
+func statsOf(r *api.NodeReport) map[methodName]*api.CallStats {
+	all := map[methodName]*api.CallStats{}
+	for source, list := range map[string][]api.CallStats{"": r.Calls, sourceTask: r.Tasks} {
+		for i := range list {
+			all[methodName{list[i].Kind, list[i].Method, source}] = &list[i]
+		}
+	}
+	for _, h := range r.Status.Handlers {
+		all[methodName{h.Kind, h.Method, sourceCluster}] = &api.CallStats{Results: map[string]uint64{resultOK: uint64(h.Turns)}}
+	}
+	return all
 }
 
 const (
 	resultOK       = "ok"
 	resultRejected = "rejected"
+	attemptOK      = "succeeded"
+	sourceCluster  = "cluster"
+	sourceTask     = "task"
 	// methodsMax limits the listed methods, and methodsPeriod is the time between two lists.
 	methodsMax    = 100
 	methodsPeriod = 5 * time.Second
@@ -65,37 +98,24 @@ func (t *traffic) add(reports map[string]*api.NodeReport, now time.Time) {
 
 // compare computes what happened at a node since its previous report.
 func (t *traffic) compare(n *nodeTraffic, r *api.NodeReport, seconds float64) {
-	before := map[methodName]*api.CallStats{}
+	var before map[methodName]*api.CallStats
 	if n.report.Status.Started.Equal(r.Status.Started) { // else it was restarted, and counts from 0
-		for i := range n.report.Calls {
-			c := &n.report.Calls[i]
-			before[methodName{c.Kind, c.Method}] = c
-		}
+		before = statsOf(n.report)
 	}
 	n.calls, n.seconds, n.waiting = map[methodName]callRate{}, seconds, 0
-	for i := range r.Calls {
-		c := &r.Calls[i]
+	for name, c := range statsOf(r) {
 		n.waiting += c.InFlight
-		old := before[methodName{c.Kind, c.Method}]
-		if old == nil {
-			old = &api.CallStats{}
-		}
+		old := cmp.Or(before[name], &api.CallStats{})
 		rate := callRate{seconds: minus(c.Seconds, old.Seconds)}
 		for result, count := range c.Results {
-			count -= min(count, old.Results[result])
-			switch result {
-			case resultOK:
-				rate.ok += count
-			case resultRejected:
-				rate.rejected += count
-			default:
-				rate.failed += count
-			}
+			rate.add(result, count-min(count, old.Results[result]))
 		}
-		t.ok += rate.ok + rate.rejected
-		t.failed += rate.failed
-		if rate.seconds.Count > 0 {
-			n.calls[methodName{c.Kind, c.Method}] = rate
+		if name.source == "" {
+			t.ok += rate.ok + rate.rejected
+			t.failed += rate.failed
+		}
+		if rate.total() > 0 {
+			n.calls[name] = rate
 		}
 	}
 	if recent := minus(r.Fsync, n.report.Fsync); recent.Count > 0 {
@@ -109,14 +129,19 @@ func (t *traffic) load(now time.Time) *Load {
 	var all api.Histogram
 	for _, n := range t.nodes {
 		l.Waiting += n.waiting
-		for _, c := range n.calls {
-			l.CallsPerSec += float64(c.ok+c.rejected+c.failed) / n.seconds
+		for name, c := range n.calls {
+			if name.source != "" {
+				continue
+			}
+			l.CallsPerSec += float64(c.total()) / n.seconds
+			l.RetryablePerSec += float64(c.retryable) / n.seconds
 			l.RejectedPerSec += float64(c.rejected) / n.seconds
 			l.FailedPerSec += float64(c.failed) / n.seconds
 			all = plus(all, c.seconds)
 		}
 	}
 	l.CallsPerSec, l.RejectedPerSec, l.FailedPerSec = threeDigits(l.CallsPerSec), threeDigits(l.RejectedPerSec), threeDigits(l.FailedPerSec)
+	l.RetryablePerSec = threeDigits(l.RetryablePerSec)
 	l.P50Millis, l.P99Millis = threeDigits(1000*quantile(all, 0.5)), threeDigits(1000*quantile(all, 0.99))
 	return l
 }
@@ -138,37 +163,24 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 	found := map[methodName]*Method{}
 	seconds := map[methodName]api.Histogram{}
 	for _, n := range t.nodes {
-		for i := range n.report.Calls {
-			c := &n.report.Calls[i]
-			name := methodName{c.Kind, c.Method}
+		for name, c := range statsOf(n.report) {
 			m := found[name]
 			if m == nil {
-				m = &Method{Kind: c.Kind, Method: c.Method, Query: c.Query, Errors: map[string]uint64{}}
+				m = &Method{Kind: name.kind, Method: name.method, Source: name.source, Query: c.Query, Errors: map[string]uint64{}}
 				found[name] = m
 			}
-			for result, count := range c.Results {
-				m.Calls += count
-				if result != resultOK {
-					m.Errors[result] += count
-				}
-			}
+			m.add(c, n.calls[name], n.seconds)
 			seconds[name] = plus(seconds[name], c.Seconds)
-			if rate := n.calls[name]; n.seconds > 0 {
-				m.CallsPerSec += float64(rate.ok+rate.rejected+rate.failed) / n.seconds
-				m.FailedPerSec += float64(rate.failed) / n.seconds
-			}
 		}
 	}
 	handlers := map[methodName]float64{}
 	for _, h := range merged.Handlers {
-		handlers[methodName{h.Kind, h.Method}] = h.MeanMillis
+		handlers[methodName{h.Kind, h.Method, ""}], handlers[methodName{h.Kind, h.Method, sourceCluster}] = h.MeanMillis, h.MeanMillis
 	}
 	t.listed = []Method{}
 	for name, m := range found {
-		for result, count := range m.Errors {
-			if result != resultRejected {
-				m.Failed += count
-			}
+		if name.source == sourceCluster && found[methodName{name.kind, name.method, ""}] != nil {
+			continue // its turns include those of clients
 		}
 		h := seconds[name]
 		m.MeanMillis, m.P50Millis, m.P99Millis = threeDigits(1000*h.Sum/float64(max(h.Count, 1))), threeDigits(1000*quantile(h, 0.5)), threeDigits(1000*quantile(h, 0.99))
@@ -176,11 +188,43 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 		t.listed = append(t.listed, *m)
 	}
 	slices.SortFunc(t.listed, func(a, b Method) int {
-		return cmp.Or(cmp.Compare(b.FailedPerSec, a.FailedPerSec), cmp.Compare(b.Failed, a.Failed), cmp.Compare(b.P99Millis, a.P99Millis),
-			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Method, b.Method))
+		return cmp.Or(cmp.Compare(b.FailedPerSec, a.FailedPerSec), cmp.Compare(b.Failed, a.Failed), cmp.Compare(a.rank(), b.rank()),
+			cmp.Compare(b.P99Millis, a.P99Millis), cmp.Compare(b.HandlerMillis, a.HandlerMillis),
+			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Method, b.Method), cmp.Compare(a.Source, b.Source))
 	})
 	t.listed = t.listed[:min(len(t.listed), methodsMax)]
 	return t.listed
+}
+
+// add counts the calls at one node. rate has those of its last seconds.
+func (m *Method) add(c *api.CallStats, rate callRate, seconds float64) {
+	var all callRate
+	for result, count := range c.Results {
+		if all.add(result, count); result != resultOK && result != attemptOK {
+			m.Errors[result] += count
+		}
+	}
+	m.Calls += all.total()
+	if seconds > 0 {
+		m.CallsPerSec += float64(rate.total()) / seconds
+	}
+	if m.Source == sourceTask { // a failed attempt may be retried
+		return
+	}
+	if m.Failed += all.failed; seconds > 0 {
+		m.FailedPerSec += float64(rate.failed) / seconds
+	}
+}
+
+// rank puts tasks after the calls of clients, since they are meant to be slow, unless attempts have failed.
+func (m *Method) rank() int {
+	switch {
+	case m.Source == sourceTask && m.Errors["failed"]+m.Errors["timed_out"] > 0:
+		return 0
+	case m.Source == "":
+		return 1
+	}
+	return 2
 }
 
 // minus returns the values that a histogram gained since an earlier state.

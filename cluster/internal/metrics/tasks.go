@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
@@ -20,6 +21,8 @@ type Attempts struct {
 	outcomes  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
 }
+
+var outcomes = []string{node.AttemptSucceeded, node.AttemptFailed, node.AttemptTimedOut, node.AttemptCanceled}
 
 // NewAttempts creates the series of all tasks at once, so that rates include the first attempt.
 func NewAttempts(behaviors []*actors.Behavior) *Attempts {
@@ -38,7 +41,7 @@ func NewAttempts(behaviors []*actors.Behavior) *Attempts {
 		for _, task := range b.Works() {
 			a.declared = append(a.declared, api.TaskCount{Kind: b.Kind(), Name: task.Name})
 			a.durations.WithLabelValues(b.Kind(), task.Name)
-			for _, outcome := range []string{node.AttemptSucceeded, node.AttemptFailed, node.AttemptTimedOut, node.AttemptCanceled} {
+			for _, outcome := range outcomes {
 				a.outcomes.WithLabelValues(b.Kind(), task.Name, outcome)
 			}
 		}
@@ -50,6 +53,31 @@ func NewAttempts(behaviors []*actors.Behavior) *Attempts {
 func (a *Attempts) Ended(kind, task, outcome string, took time.Duration) {
 	a.outcomes.WithLabelValues(kind, task, outcome).Inc()
 	a.durations.WithLabelValues(kind, task).Observe(took.Seconds())
+}
+
+// Stats returns the attempts of each task that has had any.
+func (a *Attempts) Stats() []api.CallStats {
+	var list []api.CallStats
+	for _, task := range a.declared {
+		c := api.CallStats{Kind: task.Kind, Method: task.Name, Results: map[string]uint64{}}
+		var times dto.Metric
+		m, ok := a.durations.WithLabelValues(task.Kind, task.Name).(prometheus.Metric)
+		if !ok || m.Write(&times) != nil || times.GetHistogram().GetSampleCount() == 0 {
+			continue
+		}
+		c.Seconds.Count, c.Seconds.Sum = times.GetHistogram().GetSampleCount(), times.GetHistogram().GetSampleSum()
+		for _, b := range times.GetHistogram().GetBucket() {
+			c.Seconds.Bounds, c.Seconds.Counts = append(c.Seconds.Bounds, b.GetUpperBound()), append(c.Seconds.Counts, b.GetCumulativeCount())
+		}
+		for _, outcome := range outcomes {
+			var read dto.Metric
+			if a.outcomes.WithLabelValues(task.Kind, task.Name, outcome).Write(&read) == nil && read.GetCounter().GetValue() > 0 {
+				c.Results[outcome] = uint64(read.GetCounter().GetValue())
+			}
+		}
+		list = append(list, c)
+	}
+	return list
 }
 
 // tasksCollector exports the attempts that ended, and the tasks that have not.

@@ -8,6 +8,8 @@ type NodeReport struct {
 	Status *Status `json:"status"`
 	// Calls are the methods that clients have called at this node.
 	Calls []CallStats `json:"calls"`
+	// Tasks are the attempts of tasks that ended at this node. Their results are the outcomes, such as "succeeded".
+	Tasks []CallStats `json:"tasks,omitempty"`
 	// Fsync has the times of the fsyncs of its store.
 	Fsync       Histogram `json:"fsync"`
 	MemoryBytes uint64    `json:"memory_bytes"`

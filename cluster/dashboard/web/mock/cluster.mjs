@@ -55,6 +55,7 @@ export class Cluster {
       const node = `n${1 + (i % nodes)}`;
       this.event(type, type === "move-settled" ? `partition ${i} ${text}` : type === "admin" ? text : `${node} ${text}`, node, type === "move-settled" ? i : undefined, this.started - (25 - i) * 47_000);
     }
+    for (let i = 1800; i > 120; i -= 10) this.load(this.started - i * 1000);
     for (let i = 120; i > 0; i--) this.load(this.started - i * 1000);
     this.count();
     this.changed = new Set();
@@ -81,9 +82,9 @@ export class Cluster {
     const wave = 1 + 0.2 * Math.sin(time / 9000) + 0.1 * this.draw();
     const down = this.partitions.filter((p) => !p.master).length / this.partitions.length;
     const total = 4200 * wave * (1 - down);
-    const l = { time: iso(time), calls_per_s: total, failed_per_s: this.draw() < 0.1 ? 3 : 0, waiting: Math.round(3 + 900 * down), p50_ms: 0.9 * wave, p99_ms: 3.1 * wave + this.draw() + 400 * down, ok: 1e6, failed: 12 };
+    const l = { time: iso(time), calls_per_s: total + 4200 * down, failed_per_s: this.draw() < 0.1 ? 3 : 0, retryable_per_s: 4200 * down, waiting: Math.round(3 + 900 * down), p50_ms: 0.9 * wave, p99_ms: 3.1 * wave + this.draw() + 400 * down, ok: 1e6, failed: 12 };
     this.history.push(l);
-    if (this.history.length > 300) this.history.shift();
+    if (this.history.length > 500) this.history.shift();
     return l;
   }
 

@@ -137,7 +137,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
   const states = ["running", "retrying", "waiting", "finishing"];
   const open = keys.map((key, i) => {
     const state = states[i % states.length];
-    const retry = state === "retrying" && { attempt: 3, retry_at: new Date(Date.now() + 3_600_000).toISOString(), last_error: `the provider refuses ${key}` };
+    const retry = state === "retrying" && { attempt: 3, failures: 3, retry_at: new Date(Date.now() + 3_600_000).toISOString(), last_error: `the provider refuses ${key}` };
     return { id: `task-${i}`, actor: `counter/${key}`, name: i % 3 ? "Charge" : "Notify", label: i % 5 ? undefined : key, state, node: `n${(i % 3) + 1}`, attempt: state === "waiting" ? 0 : 1, since: iso(), ...retry };
   });
   const tasks = (res, url) => {

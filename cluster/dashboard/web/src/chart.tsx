@@ -20,17 +20,27 @@ interface Props {
   lines: Line[];
   format: (n: number) => string;
   height?: number;
+  /** recent limits the chart to the last two minutes. */
+  recent?: boolean;
 }
 
-// The x axis always covers this time.
+// The x axis always covers at least this time, in seconds.
 const span = 120;
 
-/** Chart draws figures of the last two minutes, with the values at the pointer above it. */
-export function Chart({ label, lines, format, height = 132 }: Props) {
+/** succeeded and retryable are the parts of the calls per second beside the failed ones. */
+export const retryable = (l: Load) => l.retryable_per_s ?? 0;
+export const succeeded = (l: Load) => Math.max(l.calls_per_s - l.failed_per_s - retryable(l), 0);
+
+/** Chart draws figures of the last hour, with the values at the pointer above it. */
+export function Chart({ label, lines, format, height = 132, recent = false }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const at = useSignal<number | undefined>(undefined);
-  const history = loadHistory.value;
+  const all = loadHistory.value;
+  const from = Date.parse(all[all.length - 1]?.time ?? "") - span * 1000;
+  const history = recent ? all.filter((l) => Date.parse(l.time) >= from) : all;
+  const shown = useRef(history);
+  shown.current = history;
 
   useEffect(() => {
     const host = box.current;
@@ -50,7 +60,7 @@ export function Chart({ label, lines, format, height = 132 }: Props) {
           legend: { show: false },
           cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false } },
           scales: {
-            x: { range: (_, __, max) => [(max ?? 0) - span, max ?? 0] },
+            x: { range: (_, min, max) => [Math.min(min ?? 0, (max ?? 0) - span), max ?? 0] },
             y: { range: (_, __, max) => [0, Math.max((max ?? 0) * 1.15, 1)] },
           },
           axes: [
@@ -76,7 +86,7 @@ export function Chart({ label, lines, format, height = 132 }: Props) {
             ],
           },
         },
-        data(loadHistory.peek(), lines),
+        data(shown.current, lines),
         host,
       );
     };
@@ -90,13 +100,14 @@ export function Chart({ label, lines, format, height = 132 }: Props) {
       plot.current?.destroy();
     };
   }, []);
-  useEffect(() => plot.current?.setData(data(history, lines)), [history]);
+  useEffect(() => plot.current?.setData(data(history, lines)), [all, recent]);
 
   const point = (at.value !== undefined && history[at.value]) || history[history.length - 1];
   const figure = (l: Line) => (point && (l.known?.(point) ?? true) ? format(l.value(point)) : "–");
   const text = lines.map((l) => `${l.label} ${figure(l)}`).join(", ");
+  const minutes = Math.round((from + span * 1000 - Date.parse(history[0]?.time ?? "")) / 60_000);
   return (
-    <figure class="chart" aria-label={`${label}: ${text}`}>
+    <figure class="chart" aria-label={`${label}${minutes > span / 60 ? ` of the last ${minutes} minutes` : ""}: ${text}`}>
       <figcaption aria-hidden="true">
         {lines.map((l) => (
           <span key={l.label} class="figure">

@@ -43,7 +43,8 @@ setInterval(() => {
   if (!document.hidden) now.value = time.now();
 }, 1000);
 
-const historyMax = 300;
+/** historyMs is how far the charts reach back. */
+const historyMs = 3_600_000;
 
 /** apply merges a snapshot or a delta into the state. */
 export function apply(d: Delta, whole: boolean) {
@@ -72,7 +73,11 @@ export function apply(d: Delta, whole: boolean) {
     }
     if (d.load) load.value = d.load;
     if (whole) loadHistory.value = d.load_history ?? [];
-    else if (d.load) loadHistory.value = [...loadHistory.value.slice(1 - historyMax), d.load];
+    else if (d.load) {
+      const from = Date.parse(d.load.time) - historyMs;
+      const first = loadHistory.value.findIndex((l) => Date.parse(l.time) >= from);
+      loadHistory.value = first < 0 ? [d.load] : [...loadHistory.value.slice(first), d.load];
+    }
     if (d.rates) rates.value = d.rates;
     if (d.methods) methods.value = d.methods;
     if (d.failing) failing.value = d.failing;

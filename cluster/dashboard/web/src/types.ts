@@ -93,6 +93,8 @@ export interface Load {
   time: string;
   calls_per_s: number;
   failed_per_s: number;
+  /** retryable_per_s counts the answers that ask the caller to try again. Earlier releases lack it. */
+  retryable_per_s?: number;
   waiting: number;
   p50_ms: number;
   p99_ms: number;
@@ -104,6 +106,8 @@ export interface Method {
   kind: string;
   method: string;
   query: boolean;
+  /** source is absent for the calls of clients. */
+  source?: "cluster" | "task";
   calls: number;
   failed: number;
   errors?: Record<string, number>;
@@ -127,7 +131,7 @@ export interface FailingActor {
   rests_ms: number;
 }
 
-export type TaskState = "running" | "waiting" | "retrying" | "finishing";
+export type TaskState = "running" | "waiting" | "retrying" | "finishing" | "stuck";
 
 /** Task is a task that has not ended. */
 export interface Task {
@@ -138,12 +142,13 @@ export interface Task {
   state: TaskState;
   node: string;
   attempt: number;
+  failures?: number;
   since: string;
   retry_at?: string;
   last_error?: string;
 }
 
-export type TaskCount = { kind: string; name: string } & Record<TaskState, number>;
+export type TaskCount = { kind: string; name: string } & Partial<Record<TaskState, number>>;
 
 export interface TaskList {
   tasks: Task[];
@@ -354,6 +359,7 @@ export interface Field {
 export interface SchemaMethod {
   name: string;
   query: boolean;
+  internal?: boolean;
   request: string;
   reply: string;
   go_request?: string;

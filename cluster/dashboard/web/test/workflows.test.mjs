@@ -122,6 +122,26 @@ test("a failing task shows its error, leads from the tasks to its step, and is r
   await summary.getByText("Completed").waitFor();
 });
 
+test("a retrying task appears as failing, and among the methods with its internal command", { skip }, async (t) => {
+  await post("/actors/mailer/first/Send", "hello");
+  await post("/actors/mailer/second/Send", "nobody");
+  const { page } = await visit(t, "/failing");
+  await page.locator(".tasks li", { hasText: "mailer/second" }).getByText("503 Service Unavailable").waitFor();
+  assert.equal(await page.getByText("No timer, send or task is failing").count(), 0);
+  await review(page, "failing-tasks");
+
+  await page.goto(`${nodes.url(0)}/actors/mailer/first?method=Delivered`);
+  await page.getByLabel("Method").waitFor();
+  assert.deepEqual(await page.getByLabel("Method").locator("option").allInnerTexts(), ["Send"]);
+
+  await page.goto(`${nodes.url(0)}/actors?kind=mailer`);
+  await page.getByRole("row", { name: /mailer\.Deliver task attempts: failed 1 / }).waitFor();
+  await page.getByRole("row", { name: /mailer\.Delivered no client calls/ }).waitFor();
+  await page.goto(nodes.url(0));
+  await page.getByRole("row", { name: /mailer\.Deliver task attempts/ }).waitFor();
+  await review(page, "overview");
+});
+
 test("compensations are retried and skipped", { skip }, async (t) => {
   const repair = fault(t, "Release-down");
   const { page, summary, dialog } = await begin(t, "trip", "trip-1003", { cents: 129_900, ms: 90, decline: "the card's limit is too low" });

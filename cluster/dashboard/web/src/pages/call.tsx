@@ -21,7 +21,8 @@ type Language = "ringmaster" | "curl" | "go";
 export function Call({ kind, name, done }: { kind: string; name: string; done: () => void }) {
   const schema = useLoad<Schema>(`schema ${kind}`, (signal) => get(`/v1/schema?kind=${encodeURIComponent(kind)}`, { signal }));
   const s = schema.data;
-  const method = s?.methods.find((m) => m.name === parameters.value.method) ?? s?.methods[0];
+  const callable = s?.methods.filter((m) => !m.internal) ?? [];
+  const method = callable.find((m) => m.name === parameters.value.method) ?? callable[0];
   return (
     <Panel title="Call" class="call">
       {schema.error !== undefined && <Failure error={schema.error} />}
@@ -31,7 +32,7 @@ export function Call({ kind, name, done }: { kind: string; name: string; done: (
           <div class="field">
             <label for="method">Method</label>
             <select id="method" value={method.name} onChange={(e) => setParameters({ method: e.currentTarget.value })}>
-              {s.methods.map((m) => (
+              {callable.map((m) => (
                 <option key={m.name} value={m.name}>
                   {m.name}
                   {m.query ? " (query)" : ""}

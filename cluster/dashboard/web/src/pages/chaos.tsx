@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { get, post, query } from "../api";
-import { Chart } from "../chart";
+import { Chart, retryable, succeeded } from "../chart";
 import { about, failover, health, latest, load, members, node, now, partitions, rates } from "../cluster";
 import { interval, number, plural } from "../format";
 import { Ago, Command, Failure, Panel, Status, attempt, cli, confirm, here, useLoad } from "../parts";
@@ -123,9 +123,11 @@ export function Chaos() {
             <Chart
               label="Calls per second"
               format={number}
+              recent
               lines={[
-                { label: "succeeded", value: (l) => l.calls_per_s - l.failed_per_s, color: "--accent", fill: true },
+                { label: "succeeded", value: succeeded, color: "--accent", fill: true },
                 { label: "waiting", value: (l) => l.waiting, color: "--warn", dash: [2, 2] },
+                { label: "asked to retry", value: retryable, color: "--muted", dash: [6, 2, 2, 2] },
                 { label: "failed", value: (l) => l.failed_per_s, color: "--bad", dash: [5, 2] },
               ]}
             />

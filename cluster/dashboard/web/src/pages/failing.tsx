@@ -7,6 +7,7 @@ import { parameters, setParameters } from "../router";
 import type { Work, WorkList, WorkResult } from "../types";
 import { pageOf } from "../workflows/data";
 import { Json } from "./actor";
+import { FailingTasks, useFailingTasks } from "./tasks";
 
 type Filter = { kind: string; key: string };
 type Action = "retry" | "discard";
@@ -45,6 +46,9 @@ function List({ filter }: { filter: Filter }) {
   // The stream does not carry the list, but its alert changes with the number of items.
   const alert = health.value?.alerts?.find((a) => a.name === "failing_work")?.message;
   useEffect(list.again, [alert]);
+  const tasks = useFailingTasks(filter);
+  const noTasks = tasks.data?.total === 0 && !tasks.data.unanswered && tasks.error === undefined;
+  const nothing = filtered ? "No failing work matches this kind and key." : noTasks ? "No timer, send or task is failing." : "No command of a timer, send or task is failing.";
   const total = list.data?.total ?? 0;
   const work = list.data?.work ?? [];
   const gap = list.data && incomplete(list.data);
@@ -63,35 +67,38 @@ function List({ filter }: { filter: Filter }) {
       </button>
     ));
   return (
-    <Panel
-      title={list.data ? plural(total, "item") : "Timers, sends and tasks"}
-      aside={
-        <span class="actions">
-          <button type="button" aria-disabled={list.busy} onClick={list.again}>
-            Refresh
-          </button>
-          {total > 0 && buttons()}
-        </span>
-      }
-    >
-      {list.error !== undefined && <Failure error={list.error} />}
-      {gap && (
-        <p class="incomplete">
-          <Mark level="warn" /> The list is incomplete. {gap}
-        </p>
-      )}
-      {!list.data && list.busy && <Empty>Loading…</Empty>}
-      {list.data && total === 0 && !gap && list.error === undefined && <Empty>{filtered ? "No failing work matches this kind and key." : "No timer, send or task is failing."}</Empty>}
-      <ul class="failing work">
-        {work.map((w) => (
-          <li key={w.id}>
-            <Item of={w} />
-            <span class="actions">{buttons(w)}</span>
-          </li>
-        ))}
-      </ul>
-      {total > work.length && <p class="hint">These are the oldest {number(work.length)}. Filter by kind and key to see others.</p>}
-    </Panel>
+    <>
+      <Panel
+        title={list.data ? plural(total, "item") : "Timers, sends and tasks"}
+        aside={
+          <span class="actions">
+            <button type="button" aria-disabled={list.busy} onClick={list.again}>
+              Refresh
+            </button>
+            {total > 0 && buttons()}
+          </span>
+        }
+      >
+        {list.error !== undefined && <Failure error={list.error} />}
+        {gap && (
+          <p class="incomplete">
+            <Mark level="warn" /> The list is incomplete. {gap}
+          </p>
+        )}
+        {!list.data && list.busy && <Empty>Loading…</Empty>}
+        {list.data && total === 0 && !gap && list.error === undefined && <Empty>{nothing}</Empty>}
+        <ul class="failing work">
+          {work.map((w) => (
+            <li key={w.id}>
+              <Item of={w} />
+              <span class="actions">{buttons(w)}</span>
+            </li>
+          ))}
+        </ul>
+        {total > work.length && <p class="hint">These are the oldest {number(work.length)}. Filter by kind and key to see others.</p>}
+      </Panel>
+      <FailingTasks of={tasks} />
+    </>
   );
 }
 

@@ -1,3 +1,4 @@
+import { query } from "../api";
 import { millis, number, plural } from "../format";
 import { now } from "../cluster";
 import { Ago, Mark, Text } from "../parts";
@@ -7,27 +8,31 @@ import type { FailingActor, Method } from "../types";
 
 const MethodName = ({ of: m }: { of: Method }) => {
   const errors = Object.entries(m.errors ?? {}).map(([code, n]) => `${code.replaceAll("_", " ")} ${number(n)}`);
+  const source = { task: "task attempts", cluster: `no client calls; handler ${millis(m.handler_ms ?? 0)}`, "": "" }[m.source ?? ""];
+  const note = [source, errors.join(", ")].filter(Boolean).join(": ");
   return (
     <>
-      <a href={`/actors?kind=${encodeURIComponent(m.kind)}`}>
+      <a href={m.source === "task" ? `/tasks${query({ kind: m.kind, name: m.method })}` : `/actors${query({ kind: m.kind })}`}>
         <Text of={`${m.kind}.${m.method}`} />
       </a>
-      {errors.length > 0 && <small class="errors">{errors.join(", ")}</small>}
+      {note && <small class="errors">{note}</small>}
     </>
   );
 };
+
+const latency = (m: Method, ms: number) => (m.source === "cluster" ? "–" : millis(ms));
 
 export const Methods = ({ list }: { list: Method[] }) => (
   <Table
     label="Methods"
     rows={list}
-    id={(m) => `${m.kind}.${m.method}`}
+    id={(m) => `${m.kind}.${m.method} ${m.source ?? ""}`}
     empty="No calls yet. Open an actor and call it from its page, or use 'ringmaster call'."
     columns={[
       { title: "Method", wide: true, sort: (m) => `${m.kind}.${m.method}`, cell: (m) => <MethodName of={m} /> },
       { title: "Calls/s", number: true, sort: (m) => m.calls_per_s, cell: (m) => number(m.calls_per_s) },
-      { title: "p50", number: true, minor: true, sort: (m) => m.p50_ms, cell: (m) => millis(m.p50_ms) },
-      { title: "p99", number: true, sort: (m) => m.p99_ms, cell: (m) => millis(m.p99_ms) },
+      { title: "p50", number: true, minor: true, sort: (m) => m.p50_ms, cell: (m) => latency(m, m.p50_ms) },
+      { title: "p99", number: true, sort: (m) => m.p99_ms, cell: (m) => latency(m, m.p99_ms) },
       { title: "Calls", number: true, minor: true, sort: (m) => m.calls, cell: (m) => number(m.calls) },
       {
         title: "Failed",
@@ -35,7 +40,7 @@ export const Methods = ({ list }: { list: Method[] }) => (
         sort: (m) => m.failed,
         cell: (m) => (
           <>
-            {m.failed > 0 && <Mark level="warn" />} {number(m.failed)}
+            {m.failed > 0 && <Mark level="warn" />} {m.source ? "–" : number(m.failed)}
           </>
         ),
       },

@@ -1,10 +1,10 @@
-import { Chart } from "../chart";
+import { Chart, retryable, succeeded } from "../chart";
 import { failing, failover, health, lab, latest, load, members, methods, ownerAnswers, partitions, rates } from "../cluster";
 import { interval, millis, number, plural } from "../format";
 import { masterships } from "../groups";
-import { Ago, Empty, Fact, Fix, Panel, Status, type Level } from "../parts";
+import { Ago, Choice, Empty, Fact, Fix, Panel, Status, type Level } from "../parts";
 import { Ring, colorOf, levelOf } from "../ring";
-import { path } from "../router";
+import { parameters, path, setParameters } from "../router";
 import type { Load } from "../types";
 import { AlertLink, Alerts, useParkedRuns } from "./alerts";
 import { EventList } from "./history";
@@ -127,6 +127,8 @@ const called = (l: Load) => l.calls_per_s > 0;
 
 export function Overview() {
   const l = load.value;
+  const recent = parameters.value.charts === "recent";
+  const span = <Choice label="Time span of the charts" value={recent ? "recent" : ""} options={[["recent", "2 min"], ["", "up to 1 h"]]} set={(charts) => setParameters({ charts })} />;
   return (
     <>
       <h1 class="hidden" tabIndex={-1}>
@@ -140,17 +142,20 @@ export function Overview() {
           <Chart
             label="Calls per second"
             format={number}
+            recent={recent}
             lines={[
-              { label: "succeeded", value: (p) => p.calls_per_s - p.failed_per_s, color: "--accent", fill: true },
+              { label: "succeeded", value: succeeded, color: "--accent", fill: true },
+              { label: "asked to retry", value: retryable, color: "--warn", dash: [2, 2] },
               { label: "failed", value: (p) => p.failed_per_s, color: "--bad", dash: [4, 2] },
             ]}
           />
         </Panel>
         {!lab.value && (
-          <Panel title="Latency">
+          <Panel title="Latency" aside={span}>
             <Chart
               label="Latency"
               format={millis}
+              recent={recent}
               lines={[
                 { label: "p99", value: (p) => p.p99_ms, color: "--accent", known: called },
                 { label: "p50", value: (p) => p.p50_ms, color: "--muted", dash: [4, 2], known: called },

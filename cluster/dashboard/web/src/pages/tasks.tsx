@@ -7,7 +7,7 @@ import { Table, type Column } from "../table";
 import type { Task, TaskCount, TaskList, TaskState } from "../types";
 import { pageOf } from "../workflows/data";
 
-const levels: Record<TaskState, Level> = { running: "ok", waiting: "idle", retrying: "warn", finishing: "note" };
+const levels: Record<TaskState, Level> = { running: "ok", waiting: "idle", retrying: "warn", finishing: "note", stuck: "bad" };
 const states = Object.keys(levels) as TaskState[];
 
 /** refreshMs is the pause between two loads. Each one asks every node. */
@@ -81,6 +81,34 @@ export function ActorTasks({ kind, name }: { kind: string; name: string }) {
   );
 }
 
+/** useFailingTasks loads the stuck attempts, and the open tasks of which an attempt has failed. Of each state, it sees the oldest 100. */
+export function useFailingTasks(filter: Filter): Loaded<TaskList> {
+  const list = useLoad<TaskList>("failing tasks", async (signal) => {
+    await new Promise((done) => setTimeout(done, 150));
+    signal.throwIfAborted();
+    const all = await get<TaskList>(`/v1/tasks${query({ ...filter, limit: "0" })}`, { signal });
+    const present = states.filter((state) => all.counts.some((c) => c[state]));
+    const lists = await Promise.all(present.map((state) => get<TaskList>(`/v1/tasks${query({ ...filter, state })}`, { signal })));
+    const fails = (t: Task) => Boolean(t.failures) || t.state === "retrying" || t.state === "stuck";
+    const tasks = lists.flatMap((l) => l.tasks.filter(fails)).sort((a, b) => (b.failures ?? 0) - (a.failures ?? 0));
+    const retrying = lists[present.indexOf("retrying")];
+    return { ...all, tasks, total: tasks.length + (retrying ? retrying.total - retrying.tasks.length : 0) };
+  });
+  useRefresh(list, 2 * refreshMs);
+  return list;
+}
+
+/** FailingTasks shows those tasks, if there are any. */
+export function FailingTasks({ of: list }: { of: Loaded<TaskList> }) {
+  if (!list.data?.total && !list.data?.unanswered && list.error === undefined) return null;
+  return (
+    <Panel title="Tasks with failed attempts" aside={<a href="/tasks">All tasks</a>}>
+      {list.error !== undefined && <Failure error={list.error} />}
+      {list.data && <Items of={list.data} actors />}
+    </Panel>
+  );
+}
+
 const countColumns: Column<TaskCount>[] = [
   {
     title: "Task",
@@ -92,7 +120,7 @@ const countColumns: Column<TaskCount>[] = [
       </a>
     ),
   },
-  ...states.map((s) => ({ title: s.charAt(0).toUpperCase() + s.slice(1), number: true, sort: (c: TaskCount) => c[s], cell: (c: TaskCount) => number(c[s]) })),
+  ...states.map((s) => ({ title: s.charAt(0).toUpperCase() + s.slice(1), number: true, sort: (c: TaskCount) => c[s] ?? 0, cell: (c: TaskCount) => number(c[s] ?? 0) })),
 ];
 
 function Items({ of: list, actors = false }: { of: TaskList; actors?: boolean }) {
@@ -105,7 +133,7 @@ function Items({ of: list, actors = false }: { of: TaskList; actors?: boolean })
       )}
       <ul class="failing tasks">
         {list.tasks.map((t) => (
-          <Item key={`${t.id}/${t.node}`} of={t} actor={actors} />
+          <Item key={`${t.id}/${t.node}/${t.state}/${t.attempt}`} of={t} actor={actors} />
         ))}
       </ul>
       {list.total > list.tasks.length && <p class="hint">These are the oldest {number(list.tasks.length)}. Use the filters to see others.</p>}

@@ -38,15 +38,36 @@ var (
 	batch = workflow.New[object, text]("batch")
 	next  = workflow.NewSignal[object]("batch", "Next")
 	echo  = actors.NewTask[text, text]("batch", "Echo")
+
+	send      = actors.NewCommand[text, text]("mailer", "Send")
+	delivered = actors.NewInternalCommand[text, text]("mailer", "Delivered")
+	deliver   = actors.NewTask[text, text]("mailer", "Deliver")
 )
 
 func main() {
 	patient := actors.TaskPolicy{MaxAttempts: 5, Backoff: time.Hour}
-	cmd.Main(counter.Behavior(), approval.Behavior(approval.Discard),
+	cmd.Main(counter.Behavior(), approval.Behavior(approval.Discard), mailer(patient),
 		workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
 			actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
 			actors.DoWith(charge, patient, provide), actors.Do(release, provide)),
 		workflow.Define(batch, repeat, workflow.Accept(next), actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })))
+}
+
+// mailer has an internal command, and a task that fails for "nobody".
+func mailer(policy actors.TaskPolicy) *actors.Behavior {
+	return actors.Define("mailer",
+		actors.On(send, func(tx *actors.Tx[text], m text) (text, error) {
+			tx.State.Value = m.GetValue()
+			deliver.Go(tx, m, delivered)
+			return m, nil
+		}),
+		actors.On(delivered, func(_ *actors.Tx[text], m text) (text, error) { return m, nil }),
+		actors.DoWith(deliver, policy, func(_ context.Context, m text) (text, error) {
+			if m.GetValue() == "nobody" {
+				return nil, errors.New("the provider answers 503 Service Unavailable")
+			}
+			return m, nil
+		}))
 }
 
 // travel has a step of each type.
