@@ -203,3 +203,41 @@ func TestAttemptThatWaitsForTheClusterKeepsItsConcurrency(t *testing.T) {
 		t.Errorf("stalled: %s, want %s", o.stalls(), want)
 	}
 }
+
+func TestWaitingTasksWithDamagedRows(t *testing.T) {
+	for _, failover := range []bool{false, true} {
+		o := threeNodes(t, actors.TaskPolicy{Concurrency: 1})
+		o.startMany("Stream", 4, 0)
+		o.wait(6 * time.Second)
+		node := o.masterNode()
+		if failover {
+			node = o.order[(slices.Index(o.order, node)+1)%len(o.order)]
+		}
+		for id := uint64(2); id <= 3; id++ {
+			o.nodes[node].disk.Corrupt(rows.WorkKey(o.master().state.Partitions()[0].Space, id))
+		}
+		if failover {
+			o.transfer(node)
+		}
+		o.do(orderCall("2", "Cancel"))
+		for n := range 3 {
+			o.attempt(n + 1).finish("done")
+		}
+		if o.expect("1", "done@1", 3); o.notes("2") != "" || o.masterNode() != node {
+			t.Errorf("the canceled task noted %q; the master is on %s, want %s", o.notes("2"), o.masterNode(), node)
+		}
+	}
+}
+
+func TestTaskWithoutAGoodCopyStopsNoOther(t *testing.T) {
+	o := oneNode(t, 0, actors.TaskPolicy{Concurrency: 1})
+	o.startMany("Stream", 3, 0)
+	o.wait(6 * time.Second)
+	o.nodes["A"].disk.Corrupt(rows.WorkKey(o.master().state.Partitions()[0].Space, 2))
+	o.restartAll()
+	o.attempt(2).finish("done")
+	o.attempt(3).finish("done")
+	o.do(orderCall("new", "Charge"))
+	o.attempt(4).finish("done")
+	o.expect("2", "done@1", 4)
+}

@@ -84,6 +84,8 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 	if t.Erasure != nil {
 		m.sessions.erase(t, index)
 	}
-	m.tasks.Recall(pt, t, index)
+	if err := m.tasks.Recall(pt, t, index); err != nil {
+		return err
+	}
 	return m.sets.Recall(pt, t, index)
 }

@@ -2,6 +2,7 @@ package master
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -33,6 +34,10 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 		return false
 	}
 	if !a.behindTasks {
+		if !slices.ContainsFunc(a.queue, func(t *turn) bool { return !t.Query() }) {
+			return false
+		}
+		rn.tasks.Await(a.pt)
 		rn.env.Reached("a turn waited until tasks were loaded")
 		a.behindTasks, rn.behindTasks = true, append(rn.behindTasks, a)
 		if len(rn.behindTasks) == 1 {

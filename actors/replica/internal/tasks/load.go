@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -20,15 +21,22 @@ const (
 	// pageRows and pageBytes limit a page of stored tasks, which the loop handles in about a millisecond.
 	pageRows, pageBytes = 1024, 2 << 20
 	// scansMax limits the pages that a node reads at a time, which compete with its loop for processors.
-	scansMax = 2
+	// Pages that turns wait for have a higher limit.
+	scansMax, urgentScansMax = 2, 8
+	// rescanTicks is the pause after a page has met damaged rows, which another replica then supplies.
+	rescanTicks = 4
 )
 
 // load is a partition whose stored tasks the master has not all seen. The others can't change meanwhile: they take no
 // steps, and no turn that could cancel them runs.
 type load struct {
 	pt *apply.Partition
-	// next and last are the IDs of the rows that are left.
-	next, last uint64
+	// from and to are the bounds of the rows that are left, and last is the highest ID among them.
+	from, to []byte
+	last     uint64
+	// begun is set after the first page, and awaited once a turn waits. No page starts before the tick pausedUntil.
+	begun, awaited bool
+	pausedUntil    uint64
 	// recalled are the IDs among those that unwritten entries change. Recall has read them.
 	recalled map[uint64]bool
 }
@@ -37,8 +45,8 @@ type load struct {
 type page struct {
 	table *Table
 	load  *load
-	// from is load.next at the start. complete is set if no row follows.
-	from     uint64
+	// from is that of the load at the start. complete is set if no row follows.
+	from     []byte
 	rows     []*messages.Work
 	complete bool
 	err      error
@@ -49,9 +57,13 @@ func (tb *Table) Load(pt *apply.Partition) {
 	last := pt.Base.GetLastWork()
 	tb.lastID[pt.Number], tb.partitions = last, append(tb.partitions, pt)
 	if last > 0 {
-		tb.loads = append(tb.loads, &load{pt: pt, last: last, recalled: map[uint64]bool{}})
+		tb.loads = append(tb.loads, &load{
+			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, recalled: map[uint64]bool{},
+		})
 	}
 }
+
+func keyAfter(pt *apply.Partition, id uint64) []byte { return append(rows.WorkKey(pt.Space, id), 0) }
 
 func (tb *Table) loadOf(pt *apply.Partition) *load {
 	for _, l := range tb.loads {
@@ -66,12 +78,19 @@ func (tb *Table) loadOf(pt *apply.Partition) *load {
 // can cancel tasks should wait for that. If one does not, it blocks the loop.
 func (tb *Table) Loading(pt *apply.Partition) bool { return tb.loadOf(pt) != nil }
 
-// LoadsLeft is the number of those partitions.
+// Await makes the table read a loading partition before others.
+func (tb *Table) Await(pt *apply.Partition) { tb.loadOf(pt).awaited = true }
+
+// LoadsLeft is the number of loading partitions.
 func (tb *Table) LoadsLeft() int { return len(tb.loads) }
 
-// Recall takes what a turn did that is committed and not in the rows. index is that of its entry.
-func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) {
-	if t := tb.recalled(pt, attempt.TaskOf(turn.GetCause())); t != nil {
+// Recall takes what a turn did that is committed and not in the rows. index is that of its entry. It fails
+// if the row of a task is damaged.
+func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) error {
+	if err := tb.recallRow(pt, attempt.TaskOf(turn.GetCause()), turn.GetCause().GetWork() != nil); err != nil {
+		return err
+	}
+	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
 		if row := attempt.After(t.row, turn.GetCause(), turn.GetRejection()); row != nil {
 			t.row, t.index = row, index
 		} else if !tb.Env.Planted("task-result-twice") {
@@ -79,7 +98,10 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 		}
 	}
 	for _, id := range turn.GetCanceledTasks() {
-		if t := tb.recalled(pt, id); t != nil {
+		if err := tb.recallRow(pt, id, true); err != nil {
+			return err
+		}
+		if t := tb.open[taskID{pt.Number, id}]; t != nil {
 			tb.remove(t)
 		}
 	}
@@ -89,20 +111,27 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 		t.index = index
 		tb.wake(t)
 	}
+	return nil
 }
 
-// recalled returns a task that an unwritten entry changes, or nil. No task has the ID 0.
-func (tb *Table) recalled(pt *apply.Partition, id uint64) *task {
+// recallRow reads the row of a task that an unwritten entry changes or ends, unless it has. No task has the ID 0.
+func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
 	if id == 0 {
 		return nil
 	}
-	if l := tb.loadOf(pt); l != nil && id <= l.last && !l.recalled[id] {
-		l.recalled[id] = true
-		if row := tb.read(pt, id); row != nil {
-			tb.wake(tb.add(pt, row))
-		}
+	l := tb.loadOf(pt)
+	if l == nil || id > l.last || l.recalled[id] {
+		return nil
 	}
-	return tb.open[taskID{pt.Number, id}]
+	l.recalled[id] = true
+	row, err := tb.read(pt, id)
+	if row != nil {
+		tb.wake(tb.add(pt, row))
+	}
+	if ends {
+		return nil // a damaged row is about to be deleted
+	}
+	return err
 }
 
 // Start takes over the attempts of the recalled tasks, and reads the first stored ones. The others
@@ -111,8 +140,8 @@ func (tb *Table) Start() {
 	for _, t := range tb.ready {
 		tb.adopt(t)
 	}
-	for budget := tb.pageBudget(); len(tb.loads) > 0 && !budget.Spent(); {
-		tb.loadPage(tb.loads[0], budget)
+	for budget := tb.pageBudget(); tb.nextLoad() != nil && !budget.Spent(); {
+		tb.loadPage(tb.nextLoad(), budget)
 	}
 	tb.continueLoad()
 }
@@ -133,6 +162,22 @@ func (tb *Table) forgetsFailures(row *messages.Work) bool {
 	return row.GetState().GetFailures() > 0 && tb.Env.Planted("task-attempts-forgotten")
 }
 
+// nextLoad returns the load to continue, or nil. First pages come first: they have the oldest tasks, whose
+// attempts on other nodes end unless they are polled.
+func (tb *Table) nextLoad() *load {
+	var next *load
+	for _, l := range tb.loads {
+		switch {
+		case l.pausedUntil > tb.Env.Tick:
+		case !l.begun:
+			return l
+		case next == nil, l.awaited && !next.awaited:
+			next = l
+		}
+	}
+	return next
+}
+
 func (tb *Table) pageBudget() *shared.Budget {
 	b := tb.Env.Budget()
 	b.Rows, b.Bytes = min(b.Rows, pageRows), min(b.Bytes, pageBytes)
@@ -141,42 +186,49 @@ func (tb *Table) pageBudget() *shared.Budget {
 
 // loadPage reads a page on the loop.
 func (tb *Table) loadPage(l *load, budget *shared.Budget) {
-	p := &page{load: l, from: l.next}
-	p.scan(tb.Env.Cfg.Store, l.pt.Space, budget)
+	p := &page{load: l, from: l.from}
+	p.scan(tb.Env.Cfg.Store, budget)
 	tb.takePage(p)
 }
 
-// finishLoad reads the rest of a partition on the loop.
+// finishLoad reads the rest of a partition on the loop, as far as it is readable.
 func (tb *Table) finishLoad(pt *apply.Partition) {
-	for l := tb.loadOf(pt); l != nil; l = tb.loadOf(pt) {
+	for l := tb.loadOf(pt); l != nil && l.pausedUntil <= tb.Env.Tick; l = tb.loadOf(pt) {
 		tb.loadPage(l, tb.pageBudget())
 	}
 }
 
 // continueLoad starts to read the next page, if the node has room for that.
 func (tb *Table) continueLoad() {
-	if len(tb.loads) == 0 || tb.scanning || tb.Pool.Scans.Load() >= scansMax {
+	l, limit := tb.nextLoad(), int32(scansMax)
+	if l == nil || tb.scanning {
 		return
 	}
-	env, l, budget := tb.Env, tb.loads[0], tb.pageBudget()
+	if l.awaited || !l.begun {
+		limit = urgentScansMax
+	}
+	if tb.Pool.Scans.Load() >= limit {
+		return
+	}
+	env, budget := tb.Env, tb.pageBudget()
 	if env.Cfg.Background == nil {
 		tb.loadPage(l, budget)
 		return
 	}
 	env.Reached("stored tasks were read in the background")
-	p, store, space, scans := &page{table: tb, load: l, from: l.next}, env.Cfg.Store, l.pt.Space, &tb.Pool.Scans
+	p, store, scans := &page{table: tb, load: l, from: l.from}, env.Cfg.Store, &tb.Pool.Scans
 	tb.scanning = true
 	scans.Add(1)
 	env.Cfg.Background(func() {
-		p.scan(store, space, budget)
+		p.scan(store, budget)
 		scans.Add(-1)
 		env.Post(p)
 	})
 }
 
 // scan reads the page's rows. Any goroutine may call it.
-func (p *page) scan(store rows.Store, space uint64, budget *shared.Budget) {
-	err := store.Scan(rows.WorkKey(space, p.from), append(rows.WorkKey(space, p.load.last), 0), func(key, value []byte) error {
+func (p *page) scan(store rows.Store, budget *shared.Budget) {
+	err := store.Scan(p.from, p.load.to, func(key, value []byte) error {
 		row := &messages.Work{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("task", key, err)
@@ -188,7 +240,7 @@ func (p *page) scan(store rows.Store, space uint64, budget *shared.Budget) {
 		return nil
 	})
 	if !errors.Is(err, rows.ErrStop) {
-		p.complete, p.err = true, err
+		p.complete, p.err = err == nil, err
 	}
 }
 
@@ -198,7 +250,7 @@ func (p *page) Deliver() {
 	if tb.closed {
 		return
 	}
-	if tb.scanning = false; tb.Loading(p.load.pt) && p.load.next == p.from {
+	if tb.scanning = false; tb.Loading(p.load.pt) && bytes.Equal(p.load.from, p.from) {
 		tb.takePage(p)
 	}
 	tb.continueLoad()
@@ -206,11 +258,12 @@ func (p *page) Deliver() {
 
 func (tb *Table) takePage(p *page) {
 	l, now := p.load, tb.Env.Cfg.Clock()
-	if p.err != nil {
+	damage, damaged := rows.AsDamage(p.err)
+	if p.err != nil && !damaged {
 		panic(fmt.Errorf("partition %d: load tasks: %w", l.pt.Number, p.err))
 	}
 	for _, row := range p.rows {
-		switch l.next = row.GetId() + 1; {
+		switch {
 		case l.recalled[row.GetId()]:
 		case row.GetState().GetNode() != "" || tb.forgetsFailures(row):
 			t := tb.add(l.pt, row)
@@ -221,32 +274,47 @@ func (tb *Table) takePage(p *page) {
 			tb.lineOf(row).add(entryOf(l.pt, row, now))
 		}
 	}
-	if p.complete || l.next > l.last {
+	if l.begun = true; len(p.rows) > 0 {
+		l.from = keyAfter(l.pt, p.rows[len(p.rows)-1].GetId())
+	}
+	if damaged {
+		tb.meetDamage(l, damage)
+	}
+	if p.complete || bytes.Compare(l.from, l.to) >= 0 {
 		tb.loads = slices.DeleteFunc(tb.loads, func(other *load) bool { return other == l })
 	}
 	tb.Env.Wake()
 }
 
-// read returns the row of a task as the store has it, or nil.
-func (tb *Table) read(pt *apply.Partition, id uint64) *messages.Work {
-	row := &messages.Work{}
+// meetDamage makes a load wait for the repair of rows. It skips rows of which no replica has a copy.
+func (tb *Table) meetDamage(l *load, d rows.Damage) {
+	if r := tb.Env.RepairOf(d); r != nil && r.Lost && bytes.Compare(d.To, l.from) > 0 {
+		l.from = d.To
+	} else {
+		l.pausedUntil = tb.Env.Tick + rescanTicks
+	}
+}
+
+// read returns the row of a task as the store has it, or nil. It fails only if the row is damaged.
+func (tb *Table) read(pt *apply.Partition, id uint64) (*messages.Work, error) {
 	value, found, err := tb.Env.Cfg.Store.Get(rows.WorkKey(pt.Space, id))
+	if _, damaged := rows.AsDamage(err); damaged || err == nil && !found {
+		return nil, err
+	}
+	row := &messages.Work{}
 	if err == nil {
 		err = proto.Unmarshal(value, row)
 	}
 	if err != nil {
 		panic(fmt.Errorf("partition %d: read task %d: %w", pt.Number, id, err))
 	}
-	if !found {
-		return nil
-	}
-	return row
+	return row, nil
 }
 
-// readQueued returns the row of a queued task that is not in memory.
+// readQueued returns the row of a queued task that is not in memory, or nil while the row is damaged.
 func (tb *Table) readQueued(e entry) *messages.Work {
 	pt := tb.partitions[e.offset]
-	row := tb.read(pt, e.id)
-	shared.Invariant(row != nil, "partition %d: waiting task %d has no row", pt.Number, e.id)
+	row, err := tb.read(pt, e.id)
+	shared.Invariant(row != nil || err != nil, "partition %d: waiting task %d has no row", pt.Number, e.id)
 	return row
 }

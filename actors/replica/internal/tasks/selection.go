@@ -68,9 +68,11 @@ func (s *Selection) List(bytes int) []call.Task {
 			break
 		}
 		bytes -= int(c.entry.kib) << 10
-		if t := c.table.describe(c.entry); s.Query.Key == "" || s.Query.Key == t.Actor.Key {
+		switch t, readable := c.table.describe(c.entry); {
+		case !readable:
+		case s.Query.Key == "" || s.Query.Key == t.Actor.Key:
 			list = append(list, t)
-		} else { // another key has the same hash
+		default: // another key has the same hash
 			s.Counts[t.Class()]--
 		}
 	}
@@ -113,8 +115,8 @@ func (s *Selection) addEntries(tb *Table, l *line, state string, first, last uin
 	}
 }
 
-// describe returns a queued task for a list.
-func (tb *Table) describe(e entry) call.Task {
+// describe returns a queued task for a list, unless its row is damaged.
+func (tb *Table) describe(e entry) (info call.Task, readable bool) {
 	pt := tb.partitions[e.offset]
 	var row *messages.Work
 	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
@@ -122,10 +124,13 @@ func (tb *Table) describe(e entry) call.Task {
 	} else {
 		row = tb.readQueued(e)
 	}
+	if row == nil {
+		return info, false
+	}
 	id := taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row)
-	info := taskpool.Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
+	info = taskpool.Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
 	if e.due != 0 {
 		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
 	}
-	return info
+	return info, true
 }

@@ -225,7 +225,7 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 			tb.cancel(turn, t)
 		} else if l := tb.byName[taskName{id.Kind, c.Name}]; l != nil && l.len > 0 {
 			hash := hashOf(id.Key, c.Label)
-			tb.cancelQueued(turn, l, hash, hash, func(t *task) bool { return t.label() == label })
+			tb.cancelQueued(pt, turn, l, hash, hash, func(t *task) bool { return t.label() == label })
 		}
 	}
 	for _, w := range turn.GetWorks() {
@@ -245,7 +245,7 @@ func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 	hash := hashOf(id.Key, "")
 	for _, l := range tb.lines {
 		if l.kind == id.Kind {
-			tb.cancelQueued(turn, l, hash&^labelBits, hash|labelBits, func(t *task) bool { return t.actor() == id })
+			tb.cancelQueued(pt, turn, l, hash&^labelBits, hash|labelBits, func(t *task) bool { return t.actor() == id })
 		}
 	}
 	slices.Sort(turn.CanceledTasks)

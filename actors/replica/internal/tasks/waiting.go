@@ -26,6 +26,8 @@ const (
 	blockedShare = 4
 	// blockedPause is how long such a task stays queued if that memory is full.
 	blockedPause = time.Minute
+	// damagedPause is how long a task whose row is damaged waits for the repair before it is read again.
+	damagedPause = 2 * time.Second
 )
 
 // taskName is a task of a behavior.
@@ -108,14 +110,19 @@ func (tb *Table) Written() {
 	})
 }
 
-// queuedTask returns the task of an entry, and reads it into memory if necessary.
+// queuedTask returns the task of an entry, and reads it into memory if necessary. It returns nil while
+// the row is damaged.
 func (tb *Table) queuedTask(e entry) *task {
 	pt := tb.partitions[e.offset]
 	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
 		return t
 	}
 	tb.Env.Reached("a waiting task was read from the store")
-	t := tb.newTask(pt, tb.readQueued(e))
+	row := tb.readQueued(e)
+	if row == nil {
+		return nil
+	}
+	t := tb.newTask(pt, row)
 	t.queued, t.since = true, int64(e.since)*int64(time.Second)
 	tb.remember(t)
 	return t
@@ -129,13 +136,24 @@ func (tb *Table) startQueued(take func(*Step)) {
 			if bytes >= startBytes || !tb.mayStart(l) {
 				continue
 			}
-			t := tb.queuedTask(l.oldest())
-			tb.dequeue(t)
-			t.slot, l.slot = l.slot, nil
-			bytes, more = bytes+taskBytes+taskpool.RowBytes(t.row), true
-			tb.takeStep(t, take)
+			bytes, more = bytes+tb.startOldest(l, take), true
 		}
 	}
+}
+
+// startOldest lets the oldest ready task of a line take its next step. It returns the memory that this took.
+func (tb *Table) startOldest(l *line, take func(*Step)) (bytes int) {
+	e := l.oldest()
+	if t := tb.queuedTask(e); t != nil {
+		tb.dequeue(t)
+		t.slot, l.slot = l.slot, nil
+		tb.takeStep(t, take)
+	} else {
+		l.remove(e)
+		e.due = tb.Clock.Now() + int64(damagedPause)
+		l.add(e)
+	}
+	return taskBytes + int(e.kib)<<10
 }
 
 // mayStart reports whether the oldest ready task of a line can take a step: it has a slot, or needs none to
@@ -212,10 +230,17 @@ func (tb *Table) Unlisted(visit func(kind string, count int)) {
 }
 
 // cancelQueued cancels the tasks of a line whose hashes are from first to last, and that match.
-func (tb *Table) cancelQueued(turn *messages.Turn, l *line, first, last uint64, match func(*task) bool) {
+func (tb *Table) cancelQueued(pt *apply.Partition, turn *messages.Turn, l *line, first, last uint64, match func(*task) bool) {
 	for _, e := range slices.Collect(l.between(first, last)) {
+		if uint32(e.offset) != pt.Offset {
+			continue
+		}
 		t := tb.queuedTask(e)
-		if !match(t) {
+		if t == nil { // the row is damaged, so the hash decides
+			l.remove(e)
+			t = tb.newTask(pt, &messages.Work{Id: e.id, Kind: l.kind, Key: turn.GetKey(), Name: l.name})
+			tb.remember(t)
+		} else if !match(t) {
 			tb.evict(t)
 			continue
 		}
