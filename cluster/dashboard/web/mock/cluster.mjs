@@ -84,7 +84,7 @@ export class Cluster {
     const total = 4200 * wave * (1 - down);
     const l = { time: iso(time), calls_per_s: total + 4200 * down, failed_per_s: this.draw() < 0.1 ? 3 : 0, retryable_per_s: 4200 * down, waiting: Math.round(3 + 900 * down), p50_ms: 0.9 * wave, p99_ms: 3.1 * wave + this.draw() + 400 * down, ok: 1e6, failed: 12 };
     this.history.push(l);
-    if (this.history.length > 500) this.history.shift();
+    if (this.history.length > 2000) this.history.shift();
     return l;
   }
 

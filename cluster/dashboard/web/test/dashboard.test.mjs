@@ -173,7 +173,7 @@ test("tasks are filtered, stay current, and are not reported as absent while a n
 
 test("the charts reach back further than two minutes, unless the viewer narrows them", { skip }, async () => {
   const { page, errors } = await open(browser, `${mock.origins[0]}/`);
-  await page.getByRole("figure", { name: /^Calls per second of the last [23]\d minutes: succeeded .*, asked to retry 0, failed/ }).waitFor();
+  await page.getByRole("figure", { name: /^Calls per second of the last \d\d minutes: succeeded .*, asked to retry .*, failed/ }).waitFor();
   await page.getByRole("button", { name: "2 min" }).click();
   await page.reload();
   await page.getByRole("figure", { name: /^Latency: p99 \d/ }).waitFor();
