@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/paused"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -240,4 +242,28 @@ func TestTaskWithoutAGoodCopyStopsNoOther(t *testing.T) {
 	o.do(orderCall("new", "Charge"))
 	o.attempt(4).finish("done")
 	o.expect("2", "done@1", 4)
+}
+
+func TestBacklogOfTasksStartsInSteps(t *testing.T) {
+	const count = 600
+	o := oneNode(t, 0, actors.TaskPolicy{})
+	o.change(func(*messages.Assignment) { o.table.PausedWork = &messages.PausedWork{Classes: []string{paused.Tasks}} })
+	o.startMany("Charge", count, 0)
+	o.do(orderCall("m", "Mail"))
+	first, mailAt, started := 0, 0, 0
+	o.nodes["A"].host.node.Cfg.Applied = func(_, _, _ uint64, data []byte) {
+		e := &messages.Entry{}
+		proto.Unmarshal(data, e)
+		first = cmp.Or(first, len(e.GetTurns())) // later steps grow while the loop has time
+		for _, turn := range e.GetTurns() {
+			if started++; turn.GetKey() == "m" {
+				mailAt = started
+			}
+		}
+	}
+	o.change(func(*messages.Assignment) { o.table.PausedWork = nil })
+	o.await("all tasks start", func() bool { return len(o.attempts) == count+1 })
+	if first > count/2 || mailAt > 2 {
+		t.Errorf("the first entry started %d of %d tasks, and the task of another name was number %d", first, count, mailAt)
+	}
 }

@@ -44,13 +44,11 @@ func (tb *Table) Advance(take func(*Step)) {
 	tb.startQueued(take)
 }
 
-// takeStep takes the next step of a task, and reports whether there is one.
-func (tb *Table) takeStep(t *task, take func(*Step)) bool {
-	s := tb.next(t)
-	if s != nil {
+// takeStep takes the next step of a task, if there is one.
+func (tb *Table) takeStep(t *task, take func(*Step)) {
+	if s := tb.next(t); s != nil {
 		tb.submit(t, s, take)
 	}
-	return s != nil
 }
 
 // next returns the next step of a task, or nil if the task waits for something.
@@ -178,6 +176,8 @@ func (tb *Table) submit(t *task, s *Step, take func(*Step)) {
 func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *messages.Rejection) {
 	tb.Failing.Ended(t.failure, t.discarded)
 	tb.logFailure(t, step)
+	tb.quota.Release(t.start)
+	t.start = shared.Slot{}
 	t.busy, t.event, t.rejection, t.failure = false, nil, nil, nil
 	row := attempt.After(t.row, step, rejection)
 	if row == nil {

@@ -42,8 +42,12 @@ type Table struct {
 	open   map[taskID]*task
 	lines  []*line
 	byName map[taskName]*line
+	// nextLine makes the lines take turns when not all can start a task.
+	nextLine int
 	// unwritten has the queued tasks that stay in memory until their rows are written.
 	unwritten []*task
+	// quota limits the queued tasks that start at a time.
+	quota *shared.Quota
 	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks, and
 	// openIn that by partition's offset. Metrics and reports read them, so they must not cost a pass over the tasks.
 	waiting map[taskName]int
@@ -88,6 +92,8 @@ type task struct {
 	queued, unwritten, counted bool
 	// blockedBytes is its part of Pool.BlockedBytes.
 	blockedBytes int
+	// start is its part of Table.quota, until its start is committed.
+	start shared.Slot
 	// slot is for the next attempt.
 	slot *taskpool.Slot
 	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
@@ -123,7 +129,7 @@ func compareTasks(a, b *task) int {
 func New(cfg Config) *Table {
 	return &Table{
 		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
-		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{},
+		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{}, quota: cfg.Env.NewQuota(),
 	}
 }
 

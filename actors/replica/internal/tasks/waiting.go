@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/paused"
@@ -128,25 +129,36 @@ func (tb *Table) queuedTask(e entry) *task {
 	return t
 }
 
-// startQueued lets the oldest ready tasks of the lines take their next steps, as far as they get slots.
+// startQueued lets the oldest ready tasks of the lines take their next steps, as far as they get slots and
+// the node has time for background work. Quota that a task takes without a step expires after some ticks.
 func (tb *Table) startQueued(take func(*Step)) {
 	for bytes, more := 0, true; more; {
 		more = false
-		for _, l := range tb.lines {
-			if bytes >= startBytes || !tb.mayStart(l) {
+		for range tb.lines {
+			l := tb.lines[tb.nextLine%len(tb.lines)]
+			if bytes >= startBytes {
+				return
+			}
+			if !tb.mayStart(l) {
+				tb.nextLine++
 				continue
 			}
-			bytes, more = bytes+tb.startOldest(l, take), true
+			start, ok := tb.quota.Take()
+			if !ok {
+				return
+			}
+			tb.nextLine++
+			bytes, more = bytes+tb.startOldest(l, start, take), true
 		}
 	}
 }
 
 // startOldest lets the oldest ready task of a line take its next step. It returns the memory that this took.
-func (tb *Table) startOldest(l *line, take func(*Step)) (bytes int) {
+func (tb *Table) startOldest(l *line, start shared.Slot, take func(*Step)) (bytes int) {
 	e := l.oldest()
 	if t := tb.queuedTask(e); t != nil {
 		tb.dequeue(t)
-		t.slot, l.slot = l.slot, nil
+		t.start, t.slot, l.slot = start, l.slot, nil
 		tb.takeStep(t, take)
 	} else {
 		l.remove(e)
