@@ -72,7 +72,8 @@ func (e *Engine) removeDamagedOptions() {
 		}
 		path := fsys.PathJoin(e.cfg.Dir, name)
 		text, err := readFile(fsys, path)
-		if (errors.Is(err, syscall.EIO) || err == nil && e.opts.CheckCompatibility(e.cfg.Dir, string(text)) != nil) && fsys.Remove(path) == nil {
+		damaged := errors.Is(err, syscall.EIO) || err == nil && e.opts.CheckCompatibility(e.cfg.Dir, string(text)) != nil
+		if damaged && fsys.Remove(path) == nil {
 			_ = e.syncDirectory() // the breaker records a failure
 			e.repaired(name, "the program")
 		}

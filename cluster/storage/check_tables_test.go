@@ -202,7 +202,8 @@ func readAround(t *testing.T, s *Store, version int, back bool) (count int) {
 	puts := tablePuts(version)
 	for {
 		err := scan(from, to, func(key, value []byte) error {
-			if count++; !slices.ContainsFunc(puts, func(op rows.Op) bool { return bytes.Equal(op.Key, key) && bytes.Equal(op.Value, value) }) {
+			count++
+			if !slices.ContainsFunc(puts, func(op rows.Op) bool { return bytes.Equal(op.Key, key) && bytes.Equal(op.Value, value) }) {
 				return fmt.Errorf("row %s has a wrong value", key)
 			}
 			return nil

@@ -88,7 +88,7 @@ func TestCheckRunsInTheBackground(t *testing.T) {
 		wantDamage(t, s, "k")
 		wantDamage(t, open(t, Config{FS: disk.Crash(0, nil).FS()}), "k")
 		if m := s.Metrics(); m.CheckPasses != before.CheckPasses+1 || m.CheckedBytes < before.CheckedBytes+valueBytes || m.Damage != 1 {
-			t.Errorf("%d more passes, %d more bytes, %d damaged rows", m.CheckPasses-before.CheckPasses, m.CheckedBytes-before.CheckedBytes, m.Damage)
+			t.Errorf("got %+v, want one more pass than in %+v, and one damaged row", m, before)
 		}
 	})
 }
@@ -103,20 +103,22 @@ func TestCheckIsPacedAndResumes(t *testing.T) {
 			source := &rows.Source{Key: fmt.Append(nil, "k", i), Data: noise(i, size)}
 			must(t, write(t, s, true, putLarge(string(source.Key), source.Data)))
 			for j := range shares - 1 {
-				must(t, write(t, s, false, rows.Op{Key: fmt.Append(nil, "s", i, "-", j), Splice: &rows.Splice{Data: source.Data, Source: source}}))
+				splice := &rows.Splice{Data: source.Data, Source: source}
+				must(t, write(t, s, false, rows.Op{Key: fmt.Append(nil, "s", i, "-", j), Splice: splice}))
 			}
 		}
 		must(t, s.Close())
 		s = open(t, Config{FS: fs})
 		pass(t, checkDelay+10*time.Second)
-		if m := s.Metrics(); m.CheckPasses != 0 || m.CheckedBytes < checkBurst+9*checkRateMin || m.CheckedBytes > checkBurst+11*checkRateMin {
+		m := s.Metrics()
+		if m.CheckPasses != 0 || m.CheckedBytes < checkBurst+9*checkRateMin || m.CheckedBytes > checkBurst+11*checkRateMin {
 			t.Errorf("after ten seconds: %d passes, %d bytes", m.CheckPasses, m.CheckedBytes)
 		}
 		must(t, s.Close())
 		s = open(t, Config{FS: fs})
 		pass(t, checkDelay+10*time.Second)
 		if m := s.Metrics(); m.CheckPasses != 1 || m.CheckedBytes/size != 2*shares {
-			t.Errorf("after a restart: %d passes, %d bytes; want the end of the pass, with the last two files", m.CheckPasses, m.CheckedBytes)
+			t.Errorf("after a restart: %d passes, %d bytes; want only the last two files", m.CheckPasses, m.CheckedBytes)
 		}
 	})
 }

@@ -157,7 +157,7 @@ func (e *Engine) loadTableDamage() error {
 	}
 	d := &tableDamage{}
 	if err := json.Unmarshal(row, d); err != nil {
-		return &Error{Kind: Corrupt, Dir: e.cfg.Dir, What: "the store is corrupt: its record of damage is malformed", Next: nextReplace, Err: err}
+		return &Error{Kind: Corrupt, Dir: e.cfg.Dir, What: "the record of damage is corrupt", Next: nextReplace, Err: err}
 	}
 	e.damage.tables.current.Store(d)
 	return nil
