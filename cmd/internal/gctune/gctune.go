@@ -66,6 +66,7 @@ func Enforce(ctx context.Context, plan memory.Plan) {
 	if !ok || plan.Source == memory.Assumed {
 		return
 	}
+	limitMalloc()
 	t.mu.Lock()
 	t.plan = &plan
 	t.mu.Unlock()
