@@ -29,8 +29,9 @@ func sleeper() *actors.Behavior {
 	type tx = *actors.Tx[*counterpb.Counter]
 	return actors.Define("sleeper",
 		actors.On(sleeperArm, func(tx tx, m *counterpb.AddRequest) (*counterpb.Count, error) {
+			in := actors.In(time.Duration(m.GetDelta()) * time.Millisecond)
 			for i := range sleeperTimers {
-				sleeperWake.Schedule(tx, &counterpb.GetRequest{}, actors.In(time.Duration(m.GetDelta())*time.Millisecond), actors.Named(fmt.Sprint(i)))
+				sleeperWake.Schedule(tx, &counterpb.GetRequest{}, in, actors.Named(fmt.Sprint(i)))
 			}
 			return &counterpb.Count{}, nil
 		}),
@@ -56,7 +57,8 @@ func stageBacklog(seed uint64) (Config, func(w *World)) {
 		c, due := w.Client(), w.Now()+5*time.Second
 		c.Typical()
 		for i := range sleepers {
-			if _, err := sleeperArm.Call(c.Context(), c, fmt.Sprint(i), &counterpb.AddRequest{Delta: (due - w.Now()).Milliseconds()}); err != nil {
+			in := &counterpb.AddRequest{Delta: (due - w.Now()).Milliseconds()}
+			if _, err := sleeperArm.Call(c.Context(), c, fmt.Sprint(i), in); err != nil {
 				w.Fail("set the timers of sleeper %d: %v", i, err)
 			}
 		}
