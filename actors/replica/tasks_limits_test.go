@@ -267,3 +267,27 @@ func TestBacklogOfTasksStartsInSteps(t *testing.T) {
 		t.Errorf("the first entry started %d of %d tasks, and the task of another name was number %d", first, count, mailAt)
 	}
 }
+
+func TestTasksAreLoadedInTheBackground(t *testing.T) {
+	const count = 40
+	o := oneNode(t, 0, actors.TaskPolicy{Concurrency: 1})
+	o.startMany("Stream", count, 0)
+	o.wait(6 * time.Second)
+	o.restartAll()
+	var reads []func()
+	o.nodes["A"].host.node.Cfg.Background = func(f func()) { reads = append(reads, f) }
+	o.await("a master", func() bool { return o.master() != nil })
+	reply := o.try(orderCall("39", "Cancel"))
+	if o.wait(time.Second); reply() != nil {
+		t.Fatalf("a cancellation ran before its task was loaded: %v", reply())
+	}
+	o.await("the cancellation", func() bool {
+		for ; len(reads) > 0; reads = reads[1:] {
+			reads[0]()
+		}
+		return reply() != nil
+	})
+	if open := o.master().report(true).GetWorksOpen(); reply().GetCode() != messages.Code_CODE_OK || open != count-1 {
+		t.Errorf("reply: %v; %d tasks are open, want %d", reply(), open, count-1)
+	}
+}

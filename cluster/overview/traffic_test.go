@@ -14,7 +14,9 @@ func TestMethodsIncludeWhatOnlyTheClusterRuns(t *testing.T) {
 	tr, now := traffic{nodes: map[string]*nodeTraffic{}}, time.Unix(1000, 0)
 	var handlers []api.HandlerStatus
 	for n := range uint64(2) {
-		handlers = []api.HandlerStatus{{Kind: "order", Method: "Place", Turns: int64(n * 7)}, {Kind: "order", Method: "Charged", Turns: int64(n * 5)}}
+		handlers = []api.HandlerStatus{
+			{Kind: "order", Method: "Place", Turns: int64(n * 7)}, {Kind: "order", Method: "Charged", Turns: int64(n * 5)},
+		}
 		now = now.Add(time.Second)
 		tr.add(map[string]*api.NodeReport{"n1": {
 			Status: &api.Status{Handlers: handlers},
