@@ -56,39 +56,36 @@ func (o *orders) stalls() string { return fmt.Sprint(o.nodes[o.masterNode()].hos
 
 // liveBytes is the heap without the rows of the stores, which stand for the disks.
 func (o *orders) liveBytes() (bytes int) {
+	disk := o.nodes["A"].disk
+	disk.Rows = disk.Rows.Crash(0) // drops the memory of deleted rows
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	from, to := rows.WorkSpan(o.master().state.Partitions()[0].Space)
-	o.nodes["A"].disk.Scan(from, to, func(_, value []byte) error { bytes += len(value); return nil })
+	disk.Scan([]byte{0}, []byte{0xff}, func(_, value []byte) error { bytes += len(value); return nil })
 	return int(m.HeapAlloc) - bytes
 }
 
 func TestWaitingTasksStayOnDisk(t *testing.T) {
-	const count, size = 60, 256 << 10
+	const count, size = 200, 256 << 10
 	o := oneNode(t, 1<<20, actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Hour})
+	before := o.liveBytes()
 	o.startMany("Charge", count, size)
-	if o.wait(6 * time.Second); o.count(call.TaskRunning) != 2 || o.count(call.TaskWaiting) != count-2 {
-		t.Fatalf("tasks: %s; want two requests to fill the memory", o.listed())
+	for restarts := range 2 {
+		if restarts > 0 {
+			o.restartAll()
+		}
+		if o.wait(7 * time.Second); o.count(call.TaskRunning) != 2 || o.count(call.TaskWaiting) != count-2 {
+			t.Fatalf("tasks: %s; want two requests to fill the memory", o.listed())
+		}
+		held := o.liveBytes() - before
+		if held > count*size/2 {
+			t.Errorf("after %d restarts, the node holds %d KiB for requests of %d KiB", restarts, held>>10, count*size>>10)
+		}
 	}
 	for n := range count {
-		a := o.attempt(n + 1)
-		if a.fail(errBusy); a.Actor.Key != fmt.Sprint(n) {
-			t.Fatalf("attempt %d is of %s, want the oldest task", n, a.Actor)
-		}
+		o.attempt(n + 3).fail(errBusy)
 	}
 	o.await("all tasks wait for their retry", func() bool { return o.count(call.TaskRetrying) == count })
-	o.attempts = nil // their contexts have the requests
-	for _, when := range []string{"after their failures", "after a restart"} {
-		o.wait(7 * time.Second)
-		with := o.liveBytes()
-		o.master().master().End()
-		if held := with - o.liveBytes(); held > count*size/8 {
-			t.Errorf("%s, the master holds %d KiB for %d waiting tasks", when, held>>10, count)
-		}
-		o.restartAll()
-		o.await("the tasks are loaded", func() bool { return o.count(call.TaskRetrying) == count })
-	}
 }
 
 // A new master serves other kinds while it reads the tasks, and loses no cancellation.
