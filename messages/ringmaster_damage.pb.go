@@ -121,7 +121,7 @@ type RepairRequest struct {
 	Group uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	// Chosen by the sender, and repeated in the response.
 	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
-	// The rows must include this entry.
+	// The entry up to which the sender has written its rows. A replica that is behind writes its own now.
 	MinIndex uint64 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
 	// Without keys and values.
 	Ranges []*RowRange `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`
@@ -202,7 +202,7 @@ type RepairResponse struct {
 	Group uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	Id    uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
 	// The group's applied row in the view that the ranges come from. Absent: the node has no rows
-	// that are new enough.
+	// of the group.
 	Applied *AppliedRow `protobuf:"bytes,3,opt,name=applied,proto3" json:"applied,omitempty"`
 	// The parts of the requested ranges that the node can read, up to a size limit.
 	Ranges []*RowRange `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`

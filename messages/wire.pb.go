@@ -2837,7 +2837,7 @@ func (x *SnapshotChunk) GetSplits() []*LogSplit {
 }
 
 // Row is one key and value of a partition's rows. The key lacks the prefix with the
-// partition.
+// partition. In a snapshot, a row without a key stands for one that no voter can read; value is then its key.
 type Row struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
