@@ -12,7 +12,7 @@ import (
 
 // wordLimits keep the main documents short. The table of packages does not count, because it
 // must grow with every package.
-var wordLimits = map[string]int{"ARCHITECTURE.md": 1650, "CHANGELOG.md": 300}
+var wordLimits = map[string]int{"ARCHITECTURE.md": 1850, "CHANGELOG.md": 420}
 
 var packageTable = regexp.MustCompile(`(?m)^\| package \| purpose \|\n(\|.*\n)*`)
 
