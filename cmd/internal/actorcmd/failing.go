@@ -48,7 +48,8 @@ Exits with 1 if any fails again. Deploy the fix before you retry held work,
 or it crashes nodes again.`),
 		failingActionCommand(env, "discard", "Discard failing work, so that it never runs", `Removes a timer or a task's result, and ends a send as rejected.
 A periodic timer continues at its next time. --all includes the sends behind
-a failing one if they fail too. A held call leaves the list, and stays refused.`))
+a failing one if they fail too. A held call leaves the list, and stays
+refused.`))
 	return c
 }
 

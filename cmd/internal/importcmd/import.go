@@ -77,7 +77,7 @@ ensures that no row is applied twice. If the cluster no longer knows whether a
 row was applied, the import names the row and exits with 6.`,
 		Example: `  ringmaster import users.csv user Update --key id --dry-run
   ringmaster import users.csv user Update --key id --map Land=country
-  ringmaster import dump.tsv user Update --columns key,name,born --date-format dmy
+  ringmaster import a.tsv user Update --columns key,born --date-format dmy
   ringmaster import rooms.jsonl.gz`,
 		Args: cli.Between(1, 3, "FILE and, unless it is an export, KIND METHOD"),
 		RunE: func(c *cobra.Command, args []string) error {

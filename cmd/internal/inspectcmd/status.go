@@ -26,9 +26,9 @@ func Status(env *cli.Env) *cobra.Command {
 		Use:   "status",
 		Short: "Show cluster health",
 		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
-name problems and fixes. Exits with 4 if calls fail: a partition has no master,
-its master is blocked, full disks make it reject commands, or it refuses actors
-that its program can't serve.`,
+name problems and fixes. Exits with 4 if calls fail: a partition has no
+master, its master is blocked, full disks make it reject commands, or it
+refuses actors that its program can't serve.`,
 		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
