@@ -196,9 +196,11 @@ func (p *parts) writeRows() {
 		p.engine.Flush()
 		p.engine.Replicas(func([]*messages.ReplicaReport) { close(submitted) })
 	}})
+	timeout := time.NewTimer(writeRowsTimeout)
+	defer timeout.Stop()
 	select {
 	case <-submitted:
-	case <-time.After(writeRowsTimeout):
+	case <-timeout.C:
 	}
 }
 

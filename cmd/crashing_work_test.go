@@ -28,7 +28,7 @@ func crashing() {
 	cmd.Main(actors.Define("parser",
 		actors.On(parse, func(_ *actors.Tx[text], m text) (text, error) {
 			if _, err := os.Stat(m.GetValue()); err != nil {
-				descend(0)
+				os.Exit(descend(0))
 			}
 			return m, nil
 		}),

@@ -13,8 +13,8 @@ const (
 	// Level3 adds data that programs of Level2 would misread or lose, such as the attempts,
 	// names and checkpoints of tasks.
 	Level3 = 3
-	// Level4 adds data that programs of Level3 would misread or lose, such as the work that
-	// is set aside because it crashed its node.
+	// Level4 adds data that programs of Level3 would misread or lose, such as the record of
+	// a damaged range of rows.
 	Level4 = 4
 )
 

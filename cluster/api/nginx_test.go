@@ -145,9 +145,12 @@ func callAmongRefusals(t *testing.T, c *grpc.ClientConn, size int) {
 			token, path string
 			want        codes.Code
 		}{
-			{"nobody", invokeRPCPath, codes.Unauthenticated}, {"caller", invokeRPCPath, codes.OK},
-			{"viewer", invokeRPCPath, codes.PermissionDenied}, {"caller", invokeRPCPath, codes.OK},
-			{"caller", invokeRPCPath + "s", codes.Unimplemented}, {"caller", invokeRPCPath, codes.OK},
+			{"nobody", invokeRPCPath, codes.Unauthenticated},
+			{"caller", invokeRPCPath, codes.OK},
+			{"viewer", invokeRPCPath, codes.PermissionDenied},
+			{"caller", invokeRPCPath, codes.OK},
+			{"caller", invokeRPCPath + "s", codes.Unimplemented},
+			{"caller", invokeRPCPath, codes.OK},
 		} {
 			var trailer metadata.MD
 			err := c.Invoke(withToken(t.Context(), test.token), test.path, write, &messages.InvokeResponse{}, grpc.Trailer(&trailer))

@@ -92,14 +92,16 @@ func (w *limitedWriter) writeLarge(p []byte) (written int, err error) {
 	if h2 {
 		piece = smallWrite
 	}
-	for n := 0; written < len(p) && err == nil; written += n {
+	for written < len(p) && err == nil {
 		if !h2 {
 			w.renew()
 		}
 		if !response.Progress() {
 			return written, w.abort() // renew may have undone the drop
 		}
+		var n int
 		n, err = w.ResponseWriter.Write(p[written:min(written+piece, len(p))])
+		written += n
 	}
 	return written, err
 }

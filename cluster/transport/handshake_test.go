@@ -69,8 +69,15 @@ func TestLevel4LinksToEveryRelease(t *testing.T) {
 		needed, level, newest uint32
 		fits                  bool
 	}{
-		{0, 1, 0, true}, {0, 2, 0, true}, {0, 2, 3, true}, {2, 1, 0, false}, {2, 2, 0, true},
-		{3, 2, 0, false}, {3, 2, 3, true}, {4, 2, 3, false}, {4, 2, 4, true},
+		{0, 1, 0, true},
+		{0, 2, 0, true},
+		{0, 2, 3, true},
+		{2, 1, 0, false},
+		{2, 2, 0, true},
+		{3, 2, 0, false},
+		{3, 2, 3, true},
+		{4, 2, 3, false},
+		{4, 2, 4, true},
 	} {
 		h := validHello()
 		h.Level, h.NewestLevel = test.level, test.newest

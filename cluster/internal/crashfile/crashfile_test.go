@@ -40,7 +40,7 @@ func signalSelf(s os.Signal) {
 
 var endings = map[string]func(){
 	"panic":    func() { go fail() },
-	"overflow": func() { debug.SetMaxStack(1 << 20); recurse(0) },
+	"overflow": func() { debug.SetMaxStack(1 << 20); os.Exit(recurse(0)) },
 	"map":      func() { m := map[int]int{}; go writeForever(m); writeForever(m) },
 	"exit":     func() { os.Exit(1) },
 	"kill":     func() { signalSelf(os.Kill) },

@@ -1,3 +1,4 @@
+//nolint:dupword // the expected results of rows repeat words
 package rowmap
 
 import (

@@ -75,8 +75,8 @@ func (p *Pool) watchQueues(now int64) {
 		}
 		stalled := q.waitingSince != 0 && now-q.waitingSince >= int64(stalledAfter)
 		if logger := p.node.Cfg.Logger; logger != nil && stalled && !q.stalled {
-			logger.Warn("tasks are stalled: none has started or reported for "+stalledAfter.String()+"; see 'ringmaster tasks'",
-				"kind", q.method.Kind, "task", q.method.Name, "reason", p.obstacle(q))
+			logger.Warn("tasks are stalled: none has started or reported progress; see 'ringmaster tasks'",
+				"kind", q.method.Kind, "task", q.method.Name, "for", stalledAfter, "reason", p.obstacle(q))
 		}
 		q.stalled = stalled
 	}

@@ -13,8 +13,9 @@ type Pool int
 const (
 	// Requests are the open HTTP requests, including those whose body has not arrived.
 	Requests Pool = iota
-	// Calls are the calls in flight, and CallBytes their memory.
+	// Calls are the calls in flight.
 	Calls
+	// CallBytes is the memory of those calls.
 	CallBytes
 	// BatchBytes are the unsent replies of batches and streams of calls.
 	BatchBytes
