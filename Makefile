@@ -22,7 +22,7 @@ VERSION       ?= 0.0.0
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
-SIM           ?= ^(TestSwarm|TestTrials|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk)$$
+SIM           ?= ^(TestSwarm|TestTrials|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e /cluster/sim$$ -e /cmd$$)
 # plants: the defects to plant. reach: the time limit.
@@ -211,7 +211,7 @@ sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
 
 seeds: ## simulate SLICE=2 seeds that change with each commit
 	@first=$$((0x$$(git rev-parse HEAD | cut -c 1-6) + 1000)) && echo "the seeds of this commit: make sim FIRST=$$first SEEDS=$(SLICE)" && \
-	  $(GO) test ./cluster/sim -count=1 -timeout 20m -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
+	  $(GO) test ./cluster/sim -count=1 -timeout 30m -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
 
 plants: ## check that simulations find planted defects; PLANTS=a,b selects some
 	$(call resumable,subtests,./cluster/sim -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS))

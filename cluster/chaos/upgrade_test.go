@@ -147,7 +147,8 @@ func buildRelease(t *testing.T, dir, commit string) string {
 	}
 	execute(t, filepath.Join("..", ".."), "git", "archive", "-o", packed, commit)
 	execute(t, source, "tar", "-xf", packed)
-	execute(t, source, "go", "build", "-o", program, "./cmd/ringmaster")
+	// The build cache never has the packages of this directory, and they compile faster without optimizations.
+	execute(t, source, "go", "build", "-gcflags=./...=-N -l -dwarf=false", "-o", program, "./cmd/ringmaster")
 	return program
 }
 
