@@ -208,6 +208,7 @@ func TestOneUserCannotTakeAllUploads(t *testing.T) {
 		}
 		uploads.Wait()
 		time.Sleep(2 * lease)
+		synctest.Wait()
 		if u.used != 0 || len(u.byUser) != 0 {
 			t.Errorf("%d bytes are reserved, of users %v", u.used, u.byUser)
 		}
@@ -229,9 +230,11 @@ func TestStalledResponsesAreDroppedOnlyIfMemoryIsShort(t *testing.T) {
 		time.Sleep(stalledAfter / 2)
 		slow.Progress()
 		b.answerAll(0)
+		b.lock.Lock() // the queue starts the large call later, on its own goroutine
 		if len(b.started) != 1 {
 			t.Errorf("%d calls have started, want only the small one", len(b.started))
 		}
+		b.lock.Unlock()
 		time.Sleep(stalledAfter/2 + 2*checkInterval)
 		b.answerAll(0)
 		b.expect(t, 2, 0)
