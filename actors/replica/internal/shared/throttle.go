@@ -18,13 +18,15 @@ type Throttle struct {
 	passBegan, longest int64
 	// full counts the quotas that ran out of slots in this period, and fullBefore those of the previous one.
 	full, fullBefore int
+	// passTaken counts the slots that all quotas have taken in this pass.
+	passTaken int
 }
 
 const (
 	// windowMin keeps a backlog draining on a saturated node. It costs a few milliseconds of CPU time.
 	windowMin = 64
 	// windowStart is the window of a node without a backlog. A starved node survives one such burst.
-	windowStart = 256
+	windowStart = 128
 	// windowMax fills the largest passes and entries. More would only add latency.
 	windowMax = 4096
 	// quotaMin is the least that each quota gets, however many share the window.
@@ -47,6 +49,7 @@ func (t *Throttle) PassBegan(now int64) { t.passBegan = now }
 
 // PassEnded is called after each pass.
 func (t *Throttle) PassEnded(now int64) {
+	t.passTaken = 0
 	if t.passBegan != 0 {
 		t.longest = max(t.longest, now-t.passBegan)
 	}
@@ -56,6 +59,15 @@ func (t *Throttle) PassEnded(now int64) {
 	t.window = min(max(t.nextWindow(), windowMin), windowMax)
 	t.period, t.periodBegan, t.longest = t.period+1, now, 0
 	t.full, t.fullBefore = 0, t.full
+}
+
+// share returns the slots of one quota. When backlogs begin together, no quota has run out yet, and each would
+// take a whole window. So one pass gets no more than a window in total.
+func (t *Throttle) share() int {
+	if t.passTaken >= t.window {
+		return quotaMin
+	}
+	return max(t.window/max(t.full, t.fullBefore, 1), quotaMin)
 }
 
 func (t *Throttle) nextWindow() int {
@@ -103,7 +115,7 @@ func (q *Quota) Take() (Slot, bool) { return q.TakeMany(1) }
 func (q *Quota) TakeMany(count int) (Slot, bool) {
 	q.expire()
 	t := &q.env.Throttle
-	if q.used >= max(t.window/max(t.full, t.fullBefore, 1), quotaMin) && !q.env.Planted("backlog-unthrottled") {
+	if q.used >= t.share() && !q.env.Planted("backlog-unthrottled") {
 		if q.fullUntil <= t.period {
 			q.fullUntil = t.period + 1
 			t.full++
@@ -112,6 +124,7 @@ func (q *Quota) TakeMany(count int) (Slot, bool) {
 	}
 	q.taken[q.tick%slotTicks] += count
 	q.used += count
+	t.passTaken += count
 	return Slot{q.tick, count}, true
 }
 

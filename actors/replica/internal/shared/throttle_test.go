@@ -63,12 +63,24 @@ func TestFullQuotasShareTheWindow(t *testing.T) {
 	}
 }
 
+func TestBacklogsThatBeginTogetherGetOneWindow(t *testing.T) {
+	const quotas = 20
+	env, taken := throttledEnv(), 0
+	for range quotas {
+		taken += len(fill(env.NewQuota()))
+	}
+	if want := windowStart + (quotas-1)*quotaMin; taken != want {
+		t.Errorf("the first pass has %d slots, want %d", taken, want)
+	}
+}
+
 func TestSlotsAreFreedOnce(t *testing.T) {
 	env := throttledEnv()
 	q := env.NewQuota()
 	old := fill(q)
 	q.Release(old[0])
 	q.Release(Slot{})
+	env.Throttle.passTaken = 0 // each of the following steps is a pass of its own
 	if got := len(fill(q)); got != 1 {
 		t.Fatalf("%d slots are free after one release", got)
 	}
@@ -77,6 +89,7 @@ func TestSlotsAreFreedOnce(t *testing.T) {
 		t.Fatalf("%d slots expired early", got)
 	}
 	env.Tick++
+	env.Throttle.passTaken = 0
 	if got := len(fill(q)); got != windowStart {
 		t.Fatalf("%d slots expired, want %d", got, windowStart)
 	}
