@@ -35,6 +35,9 @@ type alarms struct {
 // dueLimit is the most failing timers that such a master keeps in memory.
 const dueLimit = 2048
 
+// firstWindow is how much background work a node starts before its throttle has adapted.
+const firstWindow = 128
+
 func newAlarms(t *testing.T) *alarms {
 	t.Helper()
 	a := &alarms{fixture: newFixture(t, shared.Limits{ActivationBytes: 1 << 20}), rung: map[string]int{}}
@@ -102,8 +105,8 @@ func TestBacklogOfTimersStaysInTheRows(t *testing.T) {
 	a := newAlarms(t)
 	a.armAll(count)
 	a.log.holdEntries = true
-	if a.ticks(3); len(a.rung) != 256 || a.due() > count*3/4 {
-		t.Fatalf("without a commit, %d timers fired and %d are loaded; want the first window of 256, and a part of all", len(a.rung), a.due())
+	if a.ticks(3); len(a.rung) != firstWindow || a.due() > count*3/4 {
+		t.Fatalf("without a commit, %d timers fired and %d are loaded; want %d, and a part of all", len(a.rung), a.due(), firstWindow)
 	}
 	a.log.holdEntries = false
 	a.arm("prompt", time.Millisecond)
@@ -177,10 +180,10 @@ func TestSendsOfClientsNeedNoSlot(t *testing.T) {
 	}
 	f.delivered = nil
 	f.elect()
-	if f.passes(); len(f.delivered) != 256 {
-		t.Fatalf("a new master has %d sends in flight, want the first window of 256", len(f.delivered))
+	if f.passes(); len(f.delivered) != firstWindow {
+		t.Fatalf("a new master has %d sends in flight, want %d", len(f.delivered), firstWindow)
 	}
-	if f.ticks(20); len(f.delivered) != count {
+	if f.ticks(40); len(f.delivered) != count {
 		t.Fatalf("%d of %d sends are in flight after their slots expired", len(f.delivered), count)
 	}
 }
@@ -202,8 +205,8 @@ func TestReadsOfSubscriptionsWaitForSlots(t *testing.T) {
 		}
 	}
 	list := read()
-	if f.Pending() != 256/eventReadCost {
-		t.Errorf("%d reads are in progress, want %d", f.Pending(), 256/eventReadCost)
+	if f.Pending() != firstWindow/eventReadCost {
+		t.Errorf("%d reads are in progress, want %d", f.Pending(), firstWindow/eventReadCost)
 	}
 	f.env.Wake()
 	f.passes()

@@ -156,6 +156,7 @@ func (f *fixture) ticks(count int) {
 	for range count {
 		f.now += int64(f.env.Cfg.Limits.Tick)
 		f.env.Tick++
+		f.env.Throttle.PassEnded(0) // no time has passed, so the window stays as it is
 		f.Tick()
 		f.StartWork()
 		f.env.Wake()
