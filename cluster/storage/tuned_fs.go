@@ -4,8 +4,11 @@ import (
 	"bufio"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/internal/netyield"
 )
 
 // tunedFS makes writes to logs and tables cheaper.
@@ -41,17 +44,34 @@ func (fs tunedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteC
 // Unwrap implements vfs.FS.
 func (fs tunedFS) Unwrap() vfs.FS { return fs.FS }
 
-const tableBufferBytes = 256 << 10
+const (
+	tableBufferBytes = 256 << 10
+	// tableSlice is how long the writer of a table runs before it yields the processor.
+	tableSlice = 4 * time.Millisecond
+)
 
 // bufferedTable is a table file that is being written. Pebble would make a system call for each block.
 // Only a sync writes the last bytes; Pebble syncs every table that it keeps.
 type bufferedTable struct {
 	vfs.File
-	buffer *bufio.Writer
+	buffer  *bufio.Writer
+	yielder netyield.Yielder
+	// sliceBegan is when the last yield returned.
+	sliceBegan time.Time
 }
 
-// Write implements vfs.File.
-func (f *bufferedTable) Write(p []byte) (int, error) { return f.buffer.Write(p) }
+// Write implements vfs.File. It yields the processor after each slice.
+//
+// A compaction is two goroutines that wake each other for every block, so the run queue of their processor is
+// never empty. Go then serves its global queue only once in 61 time slices. Goroutines whose sockets have become
+// ready wait there, and on a busy node heartbeats would wait for longer than the election timeout.
+func (f *bufferedTable) Write(p []byte) (int, error) {
+	if time.Since(f.sliceBegan) > tableSlice {
+		f.yielder.Yield()
+		f.sliceBegan = time.Now()
+	}
+	return f.buffer.Write(p)
+}
 
 // Sync implements vfs.File.
 func (f *bufferedTable) Sync() error { return errors.Join(f.buffer.Flush(), f.File.Sync()) }

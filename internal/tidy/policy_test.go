@@ -88,7 +88,7 @@ var importRules = []importRule{
 	{"cluster/transport", []string{"messages", "actors", "actors/fault", "actors/replica", "internal/loglimit", "internal/splice"}},
 	{"cluster/storage/internal/valuelog", []string{"actors/replica/rows"}},
 	{"cluster/storage/internal/parity", nil},
-	{"cluster/storage", []string{"messages", "actors/replica/rows", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "internal/sleep"}},
+	{"cluster/storage", []string{"messages", "actors/replica/rows", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "internal/netyield", "internal/sleep"}},
 	{"cluster/backup", []string{"messages", "actors", "actors/replica/rows", "actors/ring", "internal/backupstore"}},
 	// The files of backups and their encryption, without rows.
 	{"internal/backupstore", []string{"messages", "internal/s3", "internal/sleep"}},
