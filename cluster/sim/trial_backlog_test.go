@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/slow"
 )
 
 var (
@@ -95,5 +96,19 @@ func TestBacklogOnStarvedNodes(t *testing.T) {
 	for _, seed := range seeds(t, 2) {
 		cfg, body := stageBacklog(seed)
 		Test(t, cfg, body)
+	}
+}
+
+// On a starved node the steady clock runs ahead of the wall clock, so every read of a partition's time shows in
+// the trace. The defect makes the passes long.
+func TestBacklogRepeats(t *testing.T) {
+	slow.Test(t)
+	cfg, body := stageBacklog(4)
+	cfg.Plant, cfg.failFast = []string{"backlog-unthrottled"}, true
+	first := Run(cfg, body)
+	for range 5 {
+		if next := Run(cfg, body); next.Trace != first.Trace {
+			t.Fatalf("%d events with hash %016x, then %d with %016x", first.Events, first.Trace, next.Events, next.Trace)
+		}
 	}
 }

@@ -38,6 +38,13 @@ func (c *Clock) Now() int64 {
 	return max(c.last, c.partition.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
 }
 
+// Peek is Now without its effect on later times. A caller that may or may not run, such as one in a loop over
+// a map, needs it to keep simulations repeatable.
+func (c *Clock) Peek() int64 {
+	shown := c.partition
+	return max(c.last, shown.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
+}
+
 // aheadMin is the lead from which Ahead reports. A group makes up a smaller one within a minute.
 const aheadMin = int64(5e9)
 
