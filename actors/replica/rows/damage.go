@@ -58,6 +58,12 @@ func AsDamage(err error) (Damage, bool) {
 	return Damage{}, false
 }
 
+// IsDamage reports whether a read failed because of damaged rows.
+func IsDamage(err error) bool {
+	_, damaged := AsDamage(err)
+	return damaged
+}
+
 // DamageRecorder is a Store that records the damage that reads and its own checks find, also across restarts.
 type DamageRecorder interface {
 	// Damage returns the damage that no write has ended yet, sorted by From. It does not read the disk.

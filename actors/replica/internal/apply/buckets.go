@@ -34,7 +34,7 @@ func (c *changes) removeBuckets(id actors.ActorID) {
 		return nil
 	})
 	switch {
-	case err != nil && !errors.Is(err, rows.ErrStop) && !isDamage(err):
+	case err != nil && !errors.Is(err, rows.ErrStop) && !rows.IsDamage(err):
 		panic(fmt.Errorf("partition %d: read the buckets of %s: %w", c.pt.Number, id, err))
 	case err != nil, c.env.Fails("replica.listBuckets"):
 		c.ops.removeRange(from, to)

@@ -124,7 +124,7 @@ func (c *changes) before(id actors.ActorID) (*messages.ActorRow, bool) {
 		return &messages.ActorRow{State: s.state, Version: s.version}, !s.lost
 	}
 	row, err := c.pt.StoredActor(id)
-	if err != nil && !isDamage(err) {
+	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: read the state of %s: %w", c.pt.Number, id, err))
 	}
 	return row, err == nil

@@ -143,7 +143,7 @@ func (pt *Partition) expiredEvents(added []emitted, over uint64, before eventBou
 			err = next(added[i].at, added[i].time, added[i].measured)
 		}
 	}
-	if err != nil && !errors.Is(err, rows.ErrStop) && !isDamage(err) {
+	if err != nil && !errors.Is(err, rows.ErrStop) && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: look for old events: %w", pt.Number, err))
 	}
 	return cut, gone

@@ -102,9 +102,3 @@ func withoutLost(ops, replacing []rows.Op) []rows.Op {
 func (c *changes) scanReadable(from, to []byte, visit func(key, value []byte) error) error {
 	return rows.ScanAround(c.env.Cfg.Store.Scan, from, to, false, visit, rows.Skip)
 }
-
-// isDamage reports whether a read failed because of damaged rows.
-func isDamage(err error) bool {
-	_, damaged := rows.AsDamage(err)
-	return damaged
-}

@@ -166,7 +166,7 @@ func (s *Session) row() *messages.SessionRow {
 func (pt *Partition) StoredSession(client string) (*Session, error) {
 	key := rows.SessionKey(pt.Space, client)
 	value, found, err := pt.env.Cfg.Store.Get(key)
-	if err != nil && !isDamage(err) {
+	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: read a session: %w", pt.Number, err))
 	}
 	if !found {

@@ -52,7 +52,7 @@ func (c *changes) task(id uint64) *messages.Work {
 	}
 	row := &messages.Work{}
 	value, found, err := c.env.Cfg.Store.Get(rows.WorkKey(c.space, id))
-	if isDamage(err) {
+	if rows.IsDamage(err) {
 		c.ops.add(rows.Op{Kind: rows.Lose, Key: rows.WorkKey(c.space, id)})
 		return nil
 	}

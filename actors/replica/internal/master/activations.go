@@ -195,7 +195,7 @@ func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Rep
 	row, err := as.actorRow(t.pt, id)
 	had := slices.ContainsFunc(as.state.Base.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == id.Kind })
 	switch {
-	case isDamage(err): // it exists; its activation handles the damage
+	case rows.IsDamage(err): // it exists; its activation handles the damage
 	case err != nil:
 		return nil, actors.ToReply(rows.ReadError(err))
 	case row.GetVersion() == 0 && (!t.Erase || !had):
@@ -242,7 +242,7 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 		if d := change.GetDelta(); d != nil {
 			before, err := as.actorRow(pt, id)
 			switch {
-			case isDamage(err):
+			case rows.IsDamage(err):
 				live.damage = err
 			case err != nil:
 				return err

@@ -19,11 +19,6 @@ import (
 // reloadTicks is the interval at which a master tries to load pending work whose rows are damaged.
 const reloadTicks = 4
 
-func isDamage(err error) bool {
-	_, damaged := rows.AsDamage(err)
-	return damaged
-}
-
 // checkReadable returns the damage in the pending work that a master reads only after it has loaded.
 func (m *Master) checkReadable(pt *apply.Partition) error {
 	from, to := rows.WorkSpan(pt.Space)

@@ -42,7 +42,7 @@ func (f *firing) ticked(now int64) {
 		f.pausedAt = f.env.Tick
 		return
 	}
-	if err := f.queue.Tick(now); err != nil && !isDamage(err) { // after damage, a later tick reads them
+	if err := f.queue.Tick(now); err != nil && !rows.IsDamage(err) { // after damage, a later tick reads them
 		panic(fmt.Errorf("group %d: read the timers: %w", f.env.Group, err))
 	}
 }
@@ -126,7 +126,7 @@ func (f *firing) timersOf(d *timers.Due) ([]*messages.TimerChange, error) {
 		return a.timers, nil
 	}
 	list, err := f.sets.Of(f.ledger.parts[d.Offset].Partition, d.Actor, true)
-	if err != nil && !isDamage(err) {
+	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("group %d: read the timers of %s: %w", f.env.Group, d.Actor, err))
 	}
 	return list, err

@@ -93,7 +93,7 @@ func (ix *indexes) scan(kind, after string, left *shared.Budget, visit func(key 
 		left.Spend(len(value))
 		return visit(key, value)
 	})
-	if err != nil && !errors.Is(err, rows.ErrStop) && !isDamage(err) {
+	if err != nil && !errors.Is(err, rows.ErrStop) && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: build an index of %s: %w", ix.pt.Number, kind, err))
 	}
 	return err == nil

@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +33,7 @@ func (m *Master) load() {
 		m.log.Announce()
 		return
 	}
-	if err := m.recall(); isDamage(err) {
+	if err := m.recall(); rows.IsDamage(err) {
 		m.awaitRepair()
 		return
 	} else if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,7 +84,7 @@ func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 		return 0
 	}
 	row, err := pt.Actor(id)
-	if err != nil && !isDamage(err) { // its activation reports damage
+	if err != nil && !rows.IsDamage(err) { // its activation reports damage
 		panic(fmt.Errorf("partition %d: read %s: %w", pt.Number, id, err))
 	}
 	if version := row.GetBehaviorVersion(); version > n.env.Cfg.Behaviors[id.Kind].Version() {
@@ -119,7 +120,7 @@ func (n *newerActors) ticked() {
 func (n *newerActors) scanPage(k *newerKind) int {
 	s := k.scan
 	list, err := query.ListActors(n.state.Partitions()[s.offset], &messages.ListActors{Kind: k.name, After: s.after}, n.env.Budget())
-	if isDamage(err) {
+	if rows.IsDamage(err) {
 		return query.ListMax // the scan continues after the repair
 	}
 	if err != nil {

@@ -122,7 +122,7 @@ func (rn *runner) start(a *activation) {
 // turns that can't run.
 func (rn *runner) activate(a *activation, run *turnRun) {
 	row, err := rn.takeState(a)
-	if a.damaged = false; isDamage(err) {
+	if a.damaged = false; rows.IsDamage(err) {
 		rn.activateDamaged(a, run, err)
 		return
 	}
