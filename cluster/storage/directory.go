@@ -71,11 +71,7 @@ func create(fsys FS, dir string) error {
 		return err
 	}
 	for _, d := range missing {
-		parent, err := fsys.OpenDir(fsys.PathDir(d))
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(parent.Sync(), parent.Close()); err != nil {
+		if err := syncDir(fsys, fsys.PathDir(d)); err != nil {
 			return err
 		}
 	}
@@ -131,4 +127,13 @@ func fromBeginning(name string) bool {
 		}
 	}
 	return false
+}
+
+// syncDir makes the creation, renaming and deletion of a directory's files durable.
+func syncDir(fsys FS, name string) error {
+	dir, err := fsys.OpenDir(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -196,9 +196,5 @@ func tableName(t pebble.SSTableInfo) string { return t.BackingSSTNum.String() + 
 
 // syncDirectory makes the deletions of files durable.
 func (e *Engine) syncDirectory() error {
-	dir, err := e.opts.FS.OpenDir(e.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(errors.Join(dir.Sync(), dir.Close()), e.Err())
+	return cmp.Or(syncDir(e.opts.FS, e.cfg.Dir), e.Err())
 }

@@ -208,6 +208,32 @@ func TestPowerLossDuringPurgesKeepsWrites(t *testing.T) {
 	}
 }
 
+// Until a directory is synced, a power loss may keep any of its new files. The files that name a new manifest
+// must not survive without it.
+func TestPowerLossWhileTheManifestChanges(t *testing.T) {
+	var losses []*Disk
+	disk, rng := NewDisk(), rand.New(rand.NewPCG(1, 2))
+	cut := &injector{match: func(op errorfs.Op) bool {
+		if op.Kind.ReadOrWrite() == errorfs.OpIsWrite && strings.Contains(op.Path, "marker.manifest") {
+			for range 10 {
+				losses = append(losses, disk.Crash(50, rng))
+			}
+		}
+		return false
+	}}
+	e, err := OpenEngine(Config{FS: errorfs.Wrap(disk.FS(), cut), Dir: "store", MemTableBytes: 1 << 20})
+	must(t, err)
+	cut.on.Store(true)
+	must(t, e.replaceManifest(t.Context(), func() error { return nil }))
+	must(t, e.Close())
+	if len(losses) == 0 {
+		t.Fatal("the manifest did not change")
+	}
+	for _, loss := range losses {
+		must(t, open(t, Config{FS: loss.FS(), MemTableBytes: 1 << 20}).Close())
+	}
+}
+
 func inScope(key []byte) []byte { return rows.Key(rows.Space(0, 7), key) }
 
 // purged writes the history beside two purges, and returns the disk at some moments of those.

@@ -26,11 +26,7 @@ func SetAside(fsys FS, from, to string) error {
 	if err = errors.Join(err, lock.Close()); err != nil {
 		return explain(fsys, from, "set the store aside", err)
 	}
-	parent, err := fsys.OpenDir(fsys.PathDir(to))
-	if err == nil {
-		err = errors.Join(parent.Sync(), parent.Close())
-	}
-	if err != nil {
+	if err := syncDir(fsys, fsys.PathDir(to)); err != nil {
 		return explain(fsys, to, fmt.Sprintf("make the move of %s durable", from), err)
 	}
 	return nil

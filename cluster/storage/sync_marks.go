@@ -167,6 +167,12 @@ func (fs markedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File
 	if err != nil {
 		return nil, err
 	}
+	// The marks and Pebble's marker file name a new manifest before Pebble syncs the directory.
+	if _, ok := manifestNumber(fs.PathBase(name)); ok {
+		if err := syncDir(fs.FS, fs.PathDir(name)); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+	}
 	return fs.marked(name, f), nil
 }
 
