@@ -111,6 +111,8 @@ func (e *Endpoint) receive(m *messages.OutboundEvent) {
 		e.newest[key] = event.Position
 	case e.Skipped[id]:
 		e.Journal.Probe(ProbeResent)
+	case event.Erased:
+		// The event was on its way at the erasure. A new master does not wait for it, because no queue has it any more.
 	case !e.mayHaveExpired(event) || e.Cursor(event.By.Partition).GetGaps() == 0:
 		// A former master may still post an event that its successor found expired.
 		e.Journal.Violate("an actor's events are delivered in order", "%s got %s of %s after the event at %v",
