@@ -205,7 +205,7 @@ func stageSends(seed uint64) (Config, func(w *World)) {
 	}
 }
 
-// stageEvents keeps few events, and has replicas write their rows at different times.
+// stageEvents keeps few events, and has replicas write their rows at different times: one of them catches up at the end.
 func stageEvents(seed uint64) (Config, func(w *World)) {
 	cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{job(), speaker()}, Limits: replica.Limits{EventsKept: 1, FlushTicks: 60}}
 	return cfg, func(w *World) {
@@ -213,7 +213,9 @@ func stageEvents(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(working)
 		}
-		w.Sleep(20 * time.Second)
+		w.Sleep(10 * time.Second)
+		w.Crash(int(seed % 3))
+		w.Sleep(10 * time.Second)
 	}
 }
 
