@@ -25,6 +25,8 @@ SEED          ?=
 SIM           ?= ^(TestSwarm|TestTrials|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e /cluster/sim$$ -e /cmd$$)
+# race, slow: a pattern of tests to leave out.
+SKIP          ?=
 # plants: the defects to plant. reach: the time limit.
 PLANTS        ?= all
 REACH         ?= 2h
@@ -111,7 +113,7 @@ chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium
 	$(GO) test ./examples/chat -count=1 -v -run '^TestBrowser$$' -args -chat.browser -chat.screenshots='$(abspath $(SCREENSHOTS))'
 
 race: ## run the tests of RACE with the race detector, in short mode
-	$(GO) test -race -short -run . -timeout 30m $(RACE)
+	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 30m $(RACE)
 
 # The names of the tests that call slow.Test, and their packages. The simulations and the
 # documentation start first, because they take longest.
@@ -120,7 +122,7 @@ SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /slow\.Test[()]/ {
 SLOW_PACKAGES = ./cluster/sim ./internal/doctest $(sort $(dir $(SLOW_FILES)))
 
 slow: ## run the tests that 'go test ./...' leaves out for time
-	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' $(SLOW_PACKAGES)
+	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
