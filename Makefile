@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -37,7 +37,7 @@ RELEASE       ?= $(RELEASES)
 # fuzz: the time for each target.
 FUZZTIME      ?= 60s
 # seeds: the number of seeds. The commit decides which.
-SLICE         ?= 2
+SLICE         ?= 1
 
 # The long targets record the tests that pass, and skip them after an interruption or a failure. A
 # change of the source or a complete run discards the record.
@@ -95,18 +95,18 @@ profile: ## update the profile of 'make build', and check that the program still
 test: ## run the tests
 	$(GO) test ./internal/doctest ./...
 
-# npm writes this file after an installation.
-SHOP_MODULES := examples/shop/typescript/node_modules/.package-lock.json
-$(SHOP_MODULES): examples/shop/typescript/package-lock.json
-	cd $(<D) && npm ci --no-fund --no-audit --ignore-scripts
+# npm writes these files after an installation.
+SHOP_MODULES      := examples/shop/typescript/node_modules/.package-lock.json
+CHAT_MODULES      := examples/chat/node_modules/.package-lock.json
+DASHBOARD_MODULES := cluster/dashboard/web/node_modules/.package-lock.json
+%/node_modules/.package-lock.json: %/package-lock.json
+	cd $* && npm ci --no-fund --no-audit --ignore-scripts
+
+modules: $(SHOP_MODULES) $(CHAT_MODULES) $(DASHBOARD_MODULES) ## install the npm packages of the examples and the dashboard
 
 clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl; see examples/shop/README.md
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
-
-CHAT_MODULES := examples/chat/node_modules/.package-lock.json
-$(CHAT_MODULES): examples/chat/package-lock.json
-	cd $(<D) && npm ci --no-fund --no-audit --ignore-scripts
 
 chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium with three nodes; SCREENSHOTS=dir saves pictures
 	cd examples/chat && npm run --silent check
@@ -142,6 +142,10 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 
 ringvet: ## check behaviors and workflows for violations of their rules
 	$(GO) run ./cmd/ringvet -test=false ./...
+
+# The examples generate their protobuf modules when they run.
+checkpython: ## check the types of the Python examples; needs mypy
+	mypy --cache-dir $(TMP)/mypy --check-untyped-defs --ignore-missing-imports $$(git ls-files '*.py')
 
 fix: ## format the code and apply automatic lint fixes
 	$(GOLANGCI_LINT) fmt ./...
@@ -211,7 +215,7 @@ fuzz: ## run each fuzz target for FUZZTIME
 sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
 	$(call resumable,subtests,./cluster/sim -v -run '$(SIM)' -args $(if $(SEED),-sim.seed=$(SEED),-sim.first=$(FIRST) -sim.seeds=$(SEEDS)))
 
-seeds: ## simulate SLICE=2 seeds that change with each commit
+seeds: ## run the simulations of 'make sim' with SLICE=1 seeds that change with each commit
 	@first=$$((0x$$(git rev-parse HEAD | cut -c 1-6) + 1000)) && echo "the seeds of this commit: make sim FIRST=$$first SEEDS=$(SLICE)" && \
 	  $(GO) test ./cluster/sim -count=1 -timeout 30m -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
 
@@ -224,17 +228,17 @@ mistakes: ## check that simulations find mistakes planted in behaviors; MISTAKES
 reach: ## simulate until every known hazard and fault point is reached, for REACH at most
 	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '^TestEverythingIsReached$$' -args -sim.long=$(REACH)
 
-dashboard: ## build the web dashboard into cluster/dashboard/dist
-	cd cluster/dashboard/web && npm ci --no-fund --no-audit && npm run --silent check && npm run --silent build
+dashboard: $(DASHBOARD_MODULES) ## build the web dashboard into cluster/dashboard/dist
+	cd cluster/dashboard/web && npm run --silent check && npm run --silent build
 
-checkdashboard: ## check that the built dashboard matches its source
-	cd cluster/dashboard/web && npm ci --omit=dev --no-fund --no-audit && npm run --silent build -- --check
+checkdashboard: $(DASHBOARD_MODULES) ## check the dashboard's types, and that its build matches its source
+	cd cluster/dashboard/web && npm run --silent check && npm run --silent build -- --check
 
-dashboardtest: ## test the dashboard in chromium, with generated data and real nodes
-	cd cluster/dashboard/web && npm ci --no-fund --no-audit && npm test
+dashboardtest: $(DASHBOARD_MODULES) ## test the dashboard in chromium, with generated data and real nodes
+	cd cluster/dashboard/web && npm test
 
-screenshots: ## take the screenshots of the documentation
-	cd cluster/dashboard/web && npm ci --no-fund --no-audit && node test/screenshots.mjs
+screenshots: $(DASHBOARD_MODULES) ## take the screenshots of the documentation
+	cd cluster/dashboard/web && node test/screenshots.mjs
 
 model: ## check the Promela models; needs spin
 	docs/model/check

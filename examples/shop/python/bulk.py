@@ -23,7 +23,8 @@ def add_item(number):
     )
 
 
-requests, sent, tea = queue.SimpleQueue(), 0, 0
+requests: queue.SimpleQueue[StreamRequest] = queue.SimpleQueue()
+sent, tea = 0, 0
 
 
 def send(count):
