@@ -30,7 +30,7 @@ type localReplicas struct {
 	// removedIDs has the highest ID of removed replicas, by group. It caches the store's
 	// tombstones.
 	removedIDs map[group.ID]uint64
-	// failures has the reason for each replica that failed too often.
+	// failures has the reason for each replica that is no longer restarted.
 	failures map[group.ID]string
 	// recoveries are those in progress, by group.
 	recoveries map[group.ID]*recovery

@@ -134,7 +134,7 @@ func (r *root) updateReplica(ctx actor.Context, g group.ID) {
 
 // The roles that the node reports for replicas that are not running.
 const (
-	// RoleStopped: the replica failed too often and is no longer restarted; see
+	// RoleStopped: the replica failed and is no longer restarted; see
 	// ReplicaReport.failure.
 	RoleStopped = "stopped"
 	// RoleRestarting: the replica will be restarted after a failure.

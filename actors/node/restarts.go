@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,8 +14,16 @@ import (
 	"github.com/ringmaster/ringmaster/actors/supervisor"
 )
 
+// decideRestart implements supervisor.Decider.
+func decideRestart(_ string, reason any) supervisor.Directive {
+	if err, ok := reason.(error); ok && errors.Is(err, call.ErrReplaceReplica) {
+		return supervisor.StopAndReport
+	}
+	return supervisor.RestartHere
+}
+
 func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
-	r.cfg.Logger.Error("actor failed too often; not restarting it", "actor", report.Name, "reason", fmt.Sprint(report.Reason))
+	r.cfg.Logger.Error("actor failed; not restarting it", "actor", report.Name, "failures", report.Failures, "reason", fmt.Sprint(report.Reason))
 	for _, g := range r.local.groups {
 		if replicaName(g) == report.Name {
 			r.local.failures[g] = fmt.Sprint(report.Reason)

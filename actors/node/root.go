@@ -224,7 +224,7 @@ func (r *root) Receive(ctx actor.Context) {
 func (r *root) start(ctx actor.Context) {
 	r.clock.now = r.cfg.Steady()
 	r.Children = supervisor.NewChildren(supervisor.Config{
-		Policy: r.cfg.Supervision, Draw: r.rng.Float64, ReportTo: ctx.Self(), Observe: r.onSupervisorEvent,
+		Policy: r.cfg.Supervision, Decide: decideRestart, Draw: r.rng.Float64, ReportTo: ctx.Self(), Observe: r.onSupervisorEvent,
 	})
 	r.spawn(ctx, replica.InboxName, r.host.Inbox())
 	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor {

@@ -17,7 +17,6 @@ import (
 // has the entry, the replica fails, and the ring owner replaces it.
 type entryRepair struct {
 	shared.Repair
-	cause error
 	// writing is set once the entry has arrived.
 	writing bool
 }
@@ -25,17 +24,16 @@ type entryRepair struct {
 const (
 	// entryAskTicks is the interval of the requests.
 	entryAskTicks = 10
-	// entryWaitTicks is how long other peers may take after one has answered without the entry. The supervisor
-	// gives a replica up only if it fails five times in half a minute.
-	entryWaitTicks = 30
+	// entryWaitTicks is how long the peers have to supply the entry: five seconds by default.
+	entryWaitTicks = 100
 )
 
 // awaitEntry starts the repair of the damage that the replica has met while loading.
-func (r *Replica) awaitEntry(d rows.Damage, cause error) {
+func (r *Replica) awaitEntry(d rows.Damage) {
 	if r.env.Cfg.Tick != nil {
 		r.env.Tick = r.env.Cfg.Tick()
 	}
-	r.entry = &entryRepair{Repair: shared.Repair{Damage: d, Since: r.env.Tick}, cause: cause}
+	r.entry = &entryRepair{Repair: shared.Repair{Damage: d, Since: r.env.Tick}}
 	r.env.Repairs = map[string]*shared.Repair{string(d.From): &r.entry.Repair}
 	r.env.Logger.Warn("a replica cannot start with a damaged log entry (RM-0108); asking other replicas for it", "data", d.Subject(), "cause", d.Cause)
 	r.askForEntry()
@@ -74,7 +72,7 @@ func (r *Replica) whileAwaitingEntry(message any) {
 				}
 			}))
 		case m.GetHasMaster() && r.env.Tick-e.Since > entryWaitTicks:
-			panic(fmt.Errorf("%w; no other replica has the entry, so this replica must be replaced", e.cause))
+			panic(fmt.Errorf("%s is damaged on disk (%s), and no other replica has supplied it; %w", e.Subject(), e.Cause, call.ErrReplaceReplica))
 		}
 	default:
 		r.answerUnready(m, "loading")

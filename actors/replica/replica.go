@@ -204,7 +204,7 @@ func (r *Replica) tryLoad() {
 		return master.New(r.env, r.state, r.member, blocked, r.reader, r.host.masters)
 	})
 	if d, damaged := rows.AsDamage(err); damaged && d.Overlaps(rows.LogSpan(r.env.Group.First())) {
-		r.awaitEntry(d, err)
+		r.awaitEntry(d)
 		return
 	}
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 )
@@ -211,5 +212,37 @@ func TestHiddenDamageAndALostDisk(t *testing.T) {
 	for _, seed := range append(seeds(t, 4), 6, 8) {
 		cfg, body := stageHiddenDamage(seed)
 		Test(t, cfg, body)
+	}
+}
+
+// A node returns with a damaged log entry that is not in its rows, and that the other replicas have deleted.
+func TestReplicaWithoutItsEntryIsReplaced(t *testing.T) {
+	cfg := Config{Seed: 1, Behaviors: []*actors.Behavior{vault()}, Engine: newValueDisk, Partitions: 1}
+	cfg.Limits = replica.Limits{LogBytes: 4 * vaultValueBytes, LogBytesMax: 4 * vaultValueBytes}
+	result := Test(t, cfg, func(w *World) {
+		w.Finally(damageRepaired, noDamageLeft(w))
+		w.Sleep(5 * time.Second)
+		c := w.Client()
+		c.Typical()
+		fill := func(key string) {
+			if _, err := vaultFill.Call(c.Context(), c, key, wrapperspb.UInt32(c.rng.Uint32())); err != nil {
+				w.Fail("fill vault/%s: %v", key, err)
+			}
+		}
+		fill("damaged")
+		fill("other") // every node has synced the first entry by now
+		w.Crash(0)
+		if !w.damageVault(w.fleet.Hosts[0], "damaged") {
+			w.Fail("node 0 has no value file with the entry")
+		}
+		for range 20 {
+			fill("other")
+			w.Sleep(time.Second)
+		}
+		w.Start(0)
+		w.Sleep(20 * time.Second)
+	})
+	if got := result.Probes["a replica failed for good"]; got != 1 {
+		t.Errorf("%d replicas were given up, want 1", got)
 	}
 }

@@ -3,6 +3,7 @@
 package call
 
 import (
+	"errors"
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -133,3 +134,6 @@ type Tick struct {
 type TableChanged struct {
 	Table *messages.Table
 }
+
+// ErrReplaceReplica is in the panic of a replica that no restart can help. The node reports the replica as failed at once.
+var ErrReplaceReplica = errors.New("the cluster replaces this replica")

@@ -3,6 +3,7 @@ package machine
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
@@ -136,6 +137,15 @@ func (h *Host) Corrupt(partition uint64) {
 	}
 	h.corrupted[partition], h.env.Ring.Moving = h.env.Ring.Held(h.Store, partition), true
 	h.env.Journal.Log("the replica of partition %d on node %d is corrupted", partition, h.Index)
+}
+
+// HasDamagedLog reports whether an actor of a running node is a replica whose log has recorded damage.
+func (h *Host) HasDamagedLog(actor string) bool {
+	var group uint64
+	if _, err := fmt.Sscanf(actor, "replica/%d", &group); err != nil {
+		return false
+	}
+	return slices.ContainsFunc(rows.RecordedDamage(h.Life.Store), func(d rows.Damage) bool { return d.Overlaps(rows.LogSpan(group)) })
 }
 
 // IsCorrupted reports whether an actor of a node is a replica that cannot start.
