@@ -55,10 +55,11 @@ func (f *finalChecks) conclude() {
 	for i, c := range f.clients.all {
 		before[i] = c.acked
 	}
-	turnsBefore := len(f.committed.Ordered())
+	turnsBefore, start := len(f.committed.Ordered()), f.scheduler.Now()
 	f.settler.operate(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
-		if c.busySince >= 0 && c.acked == before[i] && !c.ofTask && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) {
+		stuck := c.busySince >= 0 && c.acked == before[i] && !c.ofTask
+		if stuck && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) && !f.waitsForOtherWatch(c, start) {
 			f.journal.Violate("progress after healing", "client %d completed nothing for %v; it has waited since %v: %v; last answer: %v",
 				i, progressTime, time.Duration(c.busySince), c.request, c.heard)
 		}
@@ -94,6 +95,13 @@ func waitsForBacklog(c *Client, turns []*committed.Turn) bool {
 		d := t.Message.GetCause().GetDelivery()
 		return d != nil && d.GetFromKind() == c.request.GetKind() && d.GetFromKey() == c.request.GetKey()
 	})
+}
+
+// waitsForOtherWatch reports whether the client's watch is refused while another one was answered since a time.
+// A seed may allow one open watch per group, which another client can occupy again and again.
+func (f *finalChecks) waitsForOtherWatch(c *Client, since int64) bool {
+	return c.heard.GetCode() == messages.Code_CODE_OVERLOADED && c.request.GetQuestion().GetWatch() != nil &&
+		slices.ContainsFunc(f.watchers, func(wa *Watcher) bool { return wa.answeredAt > since })
 }
 
 // settleWork waits for the work that is pending. In a mixed cluster, some may wait for the rest of the upgrade.

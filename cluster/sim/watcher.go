@@ -19,6 +19,8 @@ type Watcher struct {
 	partition uint64
 	kind, key string
 	after     *messages.EventPosition
+	// answeredAt is the time of the newest answer.
+	answeredAt int64
 	// Seen counts the events, Gaps how often some had already been deleted.
 	Seen, Gaps int
 }
@@ -84,7 +86,7 @@ func (wa *Watcher) check(list *messages.EventList) {
 		wa.env.journal.Violate("watchers never go back", "partition %d: from %v to %v", wa.partition, wa.after, list.GetNext())
 	}
 	wa.Seen += len(got)
-	wa.after = list.GetNext()
+	wa.after, wa.answeredAt = list.GetNext(), wa.env.scheduler.Now()
 }
 
 // committed returns the matching events after one position and up to another.
