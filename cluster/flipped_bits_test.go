@@ -23,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
 	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // bitFlips is a cluster of registers whose files get flipped bits.
@@ -202,6 +203,12 @@ func TestFlippedBitsAreRepaired(t *testing.T) {
 	b.readAll()
 	b.awaitRepair()
 
+	// A crash must not undo the deletion of a damaged row that the check never saw.
+	for _, n := range b.Nodes() {
+		if err := n.store.UpdateIdentity(func(*messages.Identity) {}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	if err := b.Kill(); err != nil {
 		t.Fatal(err)
 	}
