@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/messages"
@@ -309,6 +311,38 @@ func TestBackupDoesNotSkipWhatCanBeRepaired(t *testing.T) {
 	g.ticks(10)
 	if chunks, err := g.backUp(true); err != nil || len(chunks[len(chunks)-1].GetSkipped()) > 0 {
 		t.Errorf("the second attempt: %v", err)
+	}
+}
+
+// The only copy of a declared schedule's timer is damaged. The other actors of its group keep working.
+func TestDamagedTimerOfDeclaredSchedule(t *testing.T) {
+	g := newDocGroup(t, 1, 1, docLimits)
+	g.table.Members = []*messages.Member{{NodeId: "A"}}
+	g.change(func(*messages.Assignment) {})
+	id := actors.ActorID{Kind: "report", Key: "hourly"}
+	run := actors.NewCommand[*counterpb.GetRequest, *counterpb.Count](id.Kind, "Run")
+	restart := func() {
+		g.restart("A")
+		g.nodes["A"].host.node.Cfg.Behaviors[id.Kind] = actors.Define(id.Kind,
+			actors.Schedule(run, id.Key, &counterpb.GetRequest{}, actors.Every(time.Hour)),
+			actors.On(run, func(*actors.Tx[*counterpb.Counter], *counterpb.GetRequest) (*counterpb.Count, error) {
+				return &counterpb.Count{}, nil
+			}))
+	}
+	restart()
+	g.settle()
+	g.until("the schedule has started", func() bool {
+		timers, err := g.replica("A").state.Partitions()[0].StoredTimers(id)
+		return err == nil && len(timers) == 1
+	})
+	g.write("a") // it syncs the rows
+	prefix := rows.TimerPrefix(g.space("A"), id)
+	g.nodes["A"].disk.CorruptRange(prefix, rows.PrefixEnd(prefix))
+	restart()
+	g.ticks(100)
+	g.write("a", "b")
+	if report := g.nodes["A"].host.DamageReport(); report.GetLost() != 1 {
+		t.Errorf("the report is %v", report)
 	}
 }
 

@@ -94,8 +94,12 @@ func (ds *declarations) update(s *scheduledActor) {
 	if s.planned == ds.census || !ds.mode.Allows(mode.StartWork) {
 		return
 	}
+	stored, err := ds.timersOf(s)
+	if err != nil {
+		return // a tick after the repair plans them
+	}
 	var own []*messages.TimerChange
-	now, stored := ds.clock.Now(), ds.timersOf(s)
+	now := ds.clock.Now()
 	if b := ds.env.Cfg.Behaviors[s.id.Kind]; b != nil {
 		own = b.Schedules(time.Unix(0, now))[s.id.Key]
 	}
@@ -145,12 +149,13 @@ func (ds *declarations) logChanges(id actors.ActorID, changes []*messages.TimerC
 	}
 }
 
-func (ds *declarations) timersOf(s *scheduledActor) []*messages.TimerChange {
+// timersOf returns all timers of an actor. Its only error is damage.
+func (ds *declarations) timersOf(s *scheduledActor) ([]*messages.TimerChange, error) {
 	list, err := ds.sets.Of(s.pt, s.id, true)
-	if err != nil {
+	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("group %d: read the timers of %s: %w", ds.env.Group, s.id, err))
 	}
-	return list
+	return list, err
 }
 
 // hold returns the reply that makes a due timer of a declared schedule wait, or nil if it may fire. This
@@ -162,7 +167,11 @@ func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 	}
 	s := ds.track(t.pt, id)
 	ds.update(s)
-	timer, b := timers.Find(ds.timersOf(s), t.Fired), ds.env.Cfg.Behaviors[id.Kind]
+	stored, err := ds.timersOf(s)
+	if err != nil {
+		return ds.env.ErrorReply(t.req.Call, rows.ReadError(err))
+	}
+	timer, b := timers.Find(stored, t.Fired), ds.env.Cfg.Behaviors[id.Kind]
 	if timer == nil || t.Fired.GetGiveUp() {
 		return nil
 	}

@@ -18,8 +18,9 @@ type Sets struct {
 	env *shared.Env
 	// newer are the sets that are newer than the store's rows.
 	newer map[actors.ActorID]*set
-	// kinds are the kinds that have or recently had timers in this group.
-	kinds map[string]bool
+	// kinds are the kinds that have or recently had timers in this group. anyKind is set if damage hides some of them.
+	kinds   map[string]bool
+	anyKind bool
 }
 
 // set is all timers of one actor.
@@ -45,6 +46,10 @@ func (s *Sets) Load(pt *apply.Partition) error {
 			kind, _, _ = strings.Cut(string(key[len(start):]), "\x00")
 			return rows.ErrStop
 		})
+		if rows.IsDamage(err) {
+			s.anyKind = true
+			return nil
+		}
 		if !errors.Is(err, rows.ErrStop) {
 			return err
 		}
@@ -59,7 +64,7 @@ func (s *Sets) Of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*message
 	if newer := s.newer[id]; newer != nil {
 		return newer.list, nil
 	}
-	if !sure && !s.kinds[id.Kind] {
+	if !sure && !s.anyKind && !s.kinds[id.Kind] {
 		return nil, nil
 	}
 	return pt.StoredTimers(id)
