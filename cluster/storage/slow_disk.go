@@ -25,8 +25,9 @@ type timedFS struct {
 // OpenReadWrite implements vfs.FS.
 func (fs timedFS) OpenReadWrite(name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
 	f, err := fs.FS.OpenReadWrite(name, category, opts...)
-	if err != nil {
-		return nil, err
+	// Every commit writes the marks, without a sync. A timer for that would delay its acknowledgment.
+	if err != nil || fs.PathBase(name) == marksFile {
+		return f, err
 	}
 	return timedFile{f, name, fs.slow}, nil
 }
