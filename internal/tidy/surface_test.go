@@ -3,7 +3,9 @@ package tidy
 import (
 	"go/doc"
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,8 +22,12 @@ var userPackage = regexp.MustCompile("(?m)^\\| \\[`([a-z/]+)`\\]")
 // Users can tell the packages that they need from the rest: each public package is either on the
 // page, or says in its first sentence that it is part of the engine.
 func TestPublicPackagesAreListedOrMarked(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(sourcetree.Root, packagesPage))
+	if err != nil {
+		t.Fatal(err)
+	}
 	listed := map[string]bool{}
-	for _, m := range userPackage.FindAllStringSubmatch(document(t, packagesPage), -1) {
+	for _, m := range userPackage.FindAllStringSubmatch(string(page), -1) {
 		listed[m[1]] = true
 	}
 	marked := publicPackages(sourcetree.Files(t))
