@@ -35,6 +35,9 @@ import (
 // A block of another language with a file name, such as "```go purse.go", is written to that
 // file at this point of the session.
 //
+// A line "<!-- from scratch -->" ends the session. The commands below it start in a new one, with
+// an empty directory and no servers, so that a reader can begin at that section.
+//
 // Ports on the pages are replaced by free ones.
 
 // A command is a command on a page, with its expected output.
@@ -76,6 +79,21 @@ func consoleCommands(page, text string) []command {
 			last := &all[len(all)-1]
 			last.output = append(last.output, line)
 		}
+	}
+	return all
+}
+
+const fromScratch = "<!-- from scratch -->"
+
+// sessions groups the commands of a page by the session in which they run.
+func sessions(page, text string) [][]command {
+	var all [][]command
+	linesBefore := 0
+	for part := range strings.SplitSeq(text, fromScratch) {
+		if commands := consoleCommands(page, strings.Repeat("\n", linesBefore)+part); len(commands) > 0 {
+			all = append(all, commands)
+		}
+		linesBefore += strings.Count(part, "\n")
 	}
 	return all
 }
@@ -274,7 +292,7 @@ var notRun = map[string]string{
 // expensive matches commands that compile a program, or put a cluster under load.
 var expensive = regexp.MustCompile(`^(go (build|run|test)|ringmaster (bench|chaos|sim))\b`)
 
-// takesLong reports whether a command leaves its page to 'make slow'. The pages for operators
+// takesLong reports whether a command leaves its session to 'make slow'. The pages for operators
 // start and stop whole clusters.
 func (c command) takesLong() bool {
 	return c.page != "README.md" && expensive.MatchString(c.text) || strings.HasPrefix(c.page, "docs/operating/")
@@ -287,7 +305,7 @@ func TestConsoleBlocksThatTakeLong(t *testing.T) {
 	runPages(t, true)
 }
 
-// runPages runs the pages that take long, or all others.
+// runPages runs the sessions that take long, or all others.
 func runPages(t *testing.T, long bool) {
 	if testing.Short() {
 		t.Skip("starts clusters")
@@ -295,24 +313,27 @@ func runPages(t *testing.T, long bool) {
 	bin := buildRingmaster(t)
 	texts := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(texts)) {
-		commands := consoleCommands(page, texts[page])
-		if len(commands) == 0 || slices.ContainsFunc(commands, command.takesLong) != long {
-			continue
+		for _, commands := range sessions(page, texts[page]) {
+			if slices.ContainsFunc(commands, command.takesLong) == long {
+				t.Run(page, func(t *testing.T) { runSession(t, bin, commands) })
+			}
 		}
-		t.Run(page, func(t *testing.T) {
-			t.Parallel() // it mostly waits for nodes
-			// Guides start in an empty directory, a README in its own.
-			dir := filepath.Join(sourcetree.Root, path.Dir(page))
-			if strings.HasPrefix(page, "docs/") {
-				dir = t.TempDir()
-			}
-			s := newSession(t, dir, bin)
-			for _, c := range commands {
-				if notRun[c.text] == "" {
-					s.run(c)
-				}
-			}
-		})
+	}
+}
+
+func runSession(t *testing.T, bin string, commands []command) {
+	t.Parallel() // it mostly waits for nodes
+	// Guides start in an empty directory, a README in its own.
+	page := commands[0].page
+	dir := filepath.Join(sourcetree.Root, path.Dir(page))
+	if strings.HasPrefix(page, "docs/") {
+		dir = t.TempDir()
+	}
+	s := newSession(t, dir, bin)
+	for _, c := range commands {
+		if notRun[c.text] == "" {
+			s.run(c)
+		}
 	}
 }
 
@@ -364,6 +385,14 @@ func TestFileBlocks(t *testing.T) {
 	want := "cat >a.proto <<'" + endOfFile + "'\n$ no command\n" + endOfFile
 	if len(got) != 2 || got[0].text != want || got[0].output != nil || got[1].text != "b" {
 		t.Errorf("commands: %+v", got)
+	}
+}
+
+func TestPagesAreSplitIntoSessions(t *testing.T) {
+	page := "```console\n$ a\n$ b\n```\n" + fromScratch + "\n```console\n$ c\n```\n" + fromScratch + "\nText.\n"
+	got := sessions("x.md", page)
+	if len(got) != 2 || len(got[0]) != 2 || len(got[1]) != 1 || got[1][0].text != "c" || got[1][0].line != 7 {
+		t.Errorf("sessions: %+v", got)
 	}
 }
 
