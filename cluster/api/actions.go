@@ -6,12 +6,13 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 )
 
 // nodeActions names the routes that nodes send to each other as part of a recorded action, or
 // periodically. They are actions of their own if an admin sends them.
 var nodeActions = map[string]string{
-	"POST " + admin.AccessFilePath: "merge access file",
+	"POST " + views.AccessFilePath: "merge access file",
 	"POST /v1/keyring/node":        "change gossip keys",
 	"POST /v1/backups/node/sweep":  "delete expired backups",
 }
@@ -20,7 +21,7 @@ var nodeActions = map[string]string{
 // recorded. Some actions depend on more than the route. The client is nil without access rules.
 func actionOf(r *http.Request, rule access.Rule, on routing.Target, client *access.Identity) (string, routing.Target) {
 	switch {
-	case rule.Route == "POST "+admin.BackupHoldPath && admin.ExportedKind(r) != "":
+	case rule.Route == "POST "+views.BackupHoldPath && admin.ExportedKind(r) != "":
 		return "export", routing.Target{Name: admin.ExportedKind(r)}
 	case rule.Action != "" || client == nil:
 	case rule.Route == routing.Delete && client.Has(access.Operate):

@@ -4,10 +4,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 )
 
 // Headers of calls and their responses.
@@ -35,15 +34,15 @@ type BackupView = admin.BackupView
 
 // Paths of backups, restores and recoveries.
 const (
-	BackupHoldPath    = admin.BackupHoldPath
-	BackupReleasePath = admin.BackupReleasePath
-	BackupRowsPath    = admin.BackupRowsPath
-	RestorePath       = admin.RestorePath
-	RestoreChunkPath  = admin.RestoreChunkPath
-	RestoreStatePath  = admin.RestoreStatePath
-	RecoverCopiesPath = admin.RecoverCopiesPath
-	RecoverCopyPath   = admin.RecoverCopyPath
-	RecoverPath       = admin.RecoverPath
+	BackupHoldPath    = views.BackupHoldPath
+	BackupReleasePath = views.BackupReleasePath
+	BackupRowsPath    = views.BackupRowsPath
+	RestorePath       = views.RestorePath
+	RestoreChunkPath  = views.RestoreChunkPath
+	RestoreStatePath  = views.RestoreStatePath
+	RecoverCopiesPath = views.RecoverCopiesPath
+	RecoverCopyPath   = views.RecoverCopyPath
+	RecoverPath       = views.RecoverPath
 )
 
 // NodeFaults injects faults into any node of a cluster whose nodes allow it.
@@ -57,23 +56,23 @@ const DashboardNodePath = admin.DashboardNodePath
 
 // ParseDuration parses a duration in Go's format, and also accepts spaces and days, as in
 // "1d 12h". A number without a unit and a negative duration are errors.
-func ParseDuration(text string) (time.Duration, error) { return parse.Duration(text) }
+func ParseDuration(text string) (time.Duration, error) { return views.ParseDuration(text) }
 
 // TasksPath lists the tasks that have not ended.
-const TasksPath = admin.TasksPath
+const TasksPath = views.TasksPath
 
 // FailingPath lists failing timers, sends and tasks.
-const FailingPath = admin.FailingPath
+const FailingPath = views.FailingPath
 
 // AccessFilePath merges the access file of another node into that of this node, and returns the
 // result unless it is the same.
-const AccessFilePath = admin.AccessFilePath
+const AccessFilePath = views.AccessFilePath
 
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
-const IndexesPath = calls.IndexesPath
+const IndexesPath = views.IndexesPath
 
 // MastershipsPath is the path of a MastershipsView.
-const MastershipsPath = admin.MastershipsPath
+const MastershipsPath = views.MastershipsPath
 
 // Headers of gRPC and Connect errors, for clients that cannot decode the error's detail.
 const (
@@ -89,12 +88,12 @@ const HeaderOutcome = headers.Outcome
 const HeaderLastEventID = headers.LastEventID
 
 // TimelinePath is the path of a TimelineView.
-const TimelinePath = admin.TimelinePath
+const TimelinePath = views.TimelinePath
 
 // POST PauseWorkPath and POST ResumeWorkPath pause and resume timers, tasks and subscriptions.
 const (
-	PauseWorkPath  = admin.PauseWorkPath
-	ResumeWorkPath = admin.ResumeWorkPath
+	PauseWorkPath  = views.PauseWorkPath
+	ResumeWorkPath = views.ResumeWorkPath
 )
 
 // Tracer records traced calls.
@@ -102,6 +101,6 @@ type Tracer = dispatch.Tracer
 
 // GET UpgradePath returns the progress of an upgrade; POST FinalizePath ends the upgrade.
 const (
-	UpgradePath  = admin.UpgradePath
-	FinalizePath = admin.FinalizePath
+	UpgradePath  = views.UpgradePath
+	FinalizePath = views.FinalizePath
 )

@@ -2,7 +2,6 @@ package api
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
@@ -11,17 +10,7 @@ import (
 )
 
 // FormatDuration writes a duration in its largest unit: "40s", "5m", "2h", "3d".
-func FormatDuration(d time.Duration) string {
-	switch {
-	case d < time.Minute:
-		return fmt.Sprintf("%ds", int(max(d, 0).Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm", int(d.Minutes()))
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh", int(d.Hours()))
-	}
-	return fmt.Sprintf("%dd", int(d.Hours()/24))
-}
+func FormatDuration(d time.Duration) string { return views.FormatDuration(d) }
 
 // EventJSON returns an event's message as watches show it; nil if this program cannot convert it.
 func EventJSON(e *messages.EventRow) json.RawMessage { return new(dispatch.Kind).EventView(e).Event }

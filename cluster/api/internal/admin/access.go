@@ -15,10 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 )
 
-// AccessFilePath merges the access file of another node into that of this node, and returns the
-// result unless it is the same.
-const AccessFilePath = "/v1/access/file"
-
 // Access serves a client's own rights, the access file and the audit log.
 type Access struct {
 	Callers auth.Callers
@@ -37,9 +33,9 @@ type Access struct {
 // Endpoints returns the paths about access.
 func (a *Access) Endpoints() routing.Endpoints {
 	return routing.Endpoints{
-		"/v1/access":   routing.Get(a.serveAccess),
-		AccessFilePath: routing.Post(a.serveAccessFile),
-		"/v1/audit":    routing.Get(a.serveAudit),
+		"/v1/access":         routing.Get(a.serveAccess),
+		views.AccessFilePath: routing.Post(a.serveAccessFile),
+		"/v1/audit":          routing.Get(a.serveAudit),
 	}
 }
 

@@ -53,21 +53,6 @@ type BackupView interface {
 	Close() error
 }
 
-// Paths of the operations. Bodies are messages of backup.proto and ring.proto, in
-// protobuf's binary form (application/proto) or as JSON (application/json). The rows of a
-// backup have the format of its files.
-const (
-	BackupHoldPath    = "/v1/backup/hold"
-	BackupReleasePath = "/v1/backup/release"
-	BackupRowsPath    = "/v1/backup/rows"
-	RestorePath       = "/v1/restore"
-	RestoreChunkPath  = "/v1/restore/chunk"
-	RestoreStatePath  = "/v1/restore/state"
-	RecoverCopiesPath = "/v1/recover/copies"
-	RecoverCopyPath   = "/v1/recover/copy"
-	RecoverPath       = "/v1/recover"
-)
-
 // Backup serves a node's parts of backups, restores and recoveries.
 type Backup struct {
 	// Operations is nil if the paths do not exist.
@@ -88,24 +73,24 @@ func (b *Backup) Endpoints() routing.Endpoints {
 		return nil
 	}
 	return routing.Endpoints{
-		BackupHoldPath:          routing.Post(b.serveHold),
-		BackupReleasePath:       operation(b, b.releaseAll),
-		BackupRowsPath:          routing.GetOnly(b.serveRows),
+		views.BackupHoldPath:    routing.Post(b.serveHold),
+		views.BackupReleasePath: operation(b, b.releaseAll),
+		views.BackupRowsPath:    routing.GetOnly(b.serveRows),
 		descriptors.ProgramPath: routing.GetOnly(b.serveProgram),
-		RestorePath:             operation(b, ops.Restoring),
-		RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
+		views.RestorePath:       operation(b, ops.Restoring),
+		views.RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
 			state := ops.Restore(ctx, m.GetStep().GetPartition(), m.GetStep())
 			return &messages.RestoreAnswer{Partitions: []*messages.RestoreState{state}}, nil
 		}),
-		RestoreStatePath:  operation(b, b.restoreStates),
-		RecoverCopiesPath: routing.GetOnly(b.serveCopies),
-		RecoverCopyPath: operation(b, func(ctx context.Context, m *messages.RecoverCopy) (*messages.RecoverDone, error) {
+		views.RestoreStatePath:  operation(b, b.restoreStates),
+		views.RecoverCopiesPath: routing.GetOnly(b.serveCopies),
+		views.RecoverCopyPath: operation(b, func(ctx context.Context, m *messages.RecoverCopy) (*messages.RecoverDone, error) {
 			if err := ops.Recover(ctx, m); err != nil {
 				return &messages.RecoverDone{Problem: err.Error()}, nil
 			}
 			return &messages.RecoverDone{}, nil
 		}),
-		RecoverPath: operation(b, ops.Recovered),
+		views.RecoverPath: operation(b, ops.Recovered),
 	}
 }
 

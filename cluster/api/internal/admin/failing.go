@@ -25,11 +25,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// FailingPath lists failing timers, sends and tasks. POST to FailingPath + "/retry" or
-// "/discard" acts on those with the given id parameters, or with all=true on all of them.
-// The parameters kind and key narrow the selection, and limit the list.
-const FailingPath = "/v1/failing"
-
 // failingID matches the ID of failing work, which starts with its partition.
 var failingID = regexp.MustCompile(`^(\d{1,9})-[0-9a-f]{12}$`)
 
@@ -48,9 +43,9 @@ func (f *Failing) Endpoints() routing.Endpoints {
 		return func(w http.ResponseWriter, r *http.Request) { f.serve(w, r, action) }
 	}
 	return routing.Endpoints{
-		FailingPath:              routing.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
-		FailingPath + "/retry":   routing.Post(serve(messages.FailingAction_FAILING_ACTION_RETRY)),
-		FailingPath + "/discard": routing.Post(serve(messages.FailingAction_FAILING_ACTION_DISCARD)),
+		views.FailingPath:              routing.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
+		views.FailingPath + "/retry":   routing.Post(serve(messages.FailingAction_FAILING_ACTION_RETRY)),
+		views.FailingPath + "/discard": routing.Post(serve(messages.FailingAction_FAILING_ACTION_DISCARD)),
 	}
 }
 

@@ -15,13 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The paths that pause and resume work. The parameter work lists classes, separated by commas;
-// without it, they apply to all.
-const (
-	PauseWorkPath  = "/v1/work/pause"
-	ResumeWorkPath = "/v1/work/resume"
-)
-
 // Pause pauses and resumes the timers, tasks and subscriptions of the cluster.
 type Pause struct {
 	Engine Ring
@@ -37,7 +30,7 @@ func (ps *Pause) Endpoints() routing.Endpoints {
 	if ps.Change == nil {
 		return nil
 	}
-	return routing.Endpoints{PauseWorkPath: ps.endpoint(false), ResumeWorkPath: ps.endpoint(true)}
+	return routing.Endpoints{views.PauseWorkPath: ps.endpoint(false), views.ResumeWorkPath: ps.endpoint(true)}
 }
 
 func (ps *Pause) endpoint(resume bool) routing.Endpoint {

@@ -23,12 +23,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// TasksPath is the path of a TasksView. The parameters kind, key, name, state and node narrow
-// the selection, and limit the list.
-const TasksPath = "/v1/tasks"
-
 // NodeTasksPath is the path of the TasksView of the node that answers.
-const NodeTasksPath = TasksPath + "/node"
+const NodeTasksPath = views.TasksPath + "/node"
 
 // Tasks lists the tasks that have not ended. It asks nodes instead of masters, because a task
 // may still run on a node that has given its masterships away.
@@ -50,7 +46,7 @@ func (t *Tasks) Endpoints() routing.Endpoints {
 	if t.Own == nil {
 		return nil
 	}
-	return routing.Endpoints{TasksPath: routing.GetOnly(t.serveCluster), NodeTasksPath: routing.GetOnly(t.serveNode)}
+	return routing.Endpoints{views.TasksPath: routing.GetOnly(t.serveCluster), NodeTasksPath: routing.GetOnly(t.serveNode)}
 }
 
 func (t *Tasks) serveNode(w http.ResponseWriter, r *http.Request) {

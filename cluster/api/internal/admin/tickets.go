@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 )
 
@@ -124,7 +125,7 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *respo
 		t.Claims[name] = values
 	}
 	if in.Lifetime != "" {
-		if t.Lifetime, err = parse.Duration(in.Lifetime); err != nil || t.Lifetime == 0 {
+		if t.Lifetime, err = views.ParseDuration(in.Lifetime); err != nil || t.Lifetime == 0 {
 			return nil, respond.Invalid("the lifetime %.40q is not a duration such as 15m", in.Lifetime)
 		}
 	}

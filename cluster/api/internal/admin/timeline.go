@@ -17,12 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 )
 
-// TimelinePath is the path of a TimelineView.
-const TimelinePath = "/v1/history"
-
-// MastershipsPath is the path of a MastershipsView.
-const MastershipsPath = "/v1/masterships"
-
 // Timeline merges the ring's events with what the nodes recorded themselves.
 type Timeline struct {
 	// Recorded and Masterships are Timeline and Masterships of api.Config. The path of one that is
@@ -40,10 +34,10 @@ type Timeline struct {
 func (t *Timeline) Endpoints() routing.Endpoints {
 	endpoints := routing.Endpoints{}
 	if t.Recorded != nil {
-		endpoints[TimelinePath] = routing.Get(t.serveTimeline)
+		endpoints[views.TimelinePath] = routing.Get(t.serveTimeline)
 	}
 	if t.Masterships != nil {
-		endpoints[MastershipsPath] = routing.Get(t.serveMasterships)
+		endpoints[views.MastershipsPath] = routing.Get(t.serveMasterships)
 	}
 	return endpoints
 }

@@ -11,12 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// GET UpgradePath returns the progress of an upgrade; POST FinalizePath ends the upgrade.
-const (
-	UpgradePath  = "/v1/upgrade"
-	FinalizePath = UpgradePath + "/finalize"
-)
-
 // Upgrade shows and finalizes a rolling upgrade.
 type Upgrade struct {
 	Engine Ring
@@ -32,7 +26,7 @@ func (u *Upgrade) Endpoints() routing.Endpoints {
 	if u.Finalize == nil {
 		return nil
 	}
-	return routing.Endpoints{UpgradePath: routing.Get(u.serve), FinalizePath: routing.Post(u.serve)}
+	return routing.Endpoints{views.UpgradePath: routing.Get(u.serve), views.FinalizePath: routing.Post(u.serve)}
 }
 
 func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {

@@ -18,9 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/descriptors"
 )
 
-// IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
-const IndexesPath = "/v1/indexes"
-
 // Descriptions describes the kinds of a node: their methods, messages, indexes and counts.
 type Descriptions struct {
 	Kinds     *dispatch.Kinds
@@ -41,12 +38,12 @@ func (d *Descriptions) Endpoints() routing.Endpoints {
 		return openapi.Document(behaviors, d.Callers.Policy != nil)
 	})
 	return routing.Endpoints{
-		"/v1/kinds":      routing.Get(d.serveKinds),
-		"/v1/schema":     routing.Get(d.serveSchema),
-		"/v1/counts":     routing.Get(d.serveCounts),
-		descriptors.Path: routing.Get(d.serveDescriptors),
-		IndexesPath:      routing.Get(d.serveIndexes),
-		"/openapi.json":  routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
+		"/v1/kinds":       routing.Get(d.serveKinds),
+		"/v1/schema":      routing.Get(d.serveSchema),
+		"/v1/counts":      routing.Get(d.serveCounts),
+		descriptors.Path:  routing.Get(d.serveDescriptors),
+		views.IndexesPath: routing.Get(d.serveIndexes),
+		"/openapi.json":   routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
 	}
 }
 

@@ -77,7 +77,7 @@ func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath
 	}
 	var age time.Duration
 	if text := values.Get("age"); text != "" {
-		if age, err = parse.Duration(text); err != nil {
+		if age, err = views.ParseDuration(text); err != nil {
 			return respond.Invalid("age=%.40q: %v", text, err)
 		}
 	}

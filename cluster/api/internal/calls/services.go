@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -137,7 +138,7 @@ func parseOutcome(text string) (age time.Duration, p *respond.Problem) {
 	if !ok {
 		return 0, respond.Invalid("%s: %.60q is neither \"resolve\" nor \"resolve; age=2h\"", headers.Outcome, text)
 	}
-	age, err := parse.Duration(value)
+	age, err := views.ParseDuration(value)
 	if err != nil {
 		return 0, respond.Invalid("%s: %.60q: %v", headers.Outcome, text, err)
 	}

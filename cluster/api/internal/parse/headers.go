@@ -3,6 +3,7 @@ package parse
 import (
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 )
 
@@ -28,7 +30,7 @@ func (t Timeouts) OfHeader(h http.Header) (time.Duration, *respond.Problem) {
 	if d, ok := secondsOf(text); ok {
 		return min(d, t.Max), nil
 	}
-	d, err := Duration(text)
+	d, err := views.ParseDuration(text)
 	if err != nil || d == 0 {
 		return 0, respond.Invalid("%s: %.40q is not a positive duration; write \"1.5s\" or \"250ms\"", headers.RequestTimeout, text)
 	}
@@ -69,7 +71,7 @@ func Freshness(h http.Header) (directory.Freshness, *respond.Problem) {
 		switch name {
 		case "max-lag":
 			var lag time.Duration
-			if lag, err = Duration(value); err == nil && (lag <= 0 || lag > staleMax) {
+			if lag, err = views.ParseDuration(value); err == nil && (lag <= 0 || lag > staleMax) {
 				err = fmt.Errorf("it is not between 1ms and %v", staleMax)
 			}
 			read.MaxLagMillis = uint32(max(lag.Milliseconds(), 1))
@@ -87,4 +89,13 @@ func Freshness(h http.Header) (directory.Freshness, *respond.Problem) {
 		return read, respond.Invalid("%s: max-lag is missing; write \"stale; max-lag=500ms\"", headers.Read)
 	}
 	return read, nil
+}
+
+// secondsOf parses a number of seconds, the format of HTTP headers.
+func secondsOf(text string) (time.Duration, bool) {
+	seconds, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	if err != nil || !(seconds > 0) || seconds > math.MaxInt64/float64(time.Second)/2 {
+		return 0, false
+	}
+	return time.Duration(seconds * float64(time.Second)), true
 }

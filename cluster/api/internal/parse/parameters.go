@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 )
 
 // PageSizeDefault is the size of a page whose request sets no limit.
@@ -46,7 +47,7 @@ func TimeParameter(values url.Values, name string) (time.Time, *respond.Problem)
 	if text == "" {
 		return time.Time{}, nil
 	}
-	if ago, err := Duration(text); err == nil {
+	if ago, err := views.ParseDuration(text); err == nil {
 		return time.Now().Add(-ago), nil
 	}
 	at, err := time.Parse(time.RFC3339, text)
@@ -63,7 +64,7 @@ func DurationParameter(values url.Values, name string, otherwise, most time.Dura
 	if text == "" {
 		return otherwise, nil
 	}
-	d, err := Duration(text)
+	d, err := views.ParseDuration(text)
 	if err != nil || d <= 0 || d > most {
 		return 0, respond.Invalid("%s=%.20q is not a duration of at most %v, such as 10s", name, text, most)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -89,7 +90,7 @@ func parseWait(r *http.Request, q *request) (given bool, p *respond.Problem) {
 		return false, p
 	}
 	var err error
-	if q.wait, err = parse.Duration(values.Get(routing.WaitName)); err != nil {
+	if q.wait, err = views.ParseDuration(values.Get(routing.WaitName)); err != nil {
 		return true, respond.Invalid("%s=%.20q: %v", routing.WaitName, values.Get(routing.WaitName), err)
 	}
 	return true, nil

@@ -1,4 +1,4 @@
-package parse
+package views
 
 import (
 	"errors"
@@ -12,10 +12,10 @@ import (
 
 var daysPattern = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)d`)
 
-// Duration parses a duration in Go's format, and also accepts spaces and days, as in
+// ParseDuration parses a duration in Go's format, and also accepts spaces and days, as in
 // "1d 12h". A number without a unit is an error, since some users mean seconds and others
 // milliseconds. So is a negative duration.
-func Duration(text string) (time.Duration, error) {
+func ParseDuration(text string) (time.Duration, error) {
 	compact := strings.Join(strings.Fields(text), "")
 	n, err := strconv.ParseFloat(compact, 64)
 	switch {
@@ -41,11 +41,15 @@ func Duration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// secondsOf parses a number of seconds, the format of HTTP headers.
-func secondsOf(text string) (time.Duration, bool) {
-	seconds, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	if err != nil || !(seconds > 0) || seconds > math.MaxInt64/float64(time.Second)/2 {
-		return 0, false
+// FormatDuration writes a duration in its largest unit: "40s", "5m", "2h", "3d".
+func FormatDuration(d time.Duration) string {
+	switch {
+	case d < time.Minute:
+		return fmt.Sprintf("%ds", int(max(d, 0).Seconds()))
+	case d < time.Hour:
+		return fmt.Sprintf("%dm", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%dh", int(d.Hours()))
 	}
-	return time.Duration(seconds * float64(time.Second)), true
+	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
